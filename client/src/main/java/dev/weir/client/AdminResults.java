@@ -102,7 +102,7 @@ public final class AdminResults {
 
     /// Returns the reason why a deletion failed, or `null` if it succeeded.
     public static ClientException.@Nullable Rejected failure(DeletedRecords deleted) {
-        return deleted.hasError() ? GrpcErrorMapper.toException(deleted.getError()) : null;
+        return deleted.hasError() ? ClientException.Rejected.of(deleted.getError()) : null;
     }
 
     /// Returns the node id of the active controller, or empty if there is none.

@@ -10,7 +10,6 @@ import io.grpc.StatusOr;
 import org.jspecify.annotations.Nullable;
 
 import java.util.ServiceConfigurationError;
-import java.util.function.Supplier;
 
 /// Detects missing and incompatible libraries, so that they are reported as
 /// [ClientException.IncompatibleClasspath] and not as failures of a node. Thread-safe.
@@ -20,21 +19,15 @@ final class ClasspathCheck {
 
     private ClasspathCheck() {}
 
-    /// Creates a client after loading the classes that would otherwise first fail on a background
-    /// thread.
+    /// Loads the classes that would otherwise first fail on a background thread.
     ///
-    /// @throws ClientException.IncompatibleClasspath if a class cannot be loaded
-    static WeirClient create(Supplier<WeirClient> client) {
-        try {
-            // Generated messages check the version of protobuf-java when they are initialized.
-            var unusedMessage = TopicRef.getDefaultInstance();
-            var unusedStatus = com.google.rpc.Status.getDefaultInstance();
-            // The name resolver needs this class, which older versions of gRPC lack.
-            var unusedResult = StatusOr.fromValue("");
-            return client.get();
-        } catch (LinkageError | ServiceConfigurationError e) {
-            throw new ClientException.IncompatibleClasspath(e);
-        }
+    /// @throws LinkageError if a class cannot be loaded
+    static void loadLibraries() {
+        // Generated messages check the version of protobuf-java when they are initialized.
+        var unusedMessage = TopicRef.getDefaultInstance();
+        var unusedStatus = com.google.rpc.Status.getDefaultInstance();
+        // The name resolver needs this class, which older versions of gRPC lack.
+        var unusedResult = StatusOr.fromValue("");
     }
 
     /// Loads a producer's codec before the producer accepts records.

@@ -1,6 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.client;
 
+import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.rpc.ErrorInfo;
+import com.google.rpc.RetryInfo;
+
 import io.grpc.Status;
 
 import org.jspecify.annotations.Nullable;
@@ -31,6 +35,8 @@ public abstract sealed class ClientException extends RuntimeException {
     /// a retry can succeed.
     public static final class Rejected extends ClientException {
 
+        private static final String DOMAIN = "weir";
+
         private final Status.Code code;
         private final String reason;
         private final Map<String, String> metadata;
@@ -52,6 +58,34 @@ public abstract sealed class ClientException extends RuntimeException {
             this.reason = reason;
             this.metadata = Map.copyOf(metadata);
             this.retryDelay = retryDelay;
+        }
+
+        /// Creates the exception from an error status, such as one that a response contains.
+        public static Rejected of(com.google.rpc.Status status) {
+            var code = Status.fromCodeValue(status.getCode()).getCode();
+            var reason = code.name();
+            Map<String, String> metadata = Map.of();
+            Optional<Duration> retryDelay = Optional.empty();
+            try {
+                for (var detail : status.getDetailsList()) {
+                    if (detail.is(ErrorInfo.class)) {
+                        var info = detail.unpack(ErrorInfo.class);
+                        if (info.getDomain().equals(DOMAIN)) {
+                            reason = info.getReason();
+                            metadata = info.getMetadataMap();
+                        }
+                    } else if (detail.is(RetryInfo.class)) {
+                        var delay = detail.unpack(RetryInfo.class).getRetryDelay();
+                        retryDelay =
+                                Optional.of(Duration.ofSeconds(delay.getSeconds(), delay.getNanos()));
+                    }
+                }
+            } catch (InvalidProtocolBufferException e) {
+                // Ignore an unreadable detail. The code and message are sufficient.
+                metadata = Map.of();
+            }
+            return new Rejected(
+                    code, reason, status.getMessage(), metadata, retryDelay);
         }
 
         /// Returns the gRPC status code.

@@ -27,7 +27,67 @@ public final class ClientMetrics {
     /// Returns a binder for a producer's `weir_producer_*` meters.
     ///
     /// @param tags distinguish this producer from others in the same registry
+    /// @throws IllegalArgumentException if `producer` was not created by a [WeirClient]
     public static MeterBinder of(Producer producer, Tags tags) {
+        return producerMeters(source(producer, ProducerStats.Source.class), tags);
+    }
+
+    /// Returns a binder for the `weir_producer_*` meters of transactions and their records.
+    ///
+    /// @param tags distinguish these transactions from other producers in the same registry
+    /// @throws IllegalArgumentException if `transactions` was not created by a [WeirClient]
+    public static MeterBinder of(Transactions transactions, Tags tags) {
+        var source = source(transactions, TransactionStats.class);
+        return registry -> {
+            producerMeters(source.producer(), tags).bindTo(registry);
+            var meters = new MeterFactory<>(registry, source, tags);
+            meters.counter(
+                    "weir_producer_committed_transactions",
+                    "Transactions that were committed.",
+                    TransactionStats::committedCount);
+            meters.counter(
+                    "weir_producer_aborted_transactions",
+                    "Transactions that were aborted, including those that were then repeated.",
+                    TransactionStats::abortedCount);
+        };
+    }
+
+    /// Returns a binder for a consumer's `weir_consumer_*` meters.
+    ///
+    /// @param tags distinguish this consumer from others in the same registry
+    /// @throws IllegalArgumentException if `consumer` was not created by a [WeirClient]
+    public static MeterBinder of(Consumer consumer, Tags tags) {
+        var source = source(consumer, ConsumerStats.Source.class);
+        return registry -> {
+            var meters = new MeterFactory<>(registry, source, tags);
+            meters.counter(
+                    "weir_consumer_read_records",
+                    "Records in the batches returned by polls.",
+                    each -> each.stats().readRecords.sum());
+            meters.counter(
+                    "weir_consumer_read_bytes",
+                    "Total stored size of the batches returned by polls.",
+                    each -> each.stats().readBytes.sum());
+            meters.counter(
+                    "weir_consumer_lost_partitions",
+                    "Partitions lost because the consumer was removed from its group.",
+                    each -> each.stats().lostPartitions.sum());
+            meters.counter(
+                    "weir_consumer_skipped_batches",
+                    "Corrupt batches skipped because skipCorrupt is enabled. Should stay 0.",
+                    ConsumerStats.Source::skippedBatches);
+            meters.gauge(
+                    "weir_consumer_assigned_partitions",
+                    "Partitions assigned to the consumer.",
+                    each -> each.stats().assignedPartitions);
+            meters.gauge(
+                    "weir_consumer_lag_records",
+                    "Total lag of the assigned partitions in records, as of the last poll.",
+                    each -> each.stats().lagRecords);
+        };
+    }
+
+    private static MeterBinder producerMeters(ProducerStats.Source producer, Tags tags) {
         return registry -> {
             var meters = new MeterFactory<>(registry, producer, tags);
             meters.counter(
@@ -45,7 +105,7 @@ public final class ClientMetrics {
             meters.gauge(
                     "weir_producer_used_memory_bytes",
                     "Buffer memory held by records that are not yet acknowledged.",
-                    Producer::usedMemoryBytes);
+                    ProducerStats.Source::usedMemoryBytes);
             FunctionTimer.builder(
                             "weir_producer_delivery",
                             producer,
@@ -59,55 +119,11 @@ public final class ClientMetrics {
         };
     }
 
-    /// Returns a binder for the `weir_producer_*` meters of transactions and their records.
-    ///
-    /// @param tags distinguish these transactions from other producers in the same registry
-    public static MeterBinder of(Transactions transactions, Tags tags) {
-        return registry -> {
-            of(transactions.producer(), tags).bindTo(registry);
-            var meters = new MeterFactory<>(registry, transactions, tags);
-            meters.counter(
-                    "weir_producer_committed_transactions",
-                    "Transactions that were committed.",
-                    Transactions::committedCount);
-            meters.counter(
-                    "weir_producer_aborted_transactions",
-                    "Transactions that were aborted, including those that were then repeated.",
-                    Transactions::abortedCount);
-        };
-    }
-
-    /// Returns a binder for a consumer's `weir_consumer_*` meters.
-    ///
-    /// @param tags distinguish this consumer from others in the same registry
-    public static MeterBinder of(Consumer consumer, Tags tags) {
-        return registry -> {
-            var meters = new MeterFactory<>(registry, consumer, tags);
-            meters.counter(
-                    "weir_consumer_read_records",
-                    "Records in the batches returned by polls.",
-                    each -> each.stats().readRecords.sum());
-            meters.counter(
-                    "weir_consumer_read_bytes",
-                    "Total stored size of the batches returned by polls.",
-                    each -> each.stats().readBytes.sum());
-            meters.counter(
-                    "weir_consumer_lost_partitions",
-                    "Partitions lost because the consumer was removed from its group.",
-                    each -> each.stats().lostPartitions.sum());
-            meters.counter(
-                    "weir_consumer_skipped_batches",
-                    "Corrupt batches skipped because skipCorrupt is enabled. Should stay 0.",
-                    Consumer::skippedBatches);
-            meters.gauge(
-                    "weir_consumer_assigned_partitions",
-                    "Partitions assigned to the consumer.",
-                    each -> each.stats().assignedPartitions);
-            meters.gauge(
-                    "weir_consumer_lag_records",
-                    "Total lag of the assigned partitions in records, as of the last poll.",
-                    each -> each.stats().lagRecords);
-        };
+    private static <T> T source(Object instance, Class<T> type) {
+        if (!type.isInstance(instance)) {
+            throw new IllegalArgumentException(instance.getClass().getName() + " has no metrics: pass the object that WeirClient returned");
+        }
+        return type.cast(instance);
     }
 
     private record MeterFactory<T>(MeterRegistry registry, T source, Tags tags) {

@@ -2,30 +2,15 @@
 package dev.weir.client;
 
 import dev.weir.api.v1.TransactionOffsets;
-import dev.weir.client.core.GroupTopicPartition;
-import dev.weir.client.core.OffsetAndEpoch;
-
-import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 import java.time.Duration;
 import java.util.Collection;
-import java.util.HashMap;
-import java.util.HashSet;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.LongAdder;
-import java.util.function.Function;
-import java.util.function.Supplier;
 
 /// Reads records from topics as a member of a consumer group. Each partition is assigned to one
 /// member at a time, and its records are delivered in order and at least once. Create it with
@@ -47,75 +32,7 @@ import java.util.function.Supplier;
 ///
 /// Not thread-safe, except for [#wakeup] and [#skippedBatches]. After [#close()], polls and commits
 /// throw [ClientException.Closed].
-public final class Consumer implements AutoCloseable {
-
-    private static final Logger LOG = LoggerFactory.getLogger(Consumer.class);
-    private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(30);
-
-    /// How long to wait for the request to leave the group to reach a node.
-    private static final Duration LEAVE_TIMEOUT = Duration.ofSeconds(1);
-
-    /// How long [#run] waits when there are no records or events.
-    private static final long IDLE_NS = TimeUnit.HOURS.toNanos(1);
-
-    private static final long METRICS_INTERVAL_NS = TimeUnit.SECONDS.toNanos(1);
-
-    private final ConsumerConfig config;
-    private final ConsumerRebalanceListener listener;
-    private final Reader reader;
-    private final MembershipManager membership;
-    private final Function<TransactionConfig, Transactions> newTransactions;
-
-    /// The partitions that the group has assigned to this consumer.
-    private final Map<TopicPartition, GroupTopicPartition> assigned = new LinkedHashMap<>();
-
-    /// The assigned partitions that need a seek before they can be read. They are not assigned to
-    /// the reader yet.
-    private final Set<TopicPartition> withoutPosition = new HashSet<>();
-
-    /// The partitions in [#withoutPosition] that are paused. The seek pauses them in the reader.
-    private final Set<TopicPartition> pausedWithoutPosition = new HashSet<>();
-
-    /// The latest offset that was passed to a transaction, for each assigned or last revoked
-    /// partition.
-    private final Map<GroupTopicPartition, Long> transactionalOffsets = new HashMap<>();
-
-    private final AtomicBoolean isWakeupRequested = new AtomicBoolean();
-    private final ConsumerStats stats = new ConsumerStats();
-    private ProcessingProgress progress;
-
-    /// The records of the last poll, or `null` once the application has committed or called `seek`
-    /// since.
-    private @Nullable PolledRecords lastPolled;
-
-    /// Whether automatic commits are configured and [#transform] has not disabled them.
-    private boolean isAutoCommit;
-
-    private long commitAtNs;
-    private long metricsUpdateAtNs = System.nanoTime();
-    private boolean isClosed;
-
-    Consumer(
-            ConsumerConfig config,
-            ConsumerRebalanceListener listener,
-            ConnectionConfig connection,
-            NodeConnections nodes,
-            Function<TransactionConfig, Transactions> newTransactions) {
-        this.config = config;
-        this.newTransactions = newTransactions;
-        this.isAutoCommit = config.autoCommitInterval() != null;
-        this.listener = listener;
-        this.reader =
-                new Reader(
-                        config.reader(),
-                        new FetchErrorPolicy(true, config.autoOffsetReset()),
-                        connection,
-                        nodes);
-        this.progress = reader::position;
-        this.membership =
-                new MembershipManager(config, connection.requestTimeout(), nodes, reader::wakeup);
-        scheduleCommit(System.nanoTime());
-    }
+public interface Consumer extends AutoCloseable {
 
     /// Returns the records of the next batch, blocking until one is available. With automatic
     /// commits, the records of all earlier polls are treated as processed and are committed when
@@ -131,22 +48,7 @@ public final class Consumer implements AutoCloseable {
     ///   been returned. Nothing after it is committed, and the next poll retries it.
     /// @throws ClientException.Rejected if the group rejects this consumer or a partition cannot be
     ///   read; the next poll retries
-    public List<ConsumerRecord> poll(Duration timeout) {
-        long deadlineNs = System.nanoTime() + timeout.toNanos();
-        lastPolled = null;
-        while (true) {
-            var next = nextBatch(deadlineNs);
-            if (next.isEmpty()) {
-                return List.of();
-            }
-            var records = reader.takeRecords(next.get());
-            if (!records.isEmpty()) {
-                stats.recordBatch(next.get());
-                lastPolled = new PolledRecords(records);
-                return lastPolled;
-            }
-        }
-    }
+    List<ConsumerRecord> poll(Duration timeout);
 
     /// Returns the next batch in its stored form, with its CRC verified but its records not
     /// decoded. This avoids the cost of decoding for high-throughput applications. Commits work as
@@ -156,15 +58,7 @@ public final class Consumer implements AutoCloseable {
     ///   is unreachable
     /// @return the batch, or empty on timeout, [#wakeup] or interruption
     /// @throws ClientException as for [#poll]
-    public Optional<FetchedBatch> pollBatch(Duration timeout) {
-        return nextBatch(System.nanoTime() + timeout.toNanos()).map(this::takeBatch);
-    }
-
-    /// Advances the position past a batch that the reader has returned.
-    FetchedBatch takeBatch(FetchedBatch batch) {
-        stats.recordBatch(batch);
-        return reader.takeBatch(batch);
-    }
+    Optional<FetchedBatch> pollBatch(Duration timeout);
 
     /// Passes records to `handler`, processing partitions in parallel, and blocks until another
     /// thread calls [#wakeup] or interrupts this thread.
@@ -179,36 +73,11 @@ public final class Consumer implements AutoCloseable {
     ///   run starts with the records that failed.
     /// @throws ClientException as for [#poll] and [#commitSync()]
     /// @throws IllegalStateException if automatic commits are disabled
-    public void run(RecordHandler handler, int concurrency) {
-        requireOpen();
-        if (!isAutoCommit) {
-            throw new IllegalStateException(
-                    "run() requires automatic commits; set autoCommitInterval");
-        }
-        var lanes =
-                new RecordHandlerDispatcher(
-                        reader, handler, concurrency, config.rebalanceTimeout());
-        progress = lanes;
-        try (lanes) {
-            while (lanes.resumeDrainedLanes()
-                    && !isWakeupRequested.getAndSet(false)
-                    && !Thread.currentThread().isInterrupted()) {
-                tryNextBatch(System.nanoTime() + IDLE_NS)
-                        .map(this::takeBatch)
-                        .ifPresent(lanes::add);
-            }
-        } finally {
-            progress = reader::position;
-            maybeAutoCommit();
-        }
-        lanes.rethrowFailure();
-    }
+    void run(RecordHandler handler, int concurrency);
 
     /// Transforms records exactly once with the default producer settings, as
     /// [#transform(RecordTransformer, int, ProducerConfig)] does.
-    public void transform(RecordTransformer transformer, int concurrency) {
-        transform(transformer, concurrency, ProducerConfig.DEFAULT);
-    }
+    void transform(RecordTransformer transformer, int concurrency);
 
     /// Passes records to `transformer` and writes its results exactly once. Blocks until another
     /// thread calls [#wakeup] or interrupts this thread, and then finishes the current transaction.
@@ -227,94 +96,31 @@ public final class Consumer implements AutoCloseable {
     /// @throws RuntimeException if the transformer throws it. The results of earlier batches are
     ///   committed, and the next call starts with the records that failed.
     /// @throws ClientException as for [#poll], or if a result is rejected permanently
-    public void transform(RecordTransformer transformer, int concurrency, ProducerConfig producer) {
-        requireOpen();
-        Supplier<TransactionConfig> withNewId =
-                () -> TransactionConfig.forGroup(config.groupId()).withProducer(producer);
-        var unused = withNewId.get(); // Validates the settings before anything changes.
-        var pipeline =
-                new TransformPipeline(
-                        this,
-                        new TransformQueue(reader.decoder(), transformer, concurrency),
-                        () -> newTransactions.apply(withNewId.get()));
-        try (pipeline) {
-            endPlainCommits();
-            progress = pipeline;
-            while (!isWakeupRequested.getAndSet(false) && !Thread.currentThread().isInterrupted()) {
-                pipeline.runOnce(reader, runDueTasks(System.nanoTime() + IDLE_NS));
-            }
-        } finally {
-            progress = reader::position;
-        }
-    }
-
-    /// Commits earlier polls and disables automatic commits. Afterwards, no commit is in flight
-    /// that could overwrite a transaction's offsets.
-    private void endPlainCommits() {
-        maybeAutoCommit();
-        isAutoCommit = false;
-        try {
-            await(membership.commit(Map.of()));
-        } catch (ClientException e) {
-            // A commit that timed out may still arrive. The group rejects it from a former member.
-            rejoin(e);
-        }
-    }
+    void transform(RecordTransformer transformer, int concurrency, ProducerConfig producer);
 
     /// Returns the message that commits offsets in a transaction on behalf of this member, for
     /// applications that use the `Transact` stream directly. Most use [#transform] instead.
     ///
     /// @throws ClientException `FENCED_MEMBER_EPOCH` if a partition is not assigned, or was lost
     /// @throws IllegalStateException if automatic commits are enabled
-    public TransactionOffsets transactionOffsets(Map<TopicPartition, Long> offsets) {
-        requireOpen();
-        if (isAutoCommit) {
-            throw new IllegalStateException(
-                    "automatic commits would bypass the transaction; configure the consumer with"
-                            + " manualCommit()");
-        }
-        var unassigned = unassigned(offsets);
-        if (!unassigned.isEmpty()) {
-            throw GroupMemberMessages.fenced(unassigned);
-        }
-        var groupOffsets = groupOffsets(offsets);
-        var member = membership.prepareTransactionalCommit(groupOffsets.keySet());
-        if (member == null) {
-            throw GroupMemberMessages.fenced(List.copyOf(offsets.keySet()));
-        }
-        groupOffsets.forEach(
-                (partition, sent) -> transactionalOffsets.put(partition, sent.offset()));
-        return GroupMemberMessages.transactionOffsets(config.groupId(), member, groupOffsets);
-    }
-
-    /// Gives up all partitions, to resume at the group's committed offsets as a new member.
-    void rejoin(ClientException cause) {
-        membership.rejoin(cause);
-    }
+    TransactionOffsets transactionOffsets(Map<TopicPartition, Long> offsets);
 
     /// Makes a blocked poll return an empty result, or makes [#run] or [#transform] return. If none
     /// is in progress, it applies to the next one that would block. Thread-safe.
-    public void wakeup() {
-        isWakeupRequested.set(true);
-        reader.wakeup();
-    }
+    void wakeup();
 
     /// Commits the offsets of all records that polls have returned so far, and blocks until the
     /// commit completes.
     ///
     /// @throws ClientException if the commit fails; see [#commitAsync()]
-    public void commitSync() {
-        await(commitAsync());
-    }
+    void commitSync();
 
     /// Commits the given offsets, and blocks until the commit completes.
     ///
     /// @param offsets the offset of the next record to read in each partition: the last processed
     ///   offset plus one
     /// @throws ClientException if the commit fails; see [#commitAsync(Map)]
-    public void commitSync(Map<TopicPartition, Long> offsets) {
-        await(commitAsync(offsets));
-    }
+    void commitSync(Map<TopicPartition, Long> offsets);
 
     /// Commits the offsets of all records that polls have returned so far, without blocking.
     ///
@@ -325,11 +131,7 @@ public final class Consumer implements AutoCloseable {
     /// @return a future that completes when the offsets are committed. It fails with
     ///   [ClientException.Rejected] (`FENCED_MEMBER_EPOCH` or `UNKNOWN_MEMBER`) if a partition now
     ///   belongs to another member, or with [ClientException.Unreachable] on timeout.
-    public CompletableFuture<Void> commitAsync() {
-        requireOpen();
-        lastPolled = null;
-        return membership.commit(positions(assigned.keySet()));
-    }
+    CompletableFuture<Void> commitAsync();
 
     /// Commits the given offsets without blocking.
     ///
@@ -337,127 +139,50 @@ public final class Consumer implements AutoCloseable {
     ///   offset plus one
     /// @return a future as for [#commitAsync()]. If any partition is not assigned to this consumer,
     ///   nothing is committed and it fails with `FENCED_MEMBER_EPOCH`.
-    public CompletableFuture<Void> commitAsync(Map<TopicPartition, Long> offsets) {
-        requireOpen();
-        lastPolled = null;
-        var unassigned = unassigned(offsets);
-        if (!unassigned.isEmpty()) {
-            return CompletableFuture.failedFuture(GroupMemberMessages.fenced(unassigned));
-        }
-        return membership.commit(groupOffsets(offsets));
-    }
-
-    private List<TopicPartition> unassigned(Map<TopicPartition, Long> offsets) {
-        return offsets.keySet().stream().filter(each -> !assigned.containsKey(each)).toList();
-    }
-
-    private Map<GroupTopicPartition, OffsetAndEpoch> groupOffsets(
-            Map<TopicPartition, Long> offsets) {
-        var groupOffsets = new LinkedHashMap<GroupTopicPartition, OffsetAndEpoch>();
-        offsets.forEach(
-                (partition, offset) ->
-                        groupOffsets.put(groupPartition(partition), supplied(partition, offset)));
-        return groupOffsets;
-    }
-
-    /// Adds the leader epoch to an offset that the application supplies. Unless it is the current
-    /// progress, it may belong to a record that was returned before the log diverged.
-    private OffsetAndEpoch supplied(TopicPartition partition, long offset) {
-        if (withoutPosition.contains(partition)) {
-            return OffsetAndEpoch.of(offset);
-        }
-        return progress.processedOffset(partition).equals(OptionalLong.of(offset))
-                ? reached(partition, offset)
-                : new OffsetAndEpoch(offset, reader.cursor(partition).earliestEpochAt(offset));
-    }
-
-    /// Adds the leader epoch to an offset that the reader has reached in the current log.
-    private OffsetAndEpoch reached(TopicPartition partition, long offset) {
-        return new OffsetAndEpoch(offset, reader.cursor(partition).epochAt(offset));
-    }
+    CompletableFuture<Void> commitAsync(Map<TopicPartition, Long> offsets);
 
     /// Returns an unmodifiable snapshot of the assigned partitions, including paused ones. The
     /// assignment changes only during polls and [#run].
-    public Set<TopicPartition> assignment() {
-        return Set.copyOf(assigned.keySet());
-    }
+    Set<TopicPartition> assignment();
 
     /// Sets the position from which the next poll reads a partition. The committed offset does not
     /// change until the next commit.
     ///
     /// @throws IllegalArgumentException if the partition is not assigned
-    public void seek(TopicPartition partition, StartPosition position) {
-        var topicId = GroupMemberMessages.topicId(groupPartition(partition));
-        lastPolled = null;
-        withoutPosition.remove(partition);
-        reader.seek(partition, position, topicId);
-        if (pausedWithoutPosition.remove(partition)) {
-            reader.pause(partition);
-        }
-    }
+    void seek(TopicPartition partition, StartPosition position);
 
     /// Stops returning records from these partitions until [#resume]. They remain assigned to this
     /// consumer.
     ///
     /// @throws IllegalArgumentException if a partition is not assigned
-    public void pause(Collection<TopicPartition> partitions) {
-        for (var partition : partitions) {
-            if (withoutPosition.contains(partition)) {
-                pausedWithoutPosition.add(partition);
-            } else {
-                reader.pause(partition);
-            }
-        }
-    }
+    void pause(Collection<TopicPartition> partitions);
 
     /// Resumes paused partitions at their positions. Has no effect on partitions that are not
     /// paused.
     ///
     /// @throws IllegalArgumentException if a partition is not assigned
-    public void resume(Collection<TopicPartition> partitions) {
-        for (var partition : partitions) {
-            if (withoutPosition.contains(partition)) {
-                pausedWithoutPosition.remove(partition);
-            } else {
-                reader.resume(partition);
-            }
-        }
-    }
+    void resume(Collection<TopicPartition> partitions);
 
     /// Returns the offset of the next record that a poll will return, or empty until the starting
     /// position has been resolved to an offset. Does not block.
     ///
     /// @throws IllegalArgumentException if the partition is not assigned
-    public OptionalLong position(TopicPartition partition) {
-        return withoutPosition.contains(partition)
-                ? OptionalLong.empty()
-                : reader.position(partition);
-    }
+    OptionalLong position(TopicPartition partition);
 
     /// Returns the number of readable offsets after the position, as [Reader#lag] does. Does not
     /// block.
     ///
     /// @throws IllegalArgumentException if the partition is not assigned
-    public OptionalLong lag(TopicPartition partition) {
-        return withoutPosition.contains(partition) ? OptionalLong.empty() : reader.lag(partition);
-    }
+    OptionalLong lag(TopicPartition partition);
 
     /// Returns the number of corrupt batches that were skipped because of
     /// [ConsumerConfig.Builder#skipCorrupt]. Thread-safe.
-    public long skippedBatches() {
-        return reader.skippedBatches();
-    }
-
-    ConsumerStats stats() {
-        return stats;
-    }
+    long skippedBatches();
 
     /// Closes the consumer as [#close(Duration)] does, waiting up to 30 seconds for pending
     /// commits.
     @Override
-    public void close() {
-        close(CLOSE_TIMEOUT);
-    }
+    void close();
 
     /// Stops reading, commits if automatic commits are enabled, and leaves the group, so that the
     /// partitions are reassigned immediately. A static member does not leave, and keeps its
@@ -468,286 +193,5 @@ public final class Consumer implements AutoCloseable {
     ///
     /// @param timeout how long to wait for pending commits
     /// @return `false` if a commit was rejected or timed out
-    public boolean close(Duration timeout) {
-        if (isClosed) {
-            return true;
-        }
-        notifyListener("onPartitionsRevoked", assigned.keySet(), listener::onPartitionsRevoked);
-        var last = membership.commit(isAutoCommit ? finalPositions() : Map.of());
-        isClosed = true;
-        reader.close();
-        boolean isCommitted =
-                last.orTimeout(timeout.toNanos(), TimeUnit.NANOSECONDS)
-                        .handle((ignored, failure) -> failure == null)
-                        .join();
-        membership.close(config.groupInstanceId().isEmpty(), LEAVE_TIMEOUT);
-        return isCommitted;
-    }
-
-    private Optional<FetchedBatch> nextBatch(long deadlineNs) {
-        requireOpen();
-        while (true) {
-            var batch = tryNextBatch(deadlineNs);
-            if (batch.isPresent()
-                    || isWakeupRequested.getAndSet(false)
-                    || System.nanoTime() - deadlineNs >= 0
-                    || Thread.currentThread().isInterrupted()) {
-                return batch;
-            }
-        }
-    }
-
-    /// Returns the next batch, or empty at the deadline or when other work, such as a commit or an
-    /// assignment change, is due.
-    private Optional<FetchedBatch> tryNextBatch(long deadlineNs) {
-        return reader.nextBatch(runDueTasks(deadlineNs));
-    }
-
-    /// Applies assignment changes, commits and updates the metrics.
-    ///
-    /// @return the time at which the next task is due, or `deadlineNs` if that is earlier
-    private long runDueTasks(long deadlineNs) {
-        if (membership.isChanged()) {
-            applyAssignmentChange();
-        }
-        if (!withoutPosition.isEmpty()) {
-            throw new ClientException.NoOffsetForPartition(withoutPosition);
-        }
-        long nowNs = System.nanoTime();
-        if (nowNs - commitAtNs >= 0) {
-            maybeAutoCommit();
-            scheduleCommit(nowNs);
-        }
-        if (nowNs - metricsUpdateAtNs >= 0) {
-            updateMetrics();
-            metricsUpdateAtNs = nowNs + METRICS_INTERVAL_NS;
-        }
-        long nextTaskAtNs = commitAtNs - metricsUpdateAtNs < 0 ? commitAtNs : metricsUpdateAtNs;
-        return nextTaskAtNs - deadlineNs < 0 ? nextTaskAtNs : deadlineNs;
-    }
-
-    private void updateMetrics() {
-        long lag = 0;
-        for (var partition : assigned.keySet()) {
-            lag += reader.lag(partition).orElse(0);
-        }
-        stats.lagRecords = lag;
-        stats.assignedPartitions = assigned.size();
-    }
-
-    /// Applies the group's pending assignment changes and calls the rebalance listener.
-    private void applyAssignmentChange() {
-        var change = membership.pollChange();
-        if (!change.lost().isEmpty()) {
-            var topicPartitions = topicPartitions(change.lost());
-            stats.lostPartitions.add(topicPartitions.size());
-            transactionalOffsets.clear();
-            topicPartitions.forEach(this::stopPartition);
-            notifyListener("onPartitionsLost", topicPartitions, listener::onPartitionsLost);
-        }
-        if (!change.revoked().isEmpty()) {
-            var topicPartitions = topicPartitions(change.revoked());
-            progress.drain(topicPartitions);
-            notifyListener("onPartitionsRevoked", topicPartitions, listener::onPartitionsRevoked);
-            if (isAutoCommit) {
-                logFailure(membership.commit(positions(topicPartitions)));
-            }
-            transactionalOffsets.keySet().retainAll(Set.copyOf(assigned.values()));
-            topicPartitions.forEach(this::stopPartition);
-            membership.onPartitionsReleased();
-        }
-        if (!change.added().isEmpty()) {
-            change.added()
-                    .forEach(
-                            (partition, committed) ->
-                                    startPartition(
-                                            partition,
-                                            committed,
-                                            change.createdAfterSubscription().contains(partition)));
-            notifyListener(
-                    "onPartitionsAssigned",
-                    topicPartitions(change.added().keySet()),
-                    listener::onPartitionsAssigned);
-        }
-        var rejection = membership.rejection();
-        if (rejection != null) {
-            throw rejection;
-        }
-        if (change.added().entrySet().stream().anyMatch(this::precedesTransaction)) {
-            // The assignment of a new member waits for the outcomes of the group's transactions.
-            rejoin(GroupMemberMessages.fenced(List.copyOf(assigned.keySet())));
-            applyAssignmentChange();
-        }
-    }
-
-    /// Returns whether a partition has returned with an offset below that of this member's last
-    /// transaction. The assignment may be older than the commit, so its offset is not safe to
-    /// resume at.
-    private boolean precedesTransaction(
-            Map.Entry<GroupTopicPartition, Optional<OffsetAndEpoch>> added) {
-        var sent = transactionalOffsets.get(added.getKey());
-        return sent != null && added.getValue().map(OffsetAndEpoch::offset).orElse(-1L) < sent;
-    }
-
-    /// Starts reading a newly assigned partition.
-    ///
-    /// @param isCreatedAfterSubscription whether the partition was created after the group
-    ///   subscribed. Without a committed offset, it is then read from the beginning, because none
-    ///   of its records predates the group.
-    private void startPartition(
-            GroupTopicPartition partition,
-            Optional<OffsetAndEpoch> committed,
-            boolean isCreatedAfterSubscription) {
-        var topicPartition = topicPartition(partition);
-        assigned.put(topicPartition, partition);
-        var defaultStart =
-                isCreatedAfterSubscription ? StartPosition.EARLIEST : config.autoOffsetReset();
-        var topicId = GroupMemberMessages.topicId(partition);
-        if (committed.isPresent()) {
-            reader.assign(topicPartition, committed.get(), topicId);
-        } else if (defaultStart == null) {
-            withoutPosition.add(topicPartition);
-        } else {
-            reader.assign(topicPartition, defaultStart, topicId);
-        }
-    }
-
-    private void stopPartition(TopicPartition partition) {
-        assigned.remove(partition);
-        withoutPosition.remove(partition);
-        pausedWithoutPosition.remove(partition);
-        progress.remove(partition);
-        reader.unassign(partition);
-    }
-
-    private void scheduleCommit(long nowNs) {
-        var interval = config.autoCommitInterval();
-        commitAtNs = nowNs + (interval == null ? Long.MAX_VALUE / 2 : interval.toNanos());
-    }
-
-    private void maybeAutoCommit() {
-        if (isAutoCommit) {
-            logFailure(membership.commit(positions(assigned.keySet())));
-        }
-    }
-
-    private void logFailure(CompletableFuture<Void> commit) {
-        var unused =
-                commit.exceptionally(
-                        failure -> {
-                            LOG.warn(
-                                    "Automatic offset commit failed for group {}; some records may"
-                                            + " be delivered again: {}",
-                                    config.groupId(),
-                                    failure.getMessage());
-                            return null;
-                        });
-    }
-
-    /// Returns the offsets up to which the application has processed these partitions.
-    private Map<GroupTopicPartition, OffsetAndEpoch> positions(
-            Collection<TopicPartition> partitions) {
-        var positions = new LinkedHashMap<GroupTopicPartition, OffsetAndEpoch>();
-        for (var partition : partitions) {
-            if (!withoutPosition.contains(partition)) {
-                progress.processedOffset(partition)
-                        .ifPresent(
-                                offset ->
-                                        positions.put(
-                                                groupPartition(partition),
-                                                reached(partition, offset)));
-            }
-        }
-        return positions;
-    }
-
-    /// Returns the offsets to commit on close, excluding the unprocessed records of an interrupted
-    /// loop.
-    private Map<GroupTopicPartition, OffsetAndEpoch> finalPositions() {
-        var positions = positions(assigned.keySet());
-        var records = lastPolled;
-        if (records != null && assigned.containsKey(records.partition())) {
-            records.interruptedOffset()
-                    .ifPresent(
-                            offset ->
-                                    positions.put(
-                                            groupPartition(records.partition()),
-                                            reached(records.partition(), offset)));
-        }
-        return positions;
-    }
-
-    private GroupTopicPartition groupPartition(TopicPartition partition) {
-        var known = assigned.get(partition);
-        if (known == null) {
-            throw new IllegalArgumentException(partition + " is not assigned to this consumer");
-        }
-        return known;
-    }
-
-    private void requireOpen() {
-        if (isClosed) {
-            throw new ClientException.Closed("the consumer is closed");
-        }
-    }
-
-    private void notifyListener(
-            String callbackName,
-            Set<TopicPartition> partitions,
-            java.util.function.Consumer<Set<TopicPartition>> call) {
-        if (partitions.isEmpty()) {
-            return;
-        }
-        try {
-            call.accept(Set.copyOf(partitions));
-        } catch (RuntimeException e) {
-            LOG.warn(
-                    "The rebalance listener of group {} threw an exception in {}",
-                    config.groupId(),
-                    callbackName,
-                    e);
-        }
-    }
-
-    private static Set<TopicPartition> topicPartitions(Collection<GroupTopicPartition> partitions) {
-        var topicPartitions = new HashSet<TopicPartition>();
-        partitions.forEach(partition -> topicPartitions.add(topicPartition(partition)));
-        return topicPartitions;
-    }
-
-    private static TopicPartition topicPartition(GroupTopicPartition partition) {
-        return new TopicPartition(partition.topic(), partition.partition());
-    }
-
-    private static void await(CompletableFuture<Void> commit) {
-        try {
-            var unused = commit.get();
-        } catch (ExecutionException e) {
-            throw e.getCause() instanceof ClientException known
-                    ? known
-                    : new IllegalStateException(e.getCause());
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            throw new ClientException.Unreachable("interrupted", e);
-        }
-    }
-
-    /// The counters and gauges behind a consumer's metrics. The polling thread updates the counters
-    /// for each batch and the gauges once per second. Any thread can read them.
-    static final class ConsumerStats {
-
-        final LongAdder readRecords = new LongAdder();
-        final LongAdder readBytes = new LongAdder();
-        final LongAdder lostPartitions = new LongAdder();
-
-        /// The total lag of all assigned partitions, in records.
-        volatile long lagRecords;
-
-        volatile int assignedPartitions;
-
-        void recordBatch(FetchedBatch fetched) {
-            readRecords.add(fetched.batch().recordCount());
-            readBytes.add(fetched.batch().sizeBytes());
-        }
-    }
+    boolean close(Duration timeout);
 }

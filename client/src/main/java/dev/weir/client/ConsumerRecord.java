@@ -4,7 +4,7 @@ package dev.weir.client;
 import dev.weir.record.Record;
 
 /// A record returned by a [Consumer] or [Reader], with the partition that it was read from.
-public sealed interface ConsumerRecord permits Results.ConsumerRecordImpl {
+public interface ConsumerRecord {
 
     /// Returns the topic and partition.
     TopicPartition partition();
@@ -22,6 +22,16 @@ public sealed interface ConsumerRecord permits Results.ConsumerRecordImpl {
 
     /// Creates a record, for example to test an application's [RecordHandler].
     static ConsumerRecord of(TopicPartition partition, int leaderEpoch, Record record) {
-        return new Results.ConsumerRecordImpl(partition, leaderEpoch, record);
+        // The record is local because a member of an interface would be public.
+        record ConsumerRecordImpl(TopicPartition partition, int leaderEpoch, Record record)
+                implements ConsumerRecord {
+
+            @Override
+            public String toString() {
+                return "ConsumerRecord[partition=%s, leaderEpoch=%s, record=%s]"
+                        .formatted(partition, leaderEpoch, record);
+            }
+        }
+        return new ConsumerRecordImpl(partition, leaderEpoch, record);
     }
 }

@@ -5,7 +5,7 @@ import dev.weir.record.RecordBatch;
 
 /// A record batch as fetched from a partition. Its CRC has been verified, but its records have not
 /// been decoded.
-public sealed interface FetchedBatch permits Results.FetchedBatchImpl {
+public interface FetchedBatch {
 
     /// Returns the topic and partition.
     TopicPartition partition();
@@ -22,6 +22,16 @@ public sealed interface FetchedBatch permits Results.FetchedBatchImpl {
     ///
     /// @param fromOffset the first offset to read, inclusive
     static FetchedBatch of(TopicPartition partition, long fromOffset, RecordBatch batch) {
-        return new Results.FetchedBatchImpl(partition, fromOffset, batch);
+        // The record is local because a member of an interface would be public.
+        record FetchedBatchImpl(TopicPartition partition, long fromOffset, RecordBatch batch)
+                implements FetchedBatch {
+
+            @Override
+            public String toString() {
+                return "FetchedBatch[partition=%s, fromOffset=%s, batch=%s]"
+                        .formatted(partition, fromOffset, batch);
+            }
+        }
+        return new FetchedBatchImpl(partition, fromOffset, batch);
     }
 }

@@ -47,7 +47,7 @@ final class FetchedBatchDecoder {
                 var record = reader.next();
                 if (record.offset() >= fetched.fromOffset()) {
                     records.add(
-                            new Results.ConsumerRecordImpl(
+                            ConsumerRecord.of(
                                     fetched.partition(), batch.leaderEpoch(), record));
                     nextOffset = record.offset() + 1;
                 }

@@ -1,10 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.client;
 
-import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.rpc.Code;
-import com.google.rpc.ErrorInfo;
-import com.google.rpc.RetryInfo;
 import com.google.rpc.Status;
 
 import io.grpc.protobuf.StatusProto;
@@ -16,11 +13,9 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 
-/// Converts gRPC errors to [ClientException]s and classifies them, for example as retriable. All
-/// such conversions go through this class.
+/// Converts gRPC errors to [ClientException]s and classifies them, for example as retriable.
 final class GrpcErrorMapper {
 
-    private static final String DOMAIN = "weir";
 
     private GrpcErrorMapper() {}
 
@@ -79,30 +74,7 @@ final class GrpcErrorMapper {
 
     /// Converts the status of one request, as embedded in a response.
     static ClientException.Rejected toException(Status status) {
-        var code = io.grpc.Status.fromCodeValue(status.getCode()).getCode();
-        var reason = code.name();
-        Map<String, String> metadata = Map.of();
-        Optional<Duration> retryDelay = Optional.empty();
-        try {
-            for (var detail : status.getDetailsList()) {
-                if (detail.is(ErrorInfo.class)) {
-                    var info = detail.unpack(ErrorInfo.class);
-                    if (info.getDomain().equals(DOMAIN)) {
-                        reason = info.getReason();
-                        metadata = info.getMetadataMap();
-                    }
-                } else if (detail.is(RetryInfo.class)) {
-                    var delay = detail.unpack(RetryInfo.class).getRetryDelay();
-                    retryDelay =
-                            Optional.of(Duration.ofSeconds(delay.getSeconds(), delay.getNanos()));
-                }
-            }
-        } catch (InvalidProtocolBufferException e) {
-            // Ignore an unreadable detail. The code and message are sufficient.
-            metadata = Map.of();
-        }
-        return new ClientException.Rejected(
-                code, reason, status.getMessage(), metadata, retryDelay);
+        return ClientException.Rejected.of(status);
     }
 
     /// Returns whether the failure is transient, so that the request may succeed later or on

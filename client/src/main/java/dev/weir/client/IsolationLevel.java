@@ -9,11 +9,5 @@ public enum IsolationLevel {
     READ_COMMITTED,
 
     /// All records below the high watermark, including those of open and aborted transactions.
-    READ_UNCOMMITTED;
-
-    dev.weir.api.v1.IsolationLevel toProto() {
-        return this == READ_COMMITTED
-                ? dev.weir.api.v1.IsolationLevel.ISOLATION_LEVEL_READ_COMMITTED
-                : dev.weir.api.v1.IsolationLevel.ISOLATION_LEVEL_READ_UNCOMMITTED;
-    }
+    READ_UNCOMMITTED
 }

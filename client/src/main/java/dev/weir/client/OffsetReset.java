@@ -4,7 +4,7 @@ package dev.weir.client;
 import java.util.OptionalLong;
 
 /// The change that an offset reset makes to a consumer group's committed offset in one partition.
-public sealed interface OffsetReset permits Results.OffsetResetImpl {
+public interface OffsetReset {
 
     /// Returns the partition.
     TopicPartition partition();

@@ -70,7 +70,7 @@ final class OffsetResetPlanner {
                                             current == null
                                                     ? OptionalLong.empty()
                                                     : AdminResults.committedOffset(current);
-                                    return new Results.OffsetResetImpl(
+                                    return new OffsetResetImpl(
                                             partition,
                                             old,
                                             newOffset.applyAsLong(partition, old),

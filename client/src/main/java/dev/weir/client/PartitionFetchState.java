@@ -285,7 +285,7 @@ final class PartitionFetchState {
                         .setPartition(partition.partition())
                         .setStart(ProtoConverter.startPosition(from))
                         .setMaxBytes(config.maxPushBytes())
-                        .setIsolationLevel(config.isolationLevel().toProto());
+                        .setIsolationLevel(ProtoConverter.isolationLevel(config.isolationLevel()));
         if (partitionCount > 0) {
             subscribe.setTopicPartitions(partitionCount);
         }

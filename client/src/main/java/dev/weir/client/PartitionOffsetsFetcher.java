@@ -55,7 +55,7 @@ final class PartitionOffsetsFetcher {
                         .setTopic(ProtoConverter.topicRef(topic.getName()))
                         .setPartition(partition.getPartition())
                         .setPosition(StartPosition.newBuilder().setLatest(true))
-                        .setIsolationLevel(IsolationLevel.READ_UNCOMMITTED.toProto())
+                        .setIsolationLevel(ProtoConverter.isolationLevel(IsolationLevel.READ_UNCOMMITTED))
                         .build();
         var address = nodes.route(partition.getLeaderAddress());
         return FetchServiceGrpc.newFutureStub(nodes.channel(address))

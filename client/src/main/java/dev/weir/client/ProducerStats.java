@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.client;
 
-import dev.weir.client.core.ProducerBatch;
-
 import java.util.concurrent.atomic.LongAdder;
 
 /// Counters for the records, bytes and batches that a producer has delivered or failed to deliver.
@@ -18,10 +16,19 @@ final class ProducerStats {
 
     final LongAdder failedRecords = new LongAdder();
 
-    void recordDelivery(ProducerBatch<?> batch) {
-        deliveredRecords.add(batch.recordCount());
-        deliveredBytes.add(batch.sizeBytes());
+    /// Counts an acknowledged batch that was created at the `System.nanoTime()` value `createdNs`.
+    void recordDelivery(int recordCount, long sizeBytes, long createdNs) {
+        deliveredRecords.add(recordCount);
+        deliveredBytes.add(sizeBytes);
         deliveredBatches.increment();
-        deliveryNs.add(System.nanoTime() - batch.createdNs());
+        deliveryNs.add(System.nanoTime() - createdNs);
+    }
+
+    /// A producer whose metrics can be exported. Any thread can call these methods.
+    interface Source {
+        ProducerStats stats();
+
+        /// Returns the buffer memory held by unacknowledged records, in bytes.
+        long usedMemoryBytes();
     }
 }

@@ -21,6 +21,12 @@ final class ProtoConverter {
                 .build();
     }
 
+    static dev.weir.api.v1.IsolationLevel isolationLevel(IsolationLevel level) {
+        return level == IsolationLevel.READ_COMMITTED
+                ? dev.weir.api.v1.IsolationLevel.ISOLATION_LEVEL_READ_COMMITTED
+                : dev.weir.api.v1.IsolationLevel.ISOLATION_LEVEL_READ_UNCOMMITTED;
+    }
+
     static TopicRef topicRef(String name) {
         return TopicRef.newBuilder().setName(name).build();
     }

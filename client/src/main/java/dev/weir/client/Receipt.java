@@ -5,7 +5,7 @@ import java.util.List;
 
 /// The result of a successful send, like Kafka's `RecordMetadata`: the record's partition and
 /// offset, and how durably it is stored.
-public sealed interface Receipt permits Results.ReceiptImpl {
+public interface Receipt {
 
     /// Returns the topic name.
     String topic();

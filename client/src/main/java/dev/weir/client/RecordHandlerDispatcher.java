@@ -77,7 +77,7 @@ final class RecordHandlerDispatcher implements ProcessingProgress, AutoCloseable
         }
     }
 
-    private final Reader reader;
+    private final DefaultReader reader;
     private final RecordHandler handler;
     private final Duration drainTimeout;
     private final Semaphore permits;
@@ -91,7 +91,7 @@ final class RecordHandlerDispatcher implements ProcessingProgress, AutoCloseable
     /// @param concurrency the maximum number of concurrent handler calls
     /// @param drainTimeout how long to wait for running handler calls when partitions are revoked
     RecordHandlerDispatcher(
-            Reader reader, RecordHandler handler, int concurrency, Duration drainTimeout) {
+            DefaultReader reader, RecordHandler handler, int concurrency, Duration drainTimeout) {
         if (concurrency < 1) {
             throw new IllegalArgumentException(
                     "concurrency must be at least 1, but is " + concurrency);

@@ -362,7 +362,7 @@ final class SenderLoop {
                             : acknowledgement.baseOffset() + i;
             invokeCallback(
                     batch.callback(i),
-                    new Results.ReceiptImpl(
+                    new ReceiptImpl(
                             id.topic(),
                             id.partition(),
                             offset,
@@ -373,7 +373,7 @@ final class SenderLoop {
                             acknowledgement.logAppendTimeMs()),
                     null);
         }
-        stats.recordDelivery(batch);
+        stats.recordDelivery(batch.recordCount(), batch.sizeBytes(), batch.createdNs());
         if (expectsResponse) {
             flushBarrier.onBatchCompleted(batch.flushEpoch());
             bufferPool.deallocate(batch.buffer());

@@ -26,23 +26,23 @@ final class TransformPipeline implements ProcessingProgress, AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(TransformPipeline.class);
 
-    private final Consumer consumer;
+    private final DefaultConsumer consumer;
     private final TransformQueue queue;
-    private final Supplier<Transactions> newTransactions;
+    private final Supplier<DefaultTransactions> newTransactions;
     private final RetryBackoff backoff =
             RetryBackoff.forStreams(ThreadLocalRandom.current().nextLong());
 
     /// The offsets that this pipeline has committed for the assigned partitions.
     private final Map<TopicPartition, Long> committed = new HashMap<>();
 
-    private @Nullable Transactions transactions;
+    private @Nullable DefaultTransactions transactions;
 
     /// An error of the reader, which is thrown once the batches before it are committed.
     private @Nullable ClientException fetchFailure;
 
     /// @param newTransactions creates a [Transactions] with a new transactional id
     TransformPipeline(
-            Consumer consumer, TransformQueue queue, Supplier<Transactions> newTransactions) {
+            DefaultConsumer consumer, TransformQueue queue, Supplier<DefaultTransactions> newTransactions) {
         this.consumer = consumer;
         this.queue = queue;
         this.newTransactions = newTransactions;
@@ -51,7 +51,7 @@ final class TransformPipeline implements ProcessingProgress, AutoCloseable {
     /// Runs one step.
     ///
     /// @param deadlineNs how long to wait for the first batch, as a `System.nanoTime()` value
-    void runOnce(Reader reader, long deadlineNs) {
+    void runOnce(DefaultReader reader, long deadlineNs) {
         fetch(reader, deadlineNs);
         var results = queue.isEmpty() ? List.<TransformQueue.Result>of() : queue.runRound();
         boolean isCommitted = false;
@@ -94,7 +94,7 @@ final class TransformPipeline implements ProcessingProgress, AutoCloseable {
     }
 
     /// Queues the available batches, and waits for one if the queue is empty.
-    private void fetch(Reader reader, long deadlineNs) {
+    private void fetch(DefaultReader reader, long deadlineNs) {
         try {
             while (fetchFailure == null && !queue.isFull()) {
                 var batch = reader.nextBatch(queue.isEmpty() ? deadlineNs : System.nanoTime());

@@ -148,7 +148,7 @@ final class TransformQueue {
         var corruption = decoded.corruption();
         if (corruption != null) {
             queue.addFirst(
-                    new Results.FetchedBatchImpl(
+                    FetchedBatch.of(
                             batch.partition(), decoded.nextOffset(), batch.batch()));
             throw corruption;
         }

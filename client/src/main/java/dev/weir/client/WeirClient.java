@@ -4,6 +4,8 @@ package dev.weir.client;
 import io.grpc.ManagedChannel;
 
 import java.util.Optional;
+import java.util.ServiceConfigurationError;
+import java.util.function.BiFunction;
 import java.util.function.Function;
 
 /// The entry point of the Java client. It manages the connections to one cluster and creates
@@ -14,37 +16,14 @@ import java.util.function.Function;
 /// producer's pending records fail.
 ///
 /// Thread-safe.
-public final class WeirClient implements AutoCloseable {
-
-    private final ConnectionConfig config;
-    private final NodeConnections nodes;
-
-    /// The client of the readers and writers that copy one partition each.
-    private final RetryingRpcClient copyRpc;
-
-    private final AutoCloseable transport;
-    private final Function<NodeConnections, ProducerConnections> producerConnections;
-
-    WeirClient(
-            ConnectionConfig config,
-            Function<String, ManagedChannel> connect,
-            AutoCloseable transport,
-            Function<NodeConnections, ProducerConnections> producerConnections) {
-        this.config = config;
-        this.nodes = new NodeConnections(config, connect, ReachabilityProbe::isUnreachable);
-        this.copyRpc =
-                new RetryingRpcClient(
-                        nodes, config.requestTimeout(), new LeaderAddressCache(System::nanoTime));
-        this.transport = transport;
-        this.producerConnections = producerConnections;
-    }
+public interface WeirClient extends AutoCloseable {
 
     /// Creates a client. It does not contact the cluster until the first request.
     ///
     /// @throws dev.weir.client.tls.TlsException if the configured certificates cannot be read
     /// @throws ClientException.IncompatibleClasspath if a library is missing or too old
-    public static WeirClient connect(ConnectionConfig config) {
-        return ClasspathCheck.create(() -> connectWithNetty(config));
+    static WeirClient connect(ConnectionConfig config) {
+        return create(config, Optional.empty());
     }
 
     /// Creates a client whose gRPC channels the application supplies, for example to add
@@ -53,34 +32,28 @@ public final class WeirClient implements AutoCloseable {
     ///
     /// @param config the connection settings
     /// @param connect opens a channel to an address; the client caches the channel and closes it
-    public static WeirClient withChannelFactory(
+    static WeirClient withChannelFactory(
             ConnectionConfig config, Function<String, ManagedChannel> connect) {
-        return ClasspathCheck.create(
-                () -> new WeirClient(config, connect, () -> {}, ProducerConnections::shared));
+        return create(config, Optional.of(connect));
     }
 
     /// Creates a client with the default connection settings.
     ///
     /// @param bootstrapServers a comma-separated list of `HOST:PORT` addresses
     /// @throws IllegalArgumentException if the list is empty or an address is malformed
-    public static WeirClient connect(String bootstrapServers) {
+    static WeirClient connect(String bootstrapServers) {
         return connect(ConnectionConfig.of(bootstrapServers));
     }
 
     /// Creates a producer with its own sender thread and, unless the client uses
     /// [#withChannelFactory], its own connections. The caller must close it.
-    public Producer producer(ProducerConfig producerConfig) {
-        ClasspathCheck.requireCodec(producerConfig.compression());
-        return new Producer(producerConfig, config, producerConnections.apply(nodes), "");
-    }
+    Producer producer(ProducerConfig producerConfig);
 
     /// Starts an instance of a transactional application with the default settings, as
     /// [#transactions(TransactionConfig)] does.
     ///
     /// @param transactionalId see [TransactionConfig#transactionalId]
-    public Transactions transactions(String transactionalId) {
-        return transactions(TransactionConfig.of(transactionalId));
-    }
+    Transactions transactions(String transactionalId);
 
     /// Starts an instance of a transactional application. This fences earlier instances with the
     /// same transactional id, aborts their open transaction, and blocks until readers can see
@@ -88,96 +61,56 @@ public final class WeirClient implements AutoCloseable {
     ///
     /// @throws ClientException if the cluster rejects the start, or does not complete it within the
     ///   request timeout
-    public Transactions transactions(TransactionConfig transactionConfig) {
-        var transactions = newTransactions(transactionConfig);
-        try {
-            transactions.start();
-            return transactions;
-        } catch (RuntimeException e) {
-            transactions.close();
-            throw e;
-        }
-    }
-
-    private Transactions newTransactions(TransactionConfig transactionConfig) {
-        ClasspathCheck.requireCodec(transactionConfig.producer().compression());
-        return new Transactions(transactionConfig, config, producerConnections.apply(nodes));
-    }
+    Transactions transactions(TransactionConfig transactionConfig);
 
     /// Creates a reader with no assigned partitions. The caller must close it.
-    public Reader reader(ReaderConfig readerConfig) {
-        return new Reader(readerConfig, FetchErrorPolicy.UNASSIGN, config, nodes);
-    }
+    Reader reader(ReaderConfig readerConfig);
 
     /// Creates a consumer, which starts joining its group immediately. A background thread
     /// maintains the membership. The caller must close the consumer.
-    public Consumer consumer(ConsumerConfig consumerConfig) {
-        return consumer(consumerConfig, new ConsumerRebalanceListener() {});
-    }
+    Consumer consumer(ConsumerConfig consumerConfig);
 
     /// Like [#consumer(ConsumerConfig)], with a listener that is notified when partitions are
     /// assigned, revoked or lost.
-    public Consumer consumer(ConsumerConfig consumerConfig, ConsumerRebalanceListener listener) {
-        return new Consumer(consumerConfig, listener, config, nodes, this::newTransactions);
-    }
+    Consumer consumer(ConsumerConfig consumerConfig, ConsumerRebalanceListener listener);
 
     /// Creates a writer for batches that are copied from another log and keep their offsets. The
     /// caller must close it.
-    public OffsetPreservingWriter offsetPreservingWriter() {
-        return new OffsetPreservingWriter(nodes, config, nodes::anyAddress);
-    }
+    OffsetPreservingWriter offsetPreservingWriter();
 
     /// Like [#offsetPreservingWriter()], but connects to the leader of `partition`, so that batches
     /// for this partition need not be forwarded.
-    public OffsetPreservingWriter offsetPreservingWriter(TopicPartition partition) {
-        return new OffsetPreservingWriter(nodes, config, () -> copyRpc.routeToLeader(partition));
-    }
+    OffsetPreservingWriter offsetPreservingWriter(TopicPartition partition);
 
     /// Creates a reader for the stored batches of one partition. The caller must close it.
     ///
     /// @param topicId the topic's ID, as 32 hexadecimal digits
-    public StoredBatchReader storedBatchReader(TopicPartition partition, String topicId) {
-        return new StoredBatchReader(copyRpc, partition, topicId);
-    }
+    StoredBatchReader storedBatchReader(TopicPartition partition, String topicId);
 
     /// Returns an admin client. It shares this client's connections and does not need to be closed.
-    public Admin admin() {
-        return new Admin(config, nodes);
-    }
+    Admin admin();
 
     /// Returns the last error of a call, reader or consumer that is still retrying, to help
     /// diagnose a stalled client. A request without a response for over a second is also reported.
     /// Returns empty otherwise. For producers, use [Producer#lastFailure].
-    public Optional<ClientException> lastFailure() {
-        return nodes.pendingAttempts().anyFailure();
-    }
+    Optional<ClientException> lastFailure();
 
     /// Closes all connections, and any open producers without flushing them. Calls in progress
     /// fail.
     @Override
-    public void close() {
-        nodes.close();
-        try {
-            transport.close();
-        } catch (Exception e) {
-            throw new IllegalStateException("failed to close the client's transport", e);
-        }
-    }
+    void close();
 
-    private static WeirClient connectWithNetty(ConnectionConfig config) {
-        var security = NettyChannelFactory.securityOf(config);
-        var channels = new NettyChannelFactory(config, security, "weir-client-io");
+    /// The implementation depends on this package, so it is loaded by name. Unlike a service file,
+    /// a string literal is rewritten by default when a shaded jar relocates the client.
+    @SuppressWarnings("unchecked") // ClientFactory declares these type arguments.
+    private static WeirClient create(
+            ConnectionConfig config, Optional<Function<String, ManagedChannel>> connect) {
         try {
-            // An unused channel opens no connection, but it loads gRPC's transport and providers.
-            channels.open(ConnectionConfig.DEFAULT_BOOTSTRAP_SERVERS).shutdownNow();
-        } catch (RuntimeException | Error e) {
-            channels.close();
-            throw e;
+            var type = Class.forName("dev.weir.client.ClientFactory");
+            var factory = (BiFunction<ConnectionConfig, Optional<Function<String, ManagedChannel>>, WeirClient>) type.getConstructor().newInstance();
+            return factory.apply(config, connect);
+        } catch (ReflectiveOperationException | LinkageError | ServiceConfigurationError e) {
+            throw new ClientException.IncompatibleClasspath(e);
         }
-        return new WeirClient(
-                config,
-                channels::open,
-                channels,
-                nodes -> ProducerConnections.dedicated(config, security, nodes));
     }
 }

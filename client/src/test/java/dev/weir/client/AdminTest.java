@@ -68,11 +68,9 @@ class AdminTest {
                         Duration.ofMillis(500),
                         LeaderRouting.DIRECT);
         client =
-                new WeirClient(
+                WeirClient.withChannelFactory(
                         config,
-                        address -> InProcessChannelBuilder.forName(address).build(),
-                        () -> {},
-                        ProducerConnections::shared);
+                        address -> InProcessChannelBuilder.forName(address).build());
         admin = client.admin();
     }
 

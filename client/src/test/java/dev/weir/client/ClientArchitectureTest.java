@@ -7,8 +7,6 @@ import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyP
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 
-import static org.assertj.core.api.Assertions.assertThat;
-
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.domain.JavaModifier;
@@ -126,9 +124,14 @@ class ClientArchitectureTest {
                 .beRecords()
                 .because("a new component breaks constructor calls and record patterns")
                 .check(CLASSES);
-        assertThat(Results.class.getDeclaredClasses())
-                .isNotEmpty()
-                .allSatisfy(result -> assertThat(result.getInterfaces()).allMatch(Class::isSealed));
+        classes()
+                .that()
+                .areRecords()
+                .and()
+                .haveSimpleNameEndingWith("Impl")
+                .should()
+                .notBePublic()
+                .check(CLASSES);
     }
 
     private static boolean isPublic(JavaClass type) {

@@ -59,7 +59,7 @@ class ClientDocsTest {
     void everyAdminMethodAndBooleanIsDocumented(String type) {
         var source = read(Path.of("src/main/java/dev/weir/client", type + ".java"));
         var methods =
-                Pattern.compile("((?: {4}///.*\n)*) {4}public [^(]* (\\w+)\\(([^)]*)\\)")
+                Pattern.compile("((?: {4}///.*\n)*) {4}(?<=\n {4})\\w[^(]* (\\w+)\\(([^)]*)\\)")
                         .matcher(source)
                         .results()
                         .toList();

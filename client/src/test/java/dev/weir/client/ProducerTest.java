@@ -2,7 +2,6 @@
 package dev.weir.client;
 
 import static dev.weir.testkit.Await.await;
-
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -257,7 +256,7 @@ class ProducerTest {
                 ProducerConfig.DEFAULT
                         .withBufferMemoryBytes(limitBytes)
                         .withMaxBlock(Duration.ofMillis(150));
-        var producer = client.producer(config);
+        var producer = (DefaultProducer) client.producer(config);
         assertThatThrownBy(
                         () -> {
                             for (int i = 0; i < 10_000; i++) {

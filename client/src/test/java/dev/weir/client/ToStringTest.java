@@ -10,7 +10,6 @@ import org.junit.jupiter.api.Test;
 
 import java.nio.ByteBuffer;
 import java.util.List;
-import java.util.OptionalLong;
 
 /// Checks that the client's values are readable in a log, and reveal no contents or secrets.
 class ToStringTest {
@@ -46,9 +45,7 @@ class ToStringTest {
                         Partitioner.roundRobin(),
                         ConsumerConfig.of("billing", "orders"),
                         TransactionConfig.of("billing"),
-                        new TypedTopic<>("orders", Serde.STRING, Serde.BYTES),
-                        new Results.OffsetResetImpl(PARTITION, OptionalLong.empty(), 3, ""),
-                        new Results.ChunkImpl(ByteBuffer.allocate(4), 1, 0));
+                        new TypedTopic<>("orders", Serde.STRING, Serde.BYTES));
 
         assertThat(values)
                 .allSatisfy(

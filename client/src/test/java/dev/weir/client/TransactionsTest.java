@@ -2,7 +2,6 @@
 package dev.weir.client;
 
 import static dev.weir.testkit.Await.await;
-
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -37,14 +36,14 @@ class TransactionsTest {
     private final AtomicInteger attempts = new AtomicInteger();
     private FakeNode node;
     private WeirClient client;
-    private Transactions transactions;
+    private DefaultTransactions transactions;
 
     @BeforeEach
     void start() throws Exception {
         node = new FakeNode(group);
         node.createTopic("t", 1);
         client = WeirClient.connect(node.address());
-        transactions = client.transactions(CONFIG);
+        transactions = (DefaultTransactions) client.transactions(CONFIG);
     }
 
     @AfterEach
@@ -197,7 +196,7 @@ class TransactionsTest {
         var producer = CONFIG.producer().withDeliveryTimeout(Duration.ofMillis(50));
         var config = CONFIG.withProducer(producer).withRetryTimeout(Duration.ZERO);
 
-        try (var once = client.transactions(config)) {
+        try (var once = (DefaultTransactions) client.transactions(config)) {
             assertThatThrownBy(() -> once.run(this::sendAttempt))
                     .hasMessageContaining("was aborted")
                     .hasCauseInstanceOf(ClientException.DeliveryTimeout.class);
