@@ -1,6 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.client;
 
+import dev.weir.client.internal.stats.ConsumerStats;
+import dev.weir.client.internal.stats.ProducerStats;
+import dev.weir.client.internal.stats.TransactionStats;
+
 import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.FunctionTimer;
 import io.micrometer.core.instrument.Gauge;

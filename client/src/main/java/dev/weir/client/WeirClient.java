@@ -106,7 +106,7 @@ public interface WeirClient extends AutoCloseable {
     private static WeirClient create(
             ConnectionConfig config, Optional<Function<String, ManagedChannel>> connect) {
         try {
-            var type = Class.forName("dev.weir.client.ClientFactory");
+            var type = Class.forName("dev.weir.client.internal.ClientFactory");
             var factory = (BiFunction<ConnectionConfig, Optional<Function<String, ManagedChannel>>, WeirClient>) type.getConstructor().newInstance();
             return factory.apply(config, connect);
         } catch (ReflectiveOperationException | LinkageError | ServiceConfigurationError e) {

@@ -12,12 +12,11 @@
 /// Failures are reported as [ClientException].
 ///
 /// [Admin] returns the protobuf messages of the gRPC API. Other results, such as [Receipt], are
-/// sealed interfaces that may gain methods in any release. Both are compared by value.
+/// interfaces that may gain methods in any release. Both are compared by value.
 ///
-/// This package contains the threads, clocks, channels and streams, and [dev.weir.client.core]
-/// contains the I/O-free logic that they drive. A producer's sending state is confined to its
-/// sender thread and a reader's state to the polling thread. A consumer's group membership is
-/// guarded by a monitor. The package must not depend on any server module.
+/// This package contains only the API. The implementation is in `dev.weir.client.internal`, which
+/// applications must not use. The interfaces that the client returns may gain methods in any
+/// release, so implement them only in tests.
 @NullMarked
 package dev.weir.client;
 

@@ -3,6 +3,9 @@ package dev.weir.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.weir.client.internal.consumer.RecordHandlerDispatcher;
+import dev.weir.client.internal.reader.DefaultReader;
+
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;

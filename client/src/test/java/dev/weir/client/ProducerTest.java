@@ -9,6 +9,7 @@ import com.google.protobuf.Any;
 import com.google.rpc.ErrorInfo;
 
 import dev.weir.client.FakeNode.Reaction;
+import dev.weir.client.internal.producer.DefaultProducer;
 import dev.weir.record.Compression;
 import dev.weir.record.Murmur2;
 

@@ -7,8 +7,8 @@
 ///
 /// The state machines take an event and the current time, and return effects for the caller (the
 /// shell) to perform. They do no I/O and have no clocks, threads, locks or unseeded randomness, and
-/// they are not thread-safe. [dev.weir.client] is the production shell, and the simulator is
-/// another.
+/// they are not thread-safe. The client's producer, reader and consumer are the production shells,
+/// and the simulator is another.
 @NullMarked
 package dev.weir.client.core;
 

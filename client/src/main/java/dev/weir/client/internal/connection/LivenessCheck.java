@@ -1,0 +1,47 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.client.internal.connection;
+
+import dev.weir.client.net.TransferProgress;
+
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
+
+/// Decides whether the failure of one short call shows that its node is unresponsive.
+///
+/// Silence just before the deadline is not sufficient evidence. The response may be queued behind a
+/// large message while the link stalls or this process is paused, for example by garbage
+/// collection. The node therefore counts as alive if message data arrived at any time during the
+/// call. Pings and stream resets do not count, because a node sends them even if it cannot serve
+/// requests.
+///
+/// Created when the call starts. [#onFailure] may be called once, on any thread.
+public final class LivenessCheck {
+
+    /// The time that the network thread gets to read pending data. After a pause of this process,
+    /// expired deadlines can fire before that data is read.
+    private static final long READ_GRACE_MS = 100;
+
+    private final TransferProgress progress;
+    private final Predicate<Throwable> isSilentTimeout;
+
+    /// @param progress counts from the start of the call
+    /// @param isSilentTimeout tests whether a failure is a timeout on a connection that is silent
+    ///   now
+    LivenessCheck(TransferProgress progress, Predicate<Throwable> isSilentTimeout) {
+        this.progress = progress;
+        this.isSilentTimeout = isSilentTimeout;
+    }
+
+    /// Runs exactly one of the actions, either immediately or 100 ms later on another thread. They
+    /// must not block.
+    public void onFailure(Throwable failure, Runnable ifAlive, Runnable ifUnresponsive) {
+        if (!isSilentTimeout.test(failure)) {
+            ifAlive.run();
+            return;
+        }
+        // Not the common pool, whose threads the application may occupy.
+        CompletableFuture.delayedExecutor(READ_GRACE_MS, TimeUnit.MILLISECONDS, Runnable::run)
+                .execute(() -> (progress.hasAdvanced() ? ifAlive : ifUnresponsive).run());
+    }
+}
