@@ -2,10 +2,13 @@
 package dev.weir.client;
 
 import static com.tngtech.archunit.base.DescribedPredicate.describe;
+import static com.tngtech.archunit.base.DescribedPredicate.not;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.equivalentTo;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
+import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
+import static org.assertj.core.api.Assertions.assertThat;
 
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
@@ -24,14 +27,40 @@ class ClientArchitectureTest {
                     .importPackages("dev.weir.client");
 
     @Test
+    void topPackageHoldsOnlyPublicTypes() {
+        classes().that().resideInAPackage("dev.weir.client").and().areTopLevelClasses().and().doNotHaveSimpleName("package-info").should().bePublic().check(CLASSES);
+    }
+
+    @Test
+    void apiDoesNotDependOnTheImplementation() {
+        noClasses().that().resideInAnyPackage("dev.weir.client", "..client.net", "..client.tls").should()
+                .dependOnClassesThat(resideInAnyPackage("..client.internal..").and(not(resideInAnyPackage("..internal.stats")))).check(CLASSES);
+    }
+
+    @Test
+    void apiSignaturesHaveNoTypesOfSubpackages() {
+        var types = CLASSES.stream().filter(type -> type.getPackageName().equals("dev.weir.client") && isPublic(type))
+                .flatMap(type -> type.getMembers().stream())
+                .filter(member -> member.getModifiers().contains(JavaModifier.PUBLIC))
+                .flatMap(member -> member.getAllInvolvedRawTypes().stream());
+
+        assertThat(types).isNotEmpty().noneMatch(type -> type.getPackageName().startsWith("dev.weir.client."));
+    }
+
+    @Test
+    void packagesHaveNoCycles() {
+        slices().matching("dev.weir.(**)").should().beFreeOfCycles().check(CLASSES);
+    }
+
+    @Test
     void coreHasNoIoClockOrThreadDependencies() {
         classes()
                 .that()
-                .resideInAPackage("dev.weir.client.core")
+                .resideInAPackage("dev.weir.client..core")
                 .should()
                 .onlyDependOnClassesThat(
                         resideInAnyPackage(
-                                        "dev.weir.client.core",
+                                        "dev.weir.client..core",
                                         "dev.weir.record",
                                         "java.lang..",
                                         "java.nio",
@@ -44,7 +73,7 @@ class ClientArchitectureTest {
                 .check(CLASSES);
         noClasses()
                 .that()
-                .resideInAPackage("dev.weir.client.core")
+                .resideInAPackage("dev.weir.client..core")
                 .should()
                 .dependOnClassesThat()
                 .haveFullyQualifiedName("java.util.Random")
