@@ -364,8 +364,7 @@ public interface Admin {
     /// @return the offset of the next record to read, for each partition that has one
     /// @throws ClientException.Rejected with `UNSTABLE_OFFSET_COMMIT` if a transaction with an
     ///   offset for one of the partitions stays open
-    FetchOffsetsResponse listGroupOffsets(
-            String group, Collection<TopicPartition> partitions);
+    FetchOffsetsResponse listGroupOffsets(String group, Collection<TopicPartition> partitions);
 
     /// Deletes a consumer group and its committed offsets.
     ///
@@ -378,8 +377,7 @@ public interface Admin {
     /// @param offsets the offset of the next record to read in each partition
     /// @throws ClientException.Rejected with `GROUP_NOT_EMPTY` if a member owns one of the
     ///   partitions
-    CommitOffsetsResponse alterGroupOffsets(
-            String group, Map<TopicPartition, Long> offsets);
+    CommitOffsetsResponse alterGroupOffsets(String group, Map<TopicPartition, Long> offsets);
 
     /// Atomically sets a consumer group's committed offsets, with application-defined metadata.
     /// Creates the group if it does not exist.
@@ -397,8 +395,7 @@ public interface Admin {
     ///
     /// @throws ClientException.Rejected with `GROUP_NOT_EMPTY` if a member owns one of the
     ///   partitions
-    CommitOffsetsResponse deleteGroupOffsets(
-            String group, Collection<TopicPartition> partitions);
+    CommitOffsetsResponse deleteGroupOffsets(String group, Collection<TopicPartition> partitions);
 
     /// Resets a consumer group's committed offsets to a position. Creates the group if it does not
     /// exist.

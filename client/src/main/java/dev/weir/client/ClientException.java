@@ -77,15 +77,15 @@ public abstract sealed class ClientException extends RuntimeException {
                     } else if (detail.is(RetryInfo.class)) {
                         var delay = detail.unpack(RetryInfo.class).getRetryDelay();
                         retryDelay =
-                                Optional.of(Duration.ofSeconds(delay.getSeconds(), delay.getNanos()));
+                                Optional.of(
+                                        Duration.ofSeconds(delay.getSeconds(), delay.getNanos()));
                     }
                 }
             } catch (InvalidProtocolBufferException e) {
                 // Ignore an unreadable detail. The code and message are sufficient.
                 metadata = Map.of();
             }
-            return new Rejected(
-                    code, reason, status.getMessage(), metadata, retryDelay);
+            return new Rejected(code, reason, status.getMessage(), metadata, retryDelay);
         }
 
         /// Returns the gRPC status code.

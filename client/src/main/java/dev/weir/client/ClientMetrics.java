@@ -125,7 +125,9 @@ public final class ClientMetrics {
 
     private static <T> T source(Object instance, Class<T> type) {
         if (!type.isInstance(instance)) {
-            throw new IllegalArgumentException(instance.getClass().getName() + " has no metrics: pass the object that WeirClient returned");
+            throw new IllegalArgumentException(
+                    instance.getClass().getName()
+                            + " has no metrics: pass the object that WeirClient returned");
         }
         return type.cast(instance);
     }

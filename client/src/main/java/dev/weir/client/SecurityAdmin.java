@@ -46,8 +46,7 @@ public interface SecurityAdmin {
     ///
     /// @throws ClientException.Rejected with `ACL_DENIED` if `name` is another user or
     ///   `currentPassword` is wrong
-    SetPasswordResponse changeOwnPassword(
-            String name, String currentPassword, String newPassword);
+    SetPasswordResponse changeOwnPassword(String name, String currentPassword, String newPassword);
 
     /// Deletes a user's password. Its ACLs and quotas remain.
     ///

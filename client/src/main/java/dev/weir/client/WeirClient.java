@@ -107,7 +107,12 @@ public interface WeirClient extends AutoCloseable {
             ConnectionConfig config, Optional<Function<String, ManagedChannel>> connect) {
         try {
             var type = Class.forName("dev.weir.client.internal.ClientFactory");
-            var factory = (BiFunction<ConnectionConfig, Optional<Function<String, ManagedChannel>>, WeirClient>) type.getConstructor().newInstance();
+            var factory =
+                    (BiFunction<
+                                    ConnectionConfig,
+                                    Optional<Function<String, ManagedChannel>>,
+                                    WeirClient>)
+                            type.getConstructor().newInstance();
             return factory.apply(config, connect);
         } catch (ReflectiveOperationException | LinkageError | ServiceConfigurationError e) {
             throw new ClientException.IncompatibleClasspath(e);

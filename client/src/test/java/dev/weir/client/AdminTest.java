@@ -69,8 +69,7 @@ class AdminTest {
                         LeaderRouting.DIRECT);
         client =
                 WeirClient.withChannelFactory(
-                        config,
-                        address -> InProcessChannelBuilder.forName(address).build());
+                        config, address -> InProcessChannelBuilder.forName(address).build());
         admin = client.admin();
     }
 

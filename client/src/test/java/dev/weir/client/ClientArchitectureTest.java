@@ -8,6 +8,7 @@ import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyP
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.tngtech.archunit.core.domain.JavaClass;
@@ -28,23 +29,45 @@ class ClientArchitectureTest {
 
     @Test
     void topPackageHoldsOnlyPublicTypes() {
-        classes().that().resideInAPackage("dev.weir.client").and().areTopLevelClasses().and().doNotHaveSimpleName("package-info").should().bePublic().check(CLASSES);
+        classes()
+                .that()
+                .resideInAPackage("dev.weir.client")
+                .and()
+                .areTopLevelClasses()
+                .and()
+                .doNotHaveSimpleName("package-info")
+                .should()
+                .bePublic()
+                .check(CLASSES);
     }
 
     @Test
     void apiDoesNotDependOnTheImplementation() {
-        noClasses().that().resideInAnyPackage("dev.weir.client", "..client.net", "..client.tls").should()
-                .dependOnClassesThat(resideInAnyPackage("..client.internal..").and(not(resideInAnyPackage("..internal.stats")))).check(CLASSES);
+        noClasses()
+                .that()
+                .resideInAnyPackage("dev.weir.client", "..client.net", "..client.tls")
+                .should()
+                .dependOnClassesThat(
+                        resideInAnyPackage("..client.internal..")
+                                .and(not(resideInAnyPackage("..internal.stats"))))
+                .check(CLASSES);
     }
 
     @Test
     void apiSignaturesHaveNoTypesOfSubpackages() {
-        var types = CLASSES.stream().filter(type -> type.getPackageName().equals("dev.weir.client") && isPublic(type))
-                .flatMap(type -> type.getMembers().stream())
-                .filter(member -> member.getModifiers().contains(JavaModifier.PUBLIC))
-                .flatMap(member -> member.getAllInvolvedRawTypes().stream());
+        var types =
+                CLASSES.stream()
+                        .filter(
+                                type ->
+                                        type.getPackageName().equals("dev.weir.client")
+                                                && isPublic(type))
+                        .flatMap(type -> type.getMembers().stream())
+                        .filter(member -> member.getModifiers().contains(JavaModifier.PUBLIC))
+                        .flatMap(member -> member.getAllInvolvedRawTypes().stream());
 
-        assertThat(types).isNotEmpty().noneMatch(type -> type.getPackageName().startsWith("dev.weir.client."));
+        assertThat(types)
+                .isNotEmpty()
+                .noneMatch(type -> type.getPackageName().startsWith("dev.weir.client."));
     }
 
     @Test

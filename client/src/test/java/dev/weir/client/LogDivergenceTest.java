@@ -63,7 +63,8 @@ class LogDivergenceTest {
         assertThat(List.of(next(), next())).containsExactly(0L, 1L);
         var gate = new Semaphore(0);
         try (var lanes =
-                new RecordHandlerDispatcher((DefaultReader) reader, _ -> gate.acquireUninterruptibly(), 1, LONG)) {
+                new RecordHandlerDispatcher(
+                        (DefaultReader) reader, _ -> gate.acquireUninterruptibly(), 1, LONG)) {
             try {
                 lanes.add(reader.pollBatch(LONG).orElseThrow());
                 changeLeader(1);

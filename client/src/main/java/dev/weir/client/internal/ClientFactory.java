@@ -15,17 +15,21 @@ import java.util.function.Function;
 
 /// Creates a client with its transport. [WeirClient] loads this class by name and calls it through
 /// a JDK interface, so that the API needs no type for the purpose. Thread-safe.
-public final class ClientFactory implements BiFunction<ConnectionConfig, Optional<Function<String, ManagedChannel>>, WeirClient> {
+public final class ClientFactory
+        implements BiFunction<
+                ConnectionConfig, Optional<Function<String, ManagedChannel>>, WeirClient> {
 
     /// Creates a client.
     ///
     /// @param connect the application's channel factory, or empty to use Netty
     /// @throws LinkageError if a library is missing or too old
     @Override
-    public WeirClient apply(ConnectionConfig config, Optional<Function<String, ManagedChannel>> connect) {
+    public WeirClient apply(
+            ConnectionConfig config, Optional<Function<String, ManagedChannel>> connect) {
         ClasspathCheck.loadLibraries();
         return connect.isPresent()
-                ? new DefaultWeirClient(config, connect.get(), () -> {}, ProducerConnections::shared)
+                ? new DefaultWeirClient(
+                        config, connect.get(), () -> {}, ProducerConnections::shared)
                 : connectWithNetty(config);
     }
 

@@ -114,7 +114,8 @@ final class DefaultWeirClient implements WeirClient {
 
     @Override
     public OffsetPreservingWriter offsetPreservingWriter(TopicPartition partition) {
-        return new DefaultOffsetPreservingWriter(nodes, config, () -> copyRpc.routeToLeader(partition));
+        return new DefaultOffsetPreservingWriter(
+                nodes, config, () -> copyRpc.routeToLeader(partition));
     }
 
     @Override

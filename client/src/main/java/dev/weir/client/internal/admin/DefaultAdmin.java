@@ -547,7 +547,10 @@ public final class DefaultAdmin implements Admin {
     public FetchOffsetsResponse listGroupOffsets(
             String group, Collection<TopicPartition> partitions) {
         var request = FetchOffsetsRequest.newBuilder().setGroup(group);
-        partitions.stream().distinct().map(DefaultAdmin::partitionRef).forEach(request::addPartitions);
+        partitions.stream()
+                .distinct()
+                .map(DefaultAdmin::partitionRef)
+                .forEach(request::addPartitions);
         return queryGroups(stub -> stub.fetchOffsets(request.build()));
     }
 

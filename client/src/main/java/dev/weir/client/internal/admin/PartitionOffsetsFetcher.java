@@ -58,7 +58,8 @@ final class PartitionOffsetsFetcher {
                         .setTopic(ProtoConverter.topicRef(topic.getName()))
                         .setPartition(partition.getPartition())
                         .setPosition(StartPosition.newBuilder().setLatest(true))
-                        .setIsolationLevel(ProtoConverter.isolationLevel(IsolationLevel.READ_UNCOMMITTED))
+                        .setIsolationLevel(
+                                ProtoConverter.isolationLevel(IsolationLevel.READ_UNCOMMITTED))
                         .build();
         var address = nodes.route(partition.getLeaderAddress());
         return FetchServiceGrpc.newFutureStub(nodes.channel(address))

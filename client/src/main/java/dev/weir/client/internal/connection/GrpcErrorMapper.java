@@ -20,7 +20,6 @@ import java.util.OptionalLong;
 /// Converts gRPC errors to [ClientException]s and classifies them, for example as retriable.
 public final class GrpcErrorMapper {
 
-
     private GrpcErrorMapper() {}
 
     /// Converts an exception that a stub has thrown or a stream observer has received.

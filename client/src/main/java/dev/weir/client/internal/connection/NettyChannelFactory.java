@@ -46,7 +46,8 @@ public final class NettyChannelFactory implements AutoCloseable {
 
     /// @param security the result of [#securityOf]
     /// @param threadName the name of the event loop thread
-    public NettyChannelFactory(ConnectionConfig config, ChannelCredentials security, String threadName) {
+    public NettyChannelFactory(
+            ConnectionConfig config, ChannelCredentials security, String threadName) {
         this.security = security;
         this.config = config;
         boolean isEpoll = Epoll.isAvailable();

@@ -52,7 +52,9 @@ final class TransformPipeline implements ProcessingProgress, AutoCloseable {
 
     /// @param newTransactions creates a [Transactions] with a new transactional id
     TransformPipeline(
-            DefaultConsumer consumer, TransformQueue queue, Supplier<DefaultTransactions> newTransactions) {
+            DefaultConsumer consumer,
+            TransformQueue queue,
+            Supplier<DefaultTransactions> newTransactions) {
         this.consumer = consumer;
         this.queue = queue;
         this.newTransactions = newTransactions;

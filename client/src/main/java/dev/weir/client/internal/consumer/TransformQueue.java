@@ -154,9 +154,7 @@ final class TransformQueue {
         queue.removeFirst();
         var corruption = decoded.corruption();
         if (corruption != null) {
-            queue.addFirst(
-                    FetchedBatch.of(
-                            batch.partition(), decoded.nextOffset(), batch.batch()));
+            queue.addFirst(FetchedBatch.of(batch.partition(), decoded.nextOffset(), batch.batch()));
             throw corruption;
         }
         queuedBytes.addAndGet(-batch.batch().sizeBytes());

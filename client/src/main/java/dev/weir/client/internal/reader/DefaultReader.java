@@ -353,13 +353,11 @@ public final class DefaultReader implements Reader {
                 long fromOffset = assignment.cursor.position().orElse(batch.baseOffset());
                 switch (assignment.cursor.onBatch(batch)) {
                     case DELIVER -> {
-                        return FetchedBatch.of(
-                                assignment.partition, fromOffset, batch);
+                        return FetchedBatch.of(assignment.partition, fromOffset, batch);
                     }
                     case DELIVER_OFFSETS -> {
                         var empty = RecordBatch.at(RecordBatchFilter.placeholderFor(batch), 0);
-                        return FetchedBatch.of(
-                                assignment.partition, fromOffset, empty);
+                        return FetchedBatch.of(assignment.partition, fromOffset, empty);
                     }
                     case SKIP -> {}
                     case CORRUPT ->

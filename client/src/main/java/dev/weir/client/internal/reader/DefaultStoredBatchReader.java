@@ -35,7 +35,8 @@ public final class DefaultStoredBatchReader implements StoredBatchReader {
     private BlockingQueue<FetchStreamCall.Event> events = new LinkedBlockingQueue<>();
     private @Nullable FetchStreamCall call;
 
-    public DefaultStoredBatchReader(RetryingRpcClient rpc, TopicPartition partition, String topicId) {
+    public DefaultStoredBatchReader(
+            RetryingRpcClient rpc, TopicPartition partition, String topicId) {
         this.nodes = rpc.nodes();
         this.rpc = rpc;
         this.partition = partition;

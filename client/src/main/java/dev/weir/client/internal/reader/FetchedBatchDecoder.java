@@ -51,8 +51,7 @@ public final class FetchedBatchDecoder {
                 var record = reader.next();
                 if (record.offset() >= fetched.fromOffset()) {
                     records.add(
-                            ConsumerRecord.of(
-                                    fetched.partition(), batch.leaderEpoch(), record));
+                            ConsumerRecord.of(fetched.partition(), batch.leaderEpoch(), record));
                     nextOffset = record.offset() + 1;
                 }
             }

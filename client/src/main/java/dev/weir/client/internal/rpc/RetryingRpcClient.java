@@ -74,13 +74,15 @@ public final class RetryingRpcClient {
     }
 
     /// Like [#query(Function)], with a stub that has the deadline of one attempt.
-    public <S extends AbstractStub<S>, T> T query(Function<Channel, S> newStub, Function<S, T> call) {
+    public <S extends AbstractStub<S>, T> T query(
+            Function<Channel, S> newStub, Function<S, T> call) {
         return query(channel -> call.apply(withAttemptDeadline(newStub.apply(channel))));
     }
 
     /// Finds a responsive node and sends a mutation to it. Retries only after an error response
     /// that guarantees that nothing was changed.
-    public <S extends AbstractStub<S>, T> T mutate(Function<Channel, S> newStub, Function<S, T> call) {
+    public <S extends AbstractStub<S>, T> T mutate(
+            Function<Channel, S> newStub, Function<S, T> call) {
         return mutate(newStub, call, false);
     }
 

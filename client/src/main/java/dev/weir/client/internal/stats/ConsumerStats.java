@@ -5,8 +5,8 @@ import dev.weir.record.RecordBatch;
 
 import java.util.concurrent.atomic.LongAdder;
 
-/// The counters and gauges behind a consumer's metrics. The polling thread updates the counters
-/// for each batch and the gauges once per second. Any thread can read them.
+/// The counters and gauges behind a consumer's metrics. The polling thread updates the counters for
+/// each batch and the gauges once per second. Any thread can read them.
 public final class ConsumerStats {
 
     public final LongAdder readRecords = new LongAdder();

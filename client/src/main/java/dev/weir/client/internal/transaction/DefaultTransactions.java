@@ -55,7 +55,8 @@ public final class DefaultTransactions implements Transactions, TransactionStats
         // Registered before the producer's listener, which would wait for the open stream.
         this.removeCloseListener = connections.client().addCloseListener(session::close);
         this.producer =
-                new DefaultProducer(config.producer(), connection, connections, config.transactionalId());
+                new DefaultProducer(
+                        config.producer(), connection, connections, config.transactionalId());
     }
 
     @Override

@@ -14,6 +14,10 @@ class OffsetResetImplTest {
 
     @Test
     void toStringShowsNoImplementationClass() {
-        assertThat(new OffsetResetImpl(new TopicPartition("orders", 2), OptionalLong.empty(), 3, "")).hasToString("OffsetReset[partition=orders-2, oldOffset=none, newOffset=3, owner=]");
+        assertThat(
+                        new OffsetResetImpl(
+                                new TopicPartition("orders", 2), OptionalLong.empty(), 3, ""))
+                .hasToString(
+                        "OffsetReset[partition=orders-2, oldOffset=none, newOffset=3, owner=]");
     }
 }

@@ -12,6 +12,7 @@ class ChunkImplTest {
 
     @Test
     void toStringShowsNoImplementationClass() {
-        assertThat(new ChunkImpl(ByteBuffer.allocate(4), 1, 0)).hasToString("Chunk[batches=4 bytes, lastStableOffset=1, leaderEpoch=0]");
+        assertThat(new ChunkImpl(ByteBuffer.allocate(4), 1, 0))
+                .hasToString("Chunk[batches=4 bytes, lastStableOffset=1, leaderEpoch=0]");
     }
 }
