@@ -565,7 +565,14 @@ public final class LogDirectory implements AutoCloseable {
             LogRebuilder.RemoteReader remote,
             LogConfig logConfig) {
         var staging = files(partition).withDirectory(deletedPath(partition));
-        var rebuild = new LogRebuilder(staging, plan, local, remote, logConfig);
+        var rebuild =
+                new LogRebuilder(
+                        staging,
+                        plan,
+                        local,
+                        remote,
+                        logConfig.segmentBytes(),
+                        logConfig.indexIntervalBytes());
         try {
             rebuild.stage();
             return rebuild;

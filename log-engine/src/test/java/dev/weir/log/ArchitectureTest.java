@@ -13,8 +13,8 @@ import org.junit.jupiter.api.Test;
 /// Enforces the dependency rules of the log engine and its packages with ArchUnit.
 class ArchitectureTest {
 
-    /// The module's public package. Every other package may use its dependency-free value types.
-    private static final String VALUES = "dev.weir.log";
+    /// The package of `LogException`, which every other package may use.
+    private static final String ERRORS = "dev.weir.log.error";
 
     private static final JavaClasses CLASSES =
             new ClassFileImporter()
@@ -116,7 +116,7 @@ class ArchitectureTest {
     void subpackagesDoNotDependOnPartitionLog() {
         noClasses()
                 .that()
-                .resideOutsideOfPackage(VALUES)
+                .resideOutsideOfPackage("dev.weir.log")
                 .should()
                 .dependOnClassesThat()
                 .haveSimpleNameStartingWith("PartitionLog")
@@ -129,7 +129,7 @@ class ArchitectureTest {
     private static void assertOnlyDependsOn(String one, String... others) {
         var allowed = new String[others.length + 3];
         allowed[0] = one;
-        allowed[1] = VALUES;
+        allowed[1] = ERRORS;
         allowed[2] = "dev.weir.common";
         System.arraycopy(others, 0, allowed, 3, others.length);
         classes()

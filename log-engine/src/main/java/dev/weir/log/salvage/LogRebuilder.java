@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.log.salvage;
 
-import dev.weir.log.LogConfig;
 import dev.weir.log.LogException;
 import dev.weir.log.compaction.CompactionCheckpoint;
 import dev.weir.log.producer.ProducerStates;
@@ -58,7 +57,8 @@ public final class LogRebuilder {
     private final SalvagePlan plan;
     private final Map<String, SalvageableLog> local = new HashMap<>();
     private final RemoteReader remote;
-    private final LogConfig config;
+    private final int segmentBytes;
+    private final int indexIntervalBytes;
     private final List<ReusedSegment> reusedSegments = new ArrayList<>();
     private final TransactionOutcomes outcomes = new TransactionOutcomes();
     private @Nullable SealedSegmentWriter writer;
@@ -67,16 +67,20 @@ public final class LogRebuilder {
 
     /// @param staging a directory that does not exist yet
     /// @param local the scans of this node that the plan was computed from
+    /// @param segmentBytes the size limit of a new segment, unless it has only one batch
+    /// @param indexIntervalBytes the distance between the index entries of a new segment
     public LogRebuilder(
             PartitionFiles staging,
             SalvagePlan plan,
             List<SalvageableLog> local,
             RemoteReader remote,
-            LogConfig config) {
+            int segmentBytes,
+            int indexIntervalBytes) {
         this.staging = staging;
         this.plan = plan;
         this.remote = remote;
-        this.config = config;
+        this.segmentBytes = segmentBytes;
+        this.indexIntervalBytes = indexIntervalBytes;
         this.nextOffset = plan.startOffset();
         local.forEach(log -> this.local.put(log.summary().directory(), log));
     }
@@ -254,12 +258,11 @@ public final class LogRebuilder {
     }
 
     private void add(RecordBatch batch) {
-        if (writer != null
-                && writer.sizeBytes() + (long) batch.sizeBytes() > config.segmentBytes()) {
+        if (writer != null && writer.sizeBytes() + (long) batch.sizeBytes() > segmentBytes) {
             finishSegment();
         }
         if (writer == null) {
-            writer = new SealedSegmentWriter(staging, nextOffset, config.indexIntervalBytes());
+            writer = new SealedSegmentWriter(staging, nextOffset, indexIntervalBytes);
         }
         writer.add(batch);
         nextOffset = batch.nextOffset();
