@@ -60,11 +60,6 @@ public final class SalvageService {
     /// How long the controller may take to react to replicas that were taken offline.
     private static final long RESIGNATION_TIMEOUT_MS = 30_000;
 
-    /// The result or preview of a salvage.
-    ///
-    /// @param unavailableNodes the replicas that could not be scanned, ascending
-    public record Result(SalvagePlan plan, List<Integer> unavailableNodes) {}
-
     private final MetadataSource metadata;
     private final AccessControl access;
     private final CommandSubmitter submitter;
@@ -93,7 +88,7 @@ public final class SalvageService {
     ///
     /// @param ignoreUnavailable whether to execute even if a replica could not be scanned
     /// @return a stage that fails with an [ApiException], which this method may also throw directly
-    public CompletionStage<Result> salvage(
+    public CompletionStage<SalvageOutcome> salvage(
             RequestedPartition key,
             boolean execute,
             boolean ignoreUnavailable,
@@ -173,7 +168,7 @@ public final class SalvageService {
                             });
         }
 
-        CompletableFuture<Result> plan(PartitionState state) {
+        CompletableFuture<SalvageOutcome> plan(PartitionState state) {
             var scans = new TreeMap<Integer, CompletableFuture<Optional<ReplicaSalvage.Scan>>>();
             for (int node : state.replicas()) {
                 scans.put(
@@ -186,7 +181,7 @@ public final class SalvageService {
                     .thenApply(_ -> SalvageService.plan(name, state, scans));
         }
 
-        Result requireAvailable(Result result) {
+        SalvageOutcome requireAvailable(SalvageOutcome result) {
             if (!ignoreUnavailable && !result.unavailableNodes().isEmpty()) {
                 throw failure(
                         name,
@@ -253,7 +248,7 @@ public final class SalvageService {
                     .thenCompose(next -> awaitNoLeader(next, deadlineMs));
         }
 
-        CompletableFuture<Result> execute(PartitionState state) {
+        CompletableFuture<SalvageOutcome> execute(PartitionState state) {
             return plan(state)
                     .thenApply(this::requireAvailable)
                     .thenCompose(result -> execute(result.plan(), state).thenApply(_ -> result));
@@ -391,7 +386,7 @@ public final class SalvageService {
                         });
     }
 
-    private static Result plan(
+    private static SalvageOutcome plan(
             String name,
             PartitionState state,
             Map<Integer, CompletableFuture<Optional<ReplicaSalvage.Scan>>> scans) {
@@ -415,7 +410,7 @@ public final class SalvageService {
                 "no available replica has lost files; 'weir explain partition' shows why it has no"
                         + " leader";
         var plan = SalvagePlan.of(sources).orElseThrow(() -> failure(name, cause));
-        return new Result(plan, unavailable);
+        return new SalvageOutcome(plan, unavailable);
     }
 
     private static String message(Throwable failure) {

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.fetch;
 
-import dev.weir.broker.error.ApiError;
 import dev.weir.broker.error.ApiException;
 import dev.weir.broker.fetch.wire.ReadCodec;
 import dev.weir.broker.fetch.wire.SearchCodec;
@@ -253,11 +252,5 @@ public final class FetchService {
 
     private static RequestContext withTimeout(RequestContext caller, long waitMs) {
         return caller.withTimeout(Clock.SYSTEM.monotonicMs(), ApiLimits.ACK_TIMEOUT_MS + waitMs);
-    }
-
-    static void requireNonNegative(String field, int value) {
-        if (value < 0) {
-            throw new ApiException(ApiError.badField(field, "must be 0 or more, not " + value));
-        }
     }
 }

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.fetch;
 
+import dev.weir.broker.error.ApiError;
+import dev.weir.broker.error.ApiException;
 import dev.weir.broker.routing.ReadStartPosition;
 import dev.weir.record.Record;
 import dev.weir.replica.core.IsolationLevel;
@@ -26,8 +28,14 @@ public record ReadQuery(
 
     /// @throws ApiException `INVALID_REQUEST` if a limit is negative
     public ReadQuery {
-        FetchService.requireNonNegative("max_records", maxRecords);
-        FetchService.requireNonNegative("max_bytes", maxBytes);
-        FetchService.requireNonNegative("max_wait_ms", maxWaitMs);
+        requireNonNegative("max_records", maxRecords);
+        requireNonNegative("max_bytes", maxBytes);
+        requireNonNegative("max_wait_ms", maxWaitMs);
+    }
+
+    static void requireNonNegative(String field, int value) {
+        if (value < 0) {
+            throw new ApiException(ApiError.badField(field, "must be 0 or more, not " + value));
+        }
     }
 }

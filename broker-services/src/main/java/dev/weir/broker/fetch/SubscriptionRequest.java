@@ -31,7 +31,7 @@ public record SubscriptionRequest(
 
     /// @throws ApiException if the size limit or the start offset is negative
     public SubscriptionRequest {
-        FetchService.requireNonNegative("max_bytes", maxBytes);
+        ReadQuery.requireNonNegative("max_bytes", maxBytes);
         if (start instanceof ReadStartPosition.At(long offset) && offset < 0) {
             throw new ApiException(
                     ApiError.of(

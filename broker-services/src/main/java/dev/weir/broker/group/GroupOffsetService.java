@@ -37,7 +37,6 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.OptionalInt;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.SortedSet;
@@ -69,9 +68,6 @@ public final class GroupOffsetService {
         this.validator = validator;
     }
 
-    /// An offset to commit for one partition.
-    public record OffsetToSet(RequestedPartition partition, CommittedOffset offset) {}
-
     /// The result of an offset commit.
     ///
     /// @param groupError present if the whole commit was rejected
@@ -98,14 +94,6 @@ public final class GroupOffsetService {
 
     /// The partitions of one topic whose offsets are requested.
     public record TopicPartitions(RequestedTopic topic, List<Integer> partitions) {}
-
-    /// A committed offset and the name of its topic.
-    public record FetchedOffset(
-            String topic,
-            TopicIdPartition partition,
-            long offset,
-            OptionalInt leaderEpoch,
-            String metadata) {}
 
     /// A copy of a group's committed offsets, from which each entry of a request selects its part.
     @FunctionalInterface
@@ -336,8 +324,8 @@ public final class GroupOffsetService {
                 .thenCompose(
                         _ -> {
                             for (var each : requested) {
-                                batch.add(each.partition, each.offset.metadata())
-                                        .ifPresent(id -> offsets.put(id, each.offset));
+                                batch.add(each.partition(), each.offset().metadata())
+                                        .ifPresent(id -> offsets.put(id, each.offset()));
                             }
                             return router.submit(group, caller, event)
                                     .handle((effect, _) -> commitResult(group, batch, effect));
@@ -381,9 +369,9 @@ public final class GroupOffsetService {
                         _ -> {
                             var offsets = new TreeMap<TopicIdPartition, CommittedOffset>();
                             for (var each : commit.offsets()) {
-                                var id = partition(each.partition, caller);
-                                offsets.put(id, each.offset);
-                                GroupApiErrors.requireOffset(each.offset);
+                                var id = partition(each.partition(), caller);
+                                offsets.put(id, each.offset());
+                                GroupApiErrors.requireOffset(each.offset());
                             }
                             // Nobody needs the offsets of a topic that is deleted meanwhile.
                             var request =
@@ -411,8 +399,8 @@ public final class GroupOffsetService {
                         _ -> {
                             var offsets = new TreeMap<TopicIdPartition, CommittedOffset>();
                             for (var each : commit.offsets()) {
-                                batch.add(each.partition, each.offset.metadata())
-                                        .ifPresent(id -> offsets.put(id, each.offset));
+                                batch.add(each.partition(), each.offset().metadata())
+                                        .ifPresent(id -> offsets.put(id, each.offset()));
                             }
                             return offsets.isEmpty()
                                     ? CompletableFuture.completedFuture(Set.<TopicIdPartition>of())
@@ -481,8 +469,8 @@ public final class GroupOffsetService {
                             }
                             var offsets = new TreeMap<TopicIdPartition, CommittedOffset>();
                             for (var each : requested) {
-                                offsets.put(partition(each.partition, caller), each.offset);
-                                GroupApiErrors.requireOffset(each.offset);
+                                offsets.put(partition(each.partition(), caller), each.offset());
+                                GroupApiErrors.requireOffset(each.offset());
                             }
                             var ids = new TreeSet<TopicIdPartition>();
                             removed.forEach(each -> ids.add(partition(each, caller)));

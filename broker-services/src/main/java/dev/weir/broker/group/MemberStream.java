@@ -2,7 +2,6 @@
 package dev.weir.broker.group;
 
 import dev.weir.broker.error.ApiError;
-import dev.weir.broker.group.GroupOffsetService.OffsetToSet;
 import dev.weir.broker.group.core.GroupEffect;
 import dev.weir.broker.group.core.GroupSubscription;
 import dev.weir.broker.group.core.MemberClientInfo;

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.group;
 
-import dev.weir.broker.group.GroupOffsetService.OffsetToSet;
 import dev.weir.broker.group.classic.core.ClassicRequest.MemberIdentity;
 import dev.weir.replica.core.ProducerIdentity;
 

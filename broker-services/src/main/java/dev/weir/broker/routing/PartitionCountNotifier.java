@@ -16,7 +16,6 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
-import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
@@ -40,9 +39,6 @@ public final class PartitionCountNotifier implements ImageListener {
     /// A stream keeps tracking deleted topics, to report their re-creation, as long as it tracks no
     /// more than this many topics.
     private static final int MAX_DELETED_TOPICS = 100;
-
-    /// The number of partitions that a topic had at `metadataOffset`.
-    public record PartitionCount(String topic, UUID topicId, int partitions, long metadataOffset) {}
 
     private final Supplier<ClusterImage> image;
     private final Executor executor;

@@ -147,26 +147,6 @@ public final class ClusterStatusService {
                         });
     }
 
-    /// A filter on the history of metadata changes.
-    ///
-    /// @param beforeOffset the upper bound of the metadata offset, exclusive
-    /// @param text a case-insensitive substring of the description; empty matches all
-    /// @param untilMs the upper bound of the change's time, inclusive, in epoch milliseconds
-    public record ChangeQuery(
-            long beforeOffset, int limit, String text, boolean userInitiatedOnly, long untilMs) {}
-
-    /// One entry of the metadata history.
-    public record Change(
-            long offset,
-            long timeMs,
-            ChangeDescription description,
-            Optional<MetadataChangeAuthor> author) {}
-
-    /// A page of metadata changes.
-    ///
-    /// @param earliestOffset the earliest metadata offset that the history retains
-    public record ChangePage(List<Change> changes, long earliestOffset) {}
-
     /// Returns the matching metadata changes that the caller may see, newest first. Only voters
     /// store the history, so other nodes ask one. Requires `DESCRIBE` on the cluster.
     public CompletionStage<ChangePage> changes(ChangeQuery query, RequestContext caller) {
@@ -202,7 +182,7 @@ public final class ClusterStatusService {
         if (cached.isPresent()) {
             return CompletableFuture.completedStage(cached);
         }
-        var substring = SearchQuery.lowerCase("text", query.text);
+        var substring = SearchQuery.lowerCase("text", query.text());
         return metadata.readHistory(
                 history ->
                         changes.compute(
@@ -215,19 +195,19 @@ public final class ClusterStatusService {
             MetadataHistory history, ChangeQuery query, String substring, Visibility visibility) {
         return new ChangePage(
                 history.changes(
-                        query.beforeOffset,
-                        query.limit,
+                        query.beforeOffset(),
+                        query.limit(),
                         entry -> change(entry, query, substring, visibility)),
                 history.earliestOffset());
     }
 
-    private static Optional<Change> change(
+    private static Optional<ClusterChange> change(
             MetadataHistoryEntry change,
             ChangeQuery query,
             String substring,
             Visibility visibility) {
-        if (change.timeMs() > query.untilMs
-                || (query.userInitiatedOnly && change.batch().author().isEmpty())) {
+        if (change.timeMs() > query.untilMs()
+                || (query.userInitiatedOnly() && change.batch().author().isEmpty())) {
             return Optional.empty();
         }
         return ChangeDescription.of(change, visibility)
@@ -236,7 +216,7 @@ public final class ClusterStatusService {
                                 description.text().toLowerCase(Locale.ROOT).contains(substring))
                 .map(
                         description ->
-                                new Change(
+                                new ClusterChange(
                                         change.offset(),
                                         change.timeMs(),
                                         description,

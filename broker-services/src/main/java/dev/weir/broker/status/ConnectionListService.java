@@ -34,30 +34,10 @@ public record ConnectionListService(
     private static final Comparator<ClientConnection> OLDEST_FIRST =
             Comparator.comparingLong(ClientConnection::ageMs).reversed();
 
-    /// A filter on connections. An empty text matches everything.
-    ///
-    /// @param nodeId 0 for all nodes
-    /// @param limit the maximum number of connections to return
-    public record Query(String user, String address, String clientId, int nodeId, int limit) {
-
-        boolean matches(ClientConnection connection) {
-            return (user.isEmpty() || user.equals(connection.user()))
-                    && (address.isEmpty() || address.equals(connection.address()))
-                    && (clientId.isEmpty() || clientId.equals(connection.clientId()));
-        }
-    }
-
-    /// The oldest connections that match a query.
-    ///
-    /// @param matches their number without the query's limit
-    /// @param unresponsiveNodes the nodes whose connections are unknown
-    public record Result(
-            List<ClientConnection> connections, int matches, List<Integer> unresponsiveNodes) {}
-
     /// Asks the nodes for their connections. A forwarded request covers only this node.
     ///
     /// @throws ApiException `ACL_DENIED`, or `UNKNOWN_BROKER` if the query's node is not registered
-    public CompletionStage<Result> list(Query query, RequestContext caller) {
+    public CompletionStage<ConnectionListing> list(ConnectionQuery query, RequestContext caller) {
         access.requireCluster(caller, Operation.DESCRIBE);
         if (caller.isForwarded()) {
             return CompletableFuture.completedStage(listLocal(query));
@@ -79,29 +59,31 @@ public record ConnectionListService(
                         _ -> merge(pending.stream().map(CompletableFuture::join).toList(), query));
     }
 
-    private CompletableFuture<Result> ask(int id, Query query, RequestContext caller) {
+    private CompletableFuture<ConnectionListing> ask(
+            int id, ConnectionQuery query, RequestContext caller) {
         if (id == nodeId) {
             return CompletableFuture.completedFuture(listLocal(query));
         }
         var bounded =
                 caller.withTimeout(Clock.SYSTEM.monotonicMs(), ClusterStatusCollector.TIMEOUT_MS);
         return ListConnectionsCodec.call(peers, id, bounded, query)
-                .exceptionally(_ -> new Result(List.of(), 0, List.of(id)));
+                .exceptionally(_ -> new ConnectionListing(List.of(), 0, List.of(id)));
     }
 
-    private Result listLocal(Query query) {
+    private ConnectionListing listLocal(ConnectionQuery query) {
         var matches = local.connections().filter(query::matches).toList();
-        return new Result(oldest(matches.stream(), query), matches.size(), List.of());
+        return new ConnectionListing(oldest(matches.stream(), query), matches.size(), List.of());
     }
 
-    private static Result merge(List<Result> parts, Query query) {
-        return new Result(
+    private static ConnectionListing merge(List<ConnectionListing> parts, ConnectionQuery query) {
+        return new ConnectionListing(
                 oldest(parts.stream().flatMap(part -> part.connections().stream()), query),
-                parts.stream().mapToInt(Result::matches).sum(),
+                parts.stream().mapToInt(ConnectionListing::matches).sum(),
                 parts.stream().flatMap(part -> part.unresponsiveNodes().stream()).toList());
     }
 
-    private static List<ClientConnection> oldest(Stream<ClientConnection> all, Query query) {
+    private static List<ClientConnection> oldest(
+            Stream<ClientConnection> all, ConnectionQuery query) {
         return all.sorted(OLDEST_FIRST).limit(query.limit()).toList();
     }
 }

@@ -2,7 +2,7 @@
 package dev.weir.broker.transact;
 
 import dev.weir.broker.error.ApiError;
-import dev.weir.broker.group.GroupOffsetService.OffsetToSet;
+import dev.weir.broker.group.OffsetToSet;
 import dev.weir.broker.limits.ParsedRequestLimits;
 import dev.weir.broker.security.RequestedTopic;
 import dev.weir.broker.transaction.TransactionErrors;

@@ -91,11 +91,11 @@ class SalvageServiceTest {
         assertThat(steps).containsExactly("BEFORE_SALVAGE", "rebuild in epoch 1", "UNCLEAN");
     }
 
-    private CompletableFuture<SalvageService.Result> salvageOvertakenBy(int leader) {
+    private CompletableFuture<SalvageOutcome> salvageOvertakenBy(int leader) {
         return salvage(new Cluster(leader));
     }
 
-    private CompletableFuture<SalvageService.Result> salvage(StubMetadataSource cluster) {
+    private CompletableFuture<SalvageOutcome> salvage(StubMetadataSource cluster) {
         return new SalvageService(
                         1,
                         new AccessControl(Authorizer.ALLOW_ALL),

@@ -19,7 +19,7 @@ import dev.weir.broker.fetch.SubscriptionRequest;
 import dev.weir.broker.fetch.TestFetchService;
 import dev.weir.broker.limits.FetchMemoryLimiter;
 import dev.weir.broker.net.ApiErrorMapper;
-import dev.weir.broker.routing.PartitionCountNotifier;
+import dev.weir.broker.routing.PartitionCount;
 import dev.weir.broker.routing.ReadStartPosition;
 import dev.weir.broker.routing.core.Leadership;
 import dev.weir.broker.security.RequestedTopic;
@@ -222,7 +222,7 @@ class ForwardedFetchTest {
         }
 
         @Override
-        public void sendPartitionCount(PartitionCountNotifier.PartitionCount count) {}
+        public void sendPartitionCount(PartitionCount count) {}
 
         @Override
         public void end(ApiError error) {}

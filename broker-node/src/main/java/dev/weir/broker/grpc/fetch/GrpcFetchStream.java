@@ -17,7 +17,7 @@ import dev.weir.broker.fetch.SubscriptionRequest;
 import dev.weir.broker.grpc.ExpiringStream;
 import dev.weir.broker.net.ApiErrorMapper;
 import dev.weir.broker.net.TopicRefs;
-import dev.weir.broker.routing.PartitionCountNotifier.PartitionCount;
+import dev.weir.broker.routing.PartitionCount;
 import dev.weir.broker.routing.wire.IsolationLevelProtos;
 import dev.weir.broker.routing.wire.PartitionCountProtos;
 import dev.weir.broker.routing.wire.StartPositionProtos;

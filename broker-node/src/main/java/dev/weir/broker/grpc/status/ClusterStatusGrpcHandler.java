@@ -18,8 +18,10 @@ import dev.weir.broker.error.ApiError;
 import dev.weir.broker.error.ApiException;
 import dev.weir.broker.grpc.UnaryCallExecutor;
 import dev.weir.broker.health.HealthService;
+import dev.weir.broker.status.ChangeQuery;
 import dev.weir.broker.status.ClusterStatusService;
 import dev.weir.broker.status.ConnectionListService;
+import dev.weir.broker.status.ConnectionQuery;
 import dev.weir.broker.status.GroupSearch;
 import dev.weir.broker.status.SearchQuery;
 import dev.weir.broker.status.TopicSearch;
@@ -106,8 +108,8 @@ public final class ClusterStatusGrpcHandler
                 ListConnectionsCodec::response);
     }
 
-    private static ConnectionListService.Query query(ListConnectionsRequest request) {
-        return new ConnectionListService.Query(
+    private static ConnectionQuery query(ListConnectionsRequest request) {
+        return new ConnectionQuery(
                 request.getUser(),
                 request.getAddress(),
                 request.getClientId(),
@@ -137,8 +139,8 @@ public final class ClusterStatusGrpcHandler
                 limit(request.getMax(), DEFAULT_ROWS));
     }
 
-    private static ClusterStatusService.ChangeQuery query(ListChangesRequest request) {
-        return new ClusterStatusService.ChangeQuery(
+    private static ChangeQuery query(ListChangesRequest request) {
+        return new ChangeQuery(
                 request.hasBeforeOffset() ? request.getBeforeOffset() : Long.MAX_VALUE,
                 limit(request.getMax(), DEFAULT_CHANGES),
                 request.getText(),

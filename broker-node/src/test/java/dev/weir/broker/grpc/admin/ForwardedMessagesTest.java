@@ -68,7 +68,7 @@ import dev.weir.broker.routing.RouteTarget;
 import dev.weir.broker.routing.wire.ListOffsetsCodec;
 import dev.weir.broker.security.RequestContext;
 import dev.weir.broker.security.TestCallers;
-import dev.weir.broker.status.ClusterStatusService.ChangeQuery;
+import dev.weir.broker.status.ChangeQuery;
 import dev.weir.broker.status.wire.ListChangesCodec;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.replica.core.IsolationLevel;

@@ -10,7 +10,7 @@ import dev.weir.api.internal.v1.SalvagedPartition;
 import dev.weir.api.internal.v1.ScanReplicaResponse;
 import dev.weir.api.internal.v1.ScannedLog;
 import dev.weir.api.v1.SalvagePartitionResponse;
-import dev.weir.broker.admin.SalvageService;
+import dev.weir.broker.admin.SalvageOutcome;
 import dev.weir.broker.net.TopicRefs;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.log.epoch.LeaderEpochHistory;
@@ -114,7 +114,7 @@ public final class SalvageCodec {
                         .toList());
     }
 
-    public static SalvagePartitionResponse response(SalvageService.Result result) {
+    public static SalvagePartitionResponse response(SalvageOutcome result) {
         var plan = result.plan();
         return SalvagePartitionResponse.newBuilder()
                 .setNodeId(plan.nodeId())

@@ -3,7 +3,7 @@ package dev.weir.broker.group.wire;
 
 import dev.weir.api.internal.v1.CommitInTransactionRequest;
 import dev.weir.api.v1.FetchOffsetsResponse;
-import dev.weir.broker.group.GroupOffsetService.FetchedOffset;
+import dev.weir.broker.group.FetchedOffset;
 import dev.weir.broker.group.TransactionalOffsetCommit;
 import dev.weir.broker.group.core.CommittedOffset;
 import dev.weir.broker.net.TopicRefs;

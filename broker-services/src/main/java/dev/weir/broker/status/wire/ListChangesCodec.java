@@ -8,9 +8,9 @@ import dev.weir.api.v1.ListChangesResponse;
 import dev.weir.broker.explain.core.ChangeDescription;
 import dev.weir.broker.net.PeerClient;
 import dev.weir.broker.security.RequestContext;
-import dev.weir.broker.status.ClusterStatusService.Change;
-import dev.weir.broker.status.ClusterStatusService.ChangePage;
-import dev.weir.broker.status.ClusterStatusService.ChangeQuery;
+import dev.weir.broker.status.ChangePage;
+import dev.weir.broker.status.ChangeQuery;
+import dev.weir.broker.status.ClusterChange;
 import dev.weir.metadata.record.MetadataChangeAuthor;
 
 import java.util.Locale;
@@ -63,7 +63,7 @@ public final class ListChangesCodec {
         return new ChangePage(changes, response.getEarliestOffset());
     }
 
-    private static Change change(HistoryEntry entry) {
+    private static ClusterChange change(HistoryEntry entry) {
         var description =
                 new ChangeDescription(
                         entry.getText(),
@@ -81,6 +81,6 @@ public final class ListChangesCodec {
                                                 it.getProtocol(),
                                                 MetadataChangeAuthor.Kind.parse(
                                                         it.getPrincipalKind())));
-        return new Change(entry.getMetadataOffset(), entry.getTimeMs(), description, author);
+        return new ClusterChange(entry.getMetadataOffset(), entry.getTimeMs(), description, author);
     }
 }

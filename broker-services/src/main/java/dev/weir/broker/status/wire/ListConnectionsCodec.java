@@ -7,8 +7,8 @@ import dev.weir.api.v1.ListConnectionsResponse;
 import dev.weir.broker.net.ClientConnection;
 import dev.weir.broker.net.PeerClient;
 import dev.weir.broker.security.RequestContext;
-import dev.weir.broker.status.ConnectionListService.Query;
-import dev.weir.broker.status.ConnectionListService.Result;
+import dev.weir.broker.status.ConnectionListing;
+import dev.weir.broker.status.ConnectionQuery;
 
 import java.util.concurrent.CompletableFuture;
 
@@ -18,8 +18,8 @@ public final class ListConnectionsCodec {
     private ListConnectionsCodec() {}
 
     /// Asks another node for its own connections; see [PeerClient#call].
-    public static CompletableFuture<Result> call(
-            PeerClient peers, int nodeId, RequestContext caller, Query query) {
+    public static CompletableFuture<ConnectionListing> call(
+            PeerClient peers, int nodeId, RequestContext caller, ConnectionQuery query) {
         var request =
                 ListConnectionsRequest.newBuilder()
                         .setUser(query.user())
@@ -30,7 +30,7 @@ public final class ListConnectionsCodec {
         return peers.call(nodeId, caller, method, request.build(), ListConnectionsCodec::result);
     }
 
-    public static ListConnectionsResponse response(Result result) {
+    public static ListConnectionsResponse response(ConnectionListing result) {
         var response =
                 ListConnectionsResponse.newBuilder()
                         .setMatches(result.matches())
@@ -49,8 +49,8 @@ public final class ListConnectionsCodec {
         return response.build();
     }
 
-    private static Result result(ListConnectionsResponse response) {
-        return new Result(
+    private static ConnectionListing result(ListConnectionsResponse response) {
+        return new ConnectionListing(
                 response.getConnectionsList().stream().map(ListConnectionsCodec::read).toList(),
                 response.getMatches(),
                 response.getUnresponsiveNodesList());
