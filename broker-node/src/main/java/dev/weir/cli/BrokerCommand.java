@@ -4,7 +4,6 @@ package dev.weir.cli;
 import dev.weir.api.v1.AlterConfigsResponse;
 import dev.weir.api.v1.ConfigEntry;
 import dev.weir.api.v1.ConfigSource;
-
 import dev.weir.client.ConfigResource;
 import dev.weir.client.WeirClient;
 import dev.weir.metadata.config.ConfigKeys;

@@ -101,7 +101,8 @@ final class UpgradeCommand extends ClientCommand {
     }
 
     private UpgradeStatus status(Admin admin) {
-        return UpgradeStatus.of(admin.describeCluster(true), admin.describeNodes().getNodesList(), binary);
+        return UpgradeStatus.of(
+                admin.describeCluster(true), admin.describeNodes().getNodesList(), binary);
     }
 
     private void finalizeUpgrade(Admin admin) {

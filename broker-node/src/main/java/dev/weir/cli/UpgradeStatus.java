@@ -4,7 +4,6 @@ package dev.weir.cli;
 import dev.weir.api.v1.BrokerDescription;
 import dev.weir.api.v1.DescribeClusterResponse;
 import dev.weir.api.v1.NodeDescription;
-
 import dev.weir.metadata.record.FeatureLevelSet;
 
 import java.util.ArrayList;

@@ -1,11 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka;
 
-import dev.weir.time.Clock;
-
-import dev.weir.mailbox.StreamTimer;
 import dev.weir.record.RecordBatch;
 import dev.weir.record.RecordBatchFormat;
+import dev.weir.time.Clock;
 
 import org.apache.kafka.common.errors.RetriableException;
 import org.apache.kafka.common.message.ProduceRequestData.PartitionProduceData;
@@ -17,7 +15,6 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.Map;
-import java.util.function.LongSupplier;
 
 /// Tracks which idempotent batches of one connection follow a batch that is not stored yet.
 ///
@@ -103,7 +100,8 @@ public final class ProducerBatchOrder implements AutoCloseable {
         this(Clock.SYSTEM);
     }
 
-    ProducerBatchOrder(Clock clock) { this.clock = clock;
+    ProducerBatchOrder(Clock clock) {
+        this.clock = clock;
     }
 
     /// Notes the start of a request, before its batches are submitted.

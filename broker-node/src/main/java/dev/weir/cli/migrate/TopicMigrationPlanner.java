@@ -3,7 +3,6 @@ package dev.weir.cli.migrate;
 
 import dev.weir.api.v1.ConfigEntry;
 import dev.weir.api.v1.TopicListing;
-
 import dev.weir.client.ClientException;
 import dev.weir.client.ConfigResource;
 import dev.weir.client.ErrorReasons;

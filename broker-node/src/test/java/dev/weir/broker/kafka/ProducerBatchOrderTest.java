@@ -1,12 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka;
 
-import dev.weir.time.Clock;
-
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.broker.kafka.ProducerBatchOrder.Position;
 import dev.weir.broker.kafka.ProducerBatchOrder.Submission;
+import dev.weir.time.Clock;
 
 import org.apache.kafka.common.message.ProduceRequestData.PartitionProduceData;
 import org.apache.kafka.common.protocol.Errors;
@@ -20,7 +19,8 @@ import java.util.stream.IntStream;
 class ProducerBatchOrderTest {
 
     private long nowMs;
-    private final ProducerBatchOrder order = new ProducerBatchOrder(Clock.of(() -> nowMs * 1_000_000, () -> 0));
+    private final ProducerBatchOrder order =
+            new ProducerBatchOrder(Clock.of(() -> nowMs * 1_000_000, () -> 0));
 
     @Test
     void batchesAfterARefusedOneWaitForItsRetry() {

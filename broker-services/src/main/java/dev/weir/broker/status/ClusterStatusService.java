@@ -20,7 +20,6 @@ import dev.weir.broker.status.core.NodeReport;
 import dev.weir.broker.status.wire.ListChangesCodec;
 import dev.weir.metadata.history.MetadataHistory;
 import dev.weir.metadata.image.MetadataHistoryEntry;
-import dev.weir.metadata.record.MetadataChangeAuthor;
 import dev.weir.time.Clock;
 
 import java.util.List;

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.consume.wire;
 
-import dev.weir.client.AdminResults;
-
+import dev.weir.api.v1.TopicListing;
 import dev.weir.broker.consume.ConsumeBackend;
 import dev.weir.broker.consume.ConsumeMember;
 import dev.weir.broker.transact.SessionRequest;
 import dev.weir.broker.transact.wire.TransactionOffsetsProtos;
+import dev.weir.client.AdminResults;
 import dev.weir.client.Consumer;
 import dev.weir.client.ConsumerConfig;
 import dev.weir.client.ConsumerRebalanceListener;
@@ -14,7 +14,6 @@ import dev.weir.client.FetchedBatch;
 import dev.weir.client.Reader;
 import dev.weir.client.ReaderConfig;
 import dev.weir.client.StartPosition;
-import dev.weir.api.v1.TopicListing;
 import dev.weir.client.TopicPartition;
 import dev.weir.client.WeirClient;
 
@@ -45,7 +44,9 @@ public final class ClientConsumeBackend implements ConsumeBackend {
 
     @Override
     public List<String> topics() {
-        return client.admin().listTopics().getTopicsList().stream().map(TopicListing::getName).toList();
+        return client.admin().listTopics().getTopicsList().stream()
+                .map(TopicListing::getName)
+                .toList();
     }
 
     @Override
