@@ -78,12 +78,12 @@ abstract class AbstractBenchCommand extends ClientCommand {
     abstract Measurement measure(WeirClient client, int partitions) throws Exception;
 
     @Override
-    final String topicName() {
+    public final String topicName() {
         return topic;
     }
 
     @Override
-    final void run(WeirClient client) throws Exception {
+    public final void run(WeirClient client) throws Exception {
         if (records < 1 || recordSize < 1) {
             throw new CommandFailedException("--records and --record-size must be 1 or more");
         }

@@ -13,7 +13,7 @@ abstract class AbstractSecurityCommand extends ClientCommand {
     abstract void run(SecurityAdmin security);
 
     @Override
-    final void run(WeirClient client) {
+    public final void run(WeirClient client) {
         run(client.admin().security());
     }
 

@@ -77,12 +77,12 @@ final class AcknowledgeLossCommand extends ClientCommand {
     private boolean isConfirmed;
 
     @Override
-    @Nullable String topicName() {
+    public @Nullable String topicName() {
         return topic;
     }
 
     @Override
-    void run(WeirClient client) {
+    public void run(WeirClient client) {
         var losses = select(client.admin());
         print(losses);
         int unlisted = losses.getTotalPartitions() - losses.getPartitionsCount();

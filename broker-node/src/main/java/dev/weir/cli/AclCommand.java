@@ -41,9 +41,9 @@ import java.util.stream.Stream;
             "  weir acl list alice",
             "  weir acl revoke alice --write payments"
         })
-final class AclCommand extends Subcommand.Group {
+public final class AclCommand extends Subcommand.Group {
     @Override
-    List<Subcommand> subcommands() {
+    public List<Subcommand> subcommands() {
         return List.of(
                 new Subcommand("grant", Grant::new),
                 new Subcommand("deny", Deny::new),

@@ -54,7 +54,7 @@ final class AuditCommand extends ClientCommand {
     private int max;
 
     @Override
-    void run(WeirClient client) {
+    public void run(WeirClient client) {
         if (max < 1) {
             throw new CommandFailedException("--max " + max + ": use 1 or more");
         }

@@ -18,10 +18,10 @@ import java.util.List;
             "  weir backup verify /backups/weir",
             "  weir backup restore /backups/weir --bootstrap new-1:9400"
         })
-final class BackupCommand extends Subcommand.Group {
+public final class BackupCommand extends Subcommand.Group {
 
     @Override
-    List<Subcommand> subcommands() {
+    public List<Subcommand> subcommands() {
         return List.of(
                 new Subcommand("create", BackupCreateCommand::new),
                 new Subcommand("restore", BackupRestoreCommand::new),

@@ -58,7 +58,7 @@ final class BackupCreateCommand extends ClientCommand {
     private List<String> discarded = List.of();
 
     @Override
-    void run(WeirClient client) {
+    public void run(WeirClient client) {
         BackupCreator.Result result;
         BackupShortfall shortfall;
         try (var directory = BackupDirectory.openForWriting(options.directory());

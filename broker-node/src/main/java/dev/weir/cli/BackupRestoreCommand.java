@@ -88,7 +88,7 @@ final class BackupRestoreCommand extends ClientCommand {
     private @Nullable Integer settingsRun;
 
     @Override
-    void run(WeirClient client) {
+    public void run(WeirClient client) {
         if (replicationFactor != null && replicationFactor < 1) {
             throw new CommandFailedException(
                     "--replication-factor is %d: it must be at least 1"

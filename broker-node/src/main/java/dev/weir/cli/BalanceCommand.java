@@ -22,14 +22,14 @@ import picocli.CommandLine.Option;
             "  weir cluster balance --dry-run",
             "  weir cluster balance --wait"
         })
-final class BalanceCommand extends ClientCommand {
+public final class BalanceCommand extends ClientCommand {
     @Option(names = "--dry-run", description = "Show the plan, and change nothing.")
     private boolean isDryRun;
 
     @Mixin private WaitOptions wait = new WaitOptions();
 
     @Override
-    void run(WeirClient client) throws InterruptedException {
+    public void run(WeirClient client) throws InterruptedException {
         var admin = client.admin();
         new ReassignmentRunner(this, admin, wait)
                 .run(

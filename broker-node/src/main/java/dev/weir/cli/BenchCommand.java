@@ -22,7 +22,7 @@ import java.util.function.Supplier;
             "MB and GB are 10^6 and 10^9 bytes of record values. Client CPU time is measured from"
                     + " process start, or from the end of the warm-up if there is one."
         })
-final class BenchCommand extends Subcommand.Group {
+public final class BenchCommand extends Subcommand.Group {
 
     private final Supplier<Object> failover;
     private final Function<List<String>, ProcessBuilder> launcher;
@@ -32,13 +32,13 @@ final class BenchCommand extends Subcommand.Group {
     /// @param failover creates `weir bench failover`, which starts nodes and therefore needs the
     ///   server's code
     /// @param launcher prepares a `weir` process with the given arguments
-    BenchCommand(Supplier<Object> failover, Function<List<String>, ProcessBuilder> launcher) {
+    public BenchCommand(Supplier<Object> failover, Function<List<String>, ProcessBuilder> launcher) {
         this.failover = failover;
         this.launcher = launcher;
     }
 
     @Override
-    List<Subcommand> subcommands() {
+    public List<Subcommand> subcommands() {
         return List.of(
                 new Subcommand("produce", BenchProduceCommand::new),
                 new Subcommand("consume", BenchConsumeCommand::new),

@@ -46,7 +46,7 @@ import java.util.stream.Collectors;
             "  weir bench failover --runs 10 --victim leader+controller --verbose",
             "  weir bench failover --runs 3 --partitions 3000      1,000 leaders per node"
         })
-final class BenchFailoverCommand implements Callable<Integer> {
+public final class BenchFailoverCommand implements Callable<Integer> {
 
     private static final int NODES = 3;
     private static final int MAX_RUNS = 10_000;

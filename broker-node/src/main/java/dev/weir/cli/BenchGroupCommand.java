@@ -78,7 +78,7 @@ final class BenchGroupCommand extends ClientCommand {
     }
 
     @Override
-    void run(WeirClient client) throws IOException {
+    public void run(WeirClient client) throws IOException {
         if (members < 2 || partitions <= members) {
             throw new CommandFailedException(
                     "--members must be at least 2, and --partitions must be greater than"

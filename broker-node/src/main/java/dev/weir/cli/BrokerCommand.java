@@ -26,22 +26,22 @@ import java.util.stream.Stream;
         name = "broker",
         mixinStandardHelpOptions = true,
         description = "Shows and changes one node's dynamic configuration.")
-final class BrokerCommand extends Subcommand.Group {
+public final class BrokerCommand extends Subcommand.Group {
 
     /// The configuration key that moves partition leadership off a node and keeps it off.
-    static final String DRAIN = "leader.drain";
+    public static final String DRAIN = "leader.drain";
 
     private final Predicate<String> isFileKey;
 
     /// Creates the command group.
     ///
     /// @param isFileKey tests whether a node's configuration file accepts a key
-    BrokerCommand(Predicate<String> isFileKey) {
+    public BrokerCommand(Predicate<String> isFileKey) {
         this.isFileKey = isFileKey;
     }
 
     @Override
-    List<Subcommand> subcommands() {
+    public List<Subcommand> subcommands() {
         return List.of(
                 new Subcommand("describe", Describe::new),
                 new Subcommand("alter", () -> new Alter(isFileKey)));
@@ -57,7 +57,7 @@ final class BrokerCommand extends Subcommand.Group {
         private int nodeId;
 
         @Override
-        void run(WeirClient client) {
+        public void run(WeirClient client) {
             var configs =
                     client.admin()
                             .describeConfigs(new ConfigResource.Broker(nodeId))
@@ -118,7 +118,7 @@ final class BrokerCommand extends Subcommand.Group {
         }
 
         @Override
-        String invalidConfigHint() {
+        public String invalidConfigHint() {
             return Stream.concat(configs.keySet().stream(), removed.stream())
                     .filter(isFileKey)
                     .filter(key -> ConfigKeys.key(key).isEmpty())
@@ -132,7 +132,7 @@ final class BrokerCommand extends Subcommand.Group {
         }
 
         @Override
-        void run(WeirClient client) {
+        public void run(WeirClient client) {
             if (configs.isEmpty() && removed.isEmpty()) {
                 throw new CommandFailedException(
                         "nothing to change: specify --config or --remove-config");

@@ -30,13 +30,13 @@ import java.util.concurrent.Callable;
         mixinStandardHelpOptions = true,
         description =
                 "Issues and renews the certificates of users and nodes. It needs no running node.")
-final class CertCommand extends Subcommand.Group {
+public final class CertCommand extends Subcommand.Group {
     private static final String COPY_HINT =
             "Copy each node-ID/tls to its host's tls.dir, and each profile to its user. Running"
                     + " nodes reload the files within seconds.";
 
     @Override
-    List<Subcommand> subcommands() {
+    public List<Subcommand> subcommands() {
         return List.of(
                 new Subcommand("user", User::new),
                 new Subcommand("renew", Renew::new),

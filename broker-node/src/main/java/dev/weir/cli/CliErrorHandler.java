@@ -17,7 +17,7 @@ import java.util.Objects;
 import java.util.stream.Stream;
 
 /// Converts a command's failure into a one-line error message and an exit code.
-final class CliErrorHandler {
+public final class CliErrorHandler {
 
     /// The exit code that shells report for a process killed by SIGPIPE.
     static final int BROKEN_PIPE = 141;
@@ -26,7 +26,7 @@ final class CliErrorHandler {
 
     private CliErrorHandler() {}
 
-    static int onBadCommandLine(ParameterException e, String[] args) {
+    public static int onBadCommandLine(ParameterException e, String[] args) {
         var commandLine = e.getCommandLine();
         var remedy = "see '" + commandLine.getCommandSpec().qualifiedName() + " --help'";
         if (e instanceof UnmatchedArgumentException unmatched) {
@@ -43,7 +43,7 @@ final class CliErrorHandler {
     /// Reports an argument whose bytes cannot be decoded as text.
     ///
     /// @param number the argument's position, starting at 1
-    static int onUndecodableArgument(int number, String argument, PrintWriter err) {
+    public static int onUndecodableArgument(int number, String argument, PrintWriter err) {
         print(
                 err,
                 "argument %d, '%s', cannot be decoded: pass it in UTF-8, and set LC_ALL to a UTF-8 locale that 'locale -a' lists"
@@ -51,7 +51,7 @@ final class CliErrorHandler {
         return CommandLine.ExitCode.USAGE;
     }
 
-    static int onFailure(Throwable e, PrintWriter err) {
+    public static int onFailure(Throwable e, PrintWriter err) {
         if (isBrokenPipe(e)) {
             return BROKEN_PIPE;
         }
@@ -63,7 +63,7 @@ final class CliErrorHandler {
     }
 
     /// Reports that a command succeeded but its output could not be written completely.
-    static int onOutputFailure(IOException e, PrintWriter err) {
+    public static int onOutputFailure(IOException e, PrintWriter err) {
         if (isBrokenPipe(e)) {
             return BROKEN_PIPE;
         }
@@ -75,7 +75,7 @@ final class CliErrorHandler {
     }
 
     /// Returns the message to show for `e`, without the "error: " prefix.
-    static String describe(Throwable e) {
+    public static String describe(Throwable e) {
         return switch (e) {
             case ExpectedFailure _, TlsException _ -> text(e);
             case ClientException failure -> text(failure) + " (" + failure.reason() + ")";
@@ -110,7 +110,7 @@ final class CliErrorHandler {
     }
 
     /// Returns `failure`, followed by its causes.
-    static Stream<Throwable> causes(Throwable failure) {
+    public static Stream<Throwable> causes(Throwable failure) {
         return Stream.iterate(failure, Objects::nonNull, Throwable::getCause).limit(MAX_CAUSES);
     }
 

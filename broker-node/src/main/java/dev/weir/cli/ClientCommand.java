@@ -30,7 +30,7 @@ import java.util.concurrent.locks.LockSupport;
 /// The base class of commands that connect to a running cluster. It provides the connection and
 /// output options, opens the client, and adds remedies to error messages.
 @Command(mixinStandardHelpOptions = true)
-abstract class ClientCommand implements Callable<Integer> {
+public abstract class ClientCommand implements Callable<Integer> {
 
     /// The [#missingTopicHint] of commands for which creating the topic would not help.
     protected static final String TOPIC_LIST_HINT = "'weir topic list' lists the topics";
@@ -54,7 +54,7 @@ abstract class ClientCommand implements Callable<Integer> {
     /// Runs the command.
     ///
     /// @param client closed by the caller
-    abstract void run(WeirClient client) throws Exception;
+    public abstract void run(WeirClient client) throws Exception;
 
     @Override
     public final Integer call() throws Exception {
@@ -99,12 +99,12 @@ abstract class ClientCommand implements Callable<Integer> {
 
     /// Returns the command's own reason for waiting, which takes precedence over the client's last
     /// failure. Called from another thread.
-    Optional<WaitReasonPrinter.Cause> waitingFor() {
+    public Optional<WaitReasonPrinter.Cause> waitingFor() {
         return Optional.empty();
     }
 
     /// Describes a failure that the client is retrying.
-    final WaitReasonPrinter.Cause cause(ClientException e) {
+    public final WaitReasonPrinter.Cause cause(ClientException e) {
         return new WaitReasonPrinter.Cause(
                 e.reason(),
                 e instanceof ClientException.Rejected rejected
@@ -170,25 +170,25 @@ abstract class ClientCommand implements Callable<Integer> {
 
     /// Called before the command fails because nothing listens at any address, or because the
     /// handshake or login fails.
-    void onUnreachable(String message) {}
+    public void onUnreachable(String message) {}
 
     /// Returns how long to wait for a bootstrap address to accept connections, in milliseconds.
-    long reachableTimeoutMs() {
+    public long reachableTimeoutMs() {
         return REACHABLE_TIMEOUT_MS;
     }
 
     /// Returns the topic that the command operates on, or null if there is none.
-    @Nullable String topicName() {
+    public @Nullable String topicName() {
         return null;
     }
 
     /// Returns the remedy to suggest if the topic does not exist.
-    String missingTopicHint(String topic) {
+    public String missingTopicHint(String topic) {
         return "create it with 'weir topic create %s'".formatted(topic);
     }
 
     /// Returns the remedy to suggest for a rejected configuration key or value.
-    String invalidConfigHint() {
+    public String invalidConfigHint() {
         return "docs/reference/configuration.md lists the keys";
     }
 
@@ -246,12 +246,12 @@ abstract class ClientCommand implements Callable<Integer> {
     }
 
     /// Returns the connection configuration that the options specify.
-    final ConnectionConfig connection() {
+    public final ConnectionConfig connection() {
         return options.toConfig();
     }
 
     /// Returns the arguments with which another `weir` process connects as this one does.
-    final List<String> connectionArguments() {
+    public final List<String> connectionArguments() {
         return List.of("--bootstrap", bootstrap(), "--profile", options.profile());
     }
 
@@ -259,15 +259,15 @@ abstract class ClientCommand implements Callable<Integer> {
         return String.join(",", connection().bootstrapServers());
     }
 
-    final boolean isJsonOutput() {
+    public final boolean isJsonOutput() {
         return output.isJson();
     }
 
-    final PrintWriter out() {
+    public final PrintWriter out() {
         return spec.commandLine().getOut();
     }
 
-    final PrintWriter err() {
+    public final PrintWriter err() {
         return spec.commandLine().getErr();
     }
 }

@@ -65,12 +65,12 @@ final class ClusterAdminCommands {
         private volatile ClientException.@Nullable Rejected notReady;
 
         @Override
-        Optional<WaitReasonPrinter.Cause> waitingFor() {
+        public Optional<WaitReasonPrinter.Cause> waitingFor() {
             return Optional.ofNullable(notReady).map(this::cause);
         }
 
         @Override
-        void run(WeirClient client) throws InterruptedException {
+        public void run(WeirClient client) throws InterruptedException {
             var added = parse();
             var directoryId = added.directoryId();
             if (directoryId == null) {
@@ -147,7 +147,7 @@ final class ClusterAdminCommands {
         private @Nullable String directoryId;
 
         @Override
-        void run(WeirClient client) {
+        public void run(WeirClient client) {
             var directory = directoryId == null ? directoryOf(client) : directoryId;
             var voters = client.admin().removeVoter(nodeId, directory).getVotersList();
             print(this, voters, "removed voter %d".formatted(nodeId));
@@ -218,7 +218,7 @@ final class ClusterAdminCommands {
         private boolean undo;
 
         @Override
-        void run(WeirClient client) {
+        public void run(WeirClient client) {
             var scope = new ConfigResource.Broker(nodeId);
             var offset =
                     undo
@@ -258,7 +258,7 @@ final class ClusterAdminCommands {
         private int nodeId;
 
         @Override
-        void run(WeirClient client) {
+        public void run(WeirClient client) {
             var offset = client.admin().removeBroker(nodeId).getMetadataOffset();
             if (isJsonOutput()) {
                 out().println(

@@ -24,7 +24,7 @@ import java.util.function.Supplier;
         name = "cluster",
         mixinStandardHelpOptions = true,
         description = "Shows and manages the nodes, the metadata quorum and the cluster metadata.")
-final class ClusterCommand extends Subcommand.Group {
+public final class ClusterCommand extends Subcommand.Group {
 
     private final Supplier<Object> init;
     private final String version;
@@ -37,14 +37,14 @@ final class ClusterCommand extends Subcommand.Group {
     /// @param version the version of this binary, which `weir cluster upgrade` compares with the
     ///   nodes
     /// @param commit the git commit of this binary
-    ClusterCommand(Supplier<Object> init, String version, String commit) {
+    public ClusterCommand(Supplier<Object> init, String version, String commit) {
         this.init = init;
         this.version = version;
         this.commit = commit;
     }
 
     @Override
-    List<Subcommand> subcommands() {
+    public List<Subcommand> subcommands() {
         return List.of(
                 new Subcommand("init", init),
                 new Subcommand("describe", Describe::new),
@@ -82,7 +82,7 @@ final class ClusterCommand extends Subcommand.Group {
             footer = {"", "Examples:", "  weir cluster describe --output json"})
     static final class Describe extends ClientCommand {
         @Override
-        void run(WeirClient client) {
+        public void run(WeirClient client) {
             var cluster = client.admin().describeCluster(true);
             var controller = cluster.hasControllerId() ? cluster.getControllerId() : null;
             if (isJsonOutput()) {
@@ -169,7 +169,7 @@ final class ClusterCommand extends Subcommand.Group {
             footer = {"", "Examples:", "  weir cluster quorum"})
     static final class Quorum extends ClientCommand {
         @Override
-        void run(WeirClient client) {
+        public void run(WeirClient client) {
             var quorum = client.admin().describeQuorum();
             var leader = quorum.hasLeaderId() ? quorum.getLeaderId() : null;
             var health = client.admin().explainCluster();
@@ -270,7 +270,7 @@ final class ClusterCommand extends Subcommand.Group {
         private boolean watch;
 
         @Override
-        void run(WeirClient client) {
+        public void run(WeirClient client) {
             if (watch && at != null) {
                 throw new CommandFailedException(
                         "--at and --watch are mutually exclusive: omit one");

@@ -31,7 +31,7 @@ import java.util.Map;
             "  weir cluster config --config retention.ms=3d --yes",
             "  weir cluster config --remove-config retention.ms"
         })
-final class ClusterConfigCommand extends ClientCommand {
+public final class ClusterConfigCommand extends ClientCommand {
 
     @Option(names = "--config", paramLabel = "KEY=VALUE", description = ConfigFormatter.OPTION_HELP)
     private Map<String, String> configs = new LinkedHashMap<>();
@@ -45,7 +45,7 @@ final class ClusterConfigCommand extends ClientCommand {
     @Mixin private ConfirmationOptions confirmation = new ConfirmationOptions();
 
     @Override
-    void run(WeirClient client) {
+    public void run(WeirClient client) {
         var scope = new ConfigResource.Cluster();
         var json = JsonBuilder.object();
         if (!configs.isEmpty() || !removed.isEmpty()) {

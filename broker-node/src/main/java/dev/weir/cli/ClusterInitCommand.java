@@ -46,7 +46,7 @@ import java.util.regex.Pattern;
             "  weir cluster init --hosts 1=a.example,2=b.example,5=c.example --out prod"
                     + " --certificates-only"
         })
-final class ClusterInitCommand implements Callable<Integer> {
+public final class ClusterInitCommand implements Callable<Integer> {
 
     private static final Pattern RACK = Pattern.compile("[A-Za-z0-9._/-]{1,255}");
 

@@ -8,15 +8,15 @@ import org.jspecify.annotations.Nullable;
 /// Thrown when a CLI command fails in an expected way. The message is the single line shown to the
 /// user. It states the cause and the remedy, and must not contain control characters from external
 /// text.
-final class CommandFailedException extends RuntimeException implements ExpectedFailure {
+public final class CommandFailedException extends RuntimeException implements ExpectedFailure {
 
     private static final long serialVersionUID = 1L;
 
-    CommandFailedException(String message) {
+    public CommandFailedException(String message) {
         super(message);
     }
 
-    CommandFailedException(String message, @Nullable Throwable cause) {
+    public CommandFailedException(String message, @Nullable Throwable cause) {
         super(message, cause);
     }
 }

@@ -15,7 +15,7 @@ import java.util.function.Function;
 /// @param <T> the type of the response to the change
 /// @param change sends the change in the given mode
 /// @param planOf extracts the deletion plan from a response
-record ConfigChangeConfirmer<T>(
+public record ConfigChangeConfirmer<T>(
         ClientCommand command,
         ConfirmationOptions confirmation,
         Function<AlterMode, T> change,
@@ -25,7 +25,7 @@ record ConfigChangeConfirmer<T>(
     ///
     /// @return the response, or empty after a dry run, in which case all output has been printed
     /// @throws CommandFailedException if the deletion was not confirmed
-    Optional<T> run() {
+    public Optional<T> run() {
         if (confirmation.isConfirmed()) {
             var response = change.apply(AlterMode.ALLOW_DELETION);
             if (!command.isJsonOutput()) {
@@ -109,7 +109,7 @@ record ConfigChangeConfirmer<T>(
     }
 
     /// Returns the plan as JSON. An unknown estimate is null.
-    static JsonBuilder json(DeletionPlan plan) {
+    public static JsonBuilder json(DeletionPlan plan) {
         return JsonBuilder.object()
                 .put("totalPartitions", plan.getTotalPartitions())
                 .put("unknownPartitions", plan.getUnknownPartitions())

@@ -8,16 +8,16 @@ import java.util.List;
 import java.util.Locale;
 
 /// Formats configuration values with their sources, for the commands that show them.
-final class ConfigFormatter {
+public final class ConfigFormatter {
 
     /// The description of the option `--config KEY=VALUE`.
-    static final String OPTION_HELP =
+    public static final String OPTION_HELP =
             "Set a configuration key; see docs/reference/configuration.md. Durations and sizes may"
                     + " have a unit: 30m, 12h, 7d, 10GiB.";
 
     private ConfigFormatter() {}
 
-    static TextTable table(List<ConfigEntry> values) {
+    public static TextTable table(List<ConfigEntry> values) {
         var table = new TextTable("KEY", "VALUE", "SOURCE");
         for (var value : values) {
             table.add(
@@ -29,11 +29,11 @@ final class ConfigFormatter {
     }
 
     /// Returns where a value is set, such as `default` or `topic`.
-    static String source(ConfigEntry value) {
+    public static String source(ConfigEntry value) {
         return value.getSource().name().replace("CONFIG_SOURCE_", "").toLowerCase(Locale.ROOT);
     }
 
-    static List<JsonBuilder> json(List<ConfigEntry> values) {
+    public static List<JsonBuilder> json(List<ConfigEntry> values) {
         return values.stream().map(ConfigFormatter::json).toList();
     }
 

@@ -4,7 +4,7 @@ package dev.weir.cli;
 import picocli.CommandLine.Option;
 
 /// The `--dry-run` and `--yes` options shared by commands that may delete records.
-final class ConfirmationOptions {
+public final class ConfirmationOptions {
 
     @Option(
             names = "--dry-run",
@@ -20,20 +20,20 @@ final class ConfirmationOptions {
                             + " records fails unless this is given.")
     private boolean isConfirmed;
 
-    boolean isDryRun() {
+    public boolean isDryRun() {
         return isDryRun;
     }
 
     /// Returns whether the deletion was confirmed on the command line. `--dry-run` takes
     /// precedence.
-    boolean isConfirmed() {
+    public boolean isConfirmed() {
         return isConfirmed && !isDryRun;
     }
 
     /// Asks on the terminal whether to delete what was just shown.
     ///
     /// @throws CommandFailedException if there is no terminal, or the response is not `yes`
-    static void prompt(ClientCommand command) {
+    public static void prompt(ClientCommand command) {
         prompt(command, "this would delete records");
     }
 
@@ -42,7 +42,7 @@ final class ConfirmationOptions {
     /// @param consequence the start of the error message if there is no terminal
     /// @throws CommandFailedException if there is no terminal, or the response is not `yes`
     @SuppressWarnings(
-            "SystemConsoleNull") // since Java 25, it is null again when there is no terminal
+            "SystemConsoleNull") public // since Java 25, it is null again when there is no terminal
     static void prompt(ClientCommand command, String consequence) {
         command.out().flush();
         var console = System.console();

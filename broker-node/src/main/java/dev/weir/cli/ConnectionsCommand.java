@@ -62,7 +62,7 @@ final class ConnectionsCommand extends ClientCommand {
     private int max;
 
     @Override
-    void run(WeirClient client) {
+    public void run(WeirClient client) {
         if (max < 1 || max > MAX_CONNECTIONS) {
             throw new CommandFailedException("--max " + max + ": use 1 to " + MAX_CONNECTIONS);
         }

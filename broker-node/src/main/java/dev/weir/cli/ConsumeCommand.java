@@ -53,7 +53,7 @@ import java.util.concurrent.TimeUnit;
                     + " %%h headers;",
             "escapes: \\n \\t \\r \\0 \\\\ \\xHH, and %%%% for a percent sign."
         })
-final class ConsumeCommand extends ClientCommand {
+public final class ConsumeCommand extends ClientCommand {
 
     private static final int BUFFER_BYTES = 256 * 1024;
 
@@ -154,7 +154,7 @@ final class ConsumeCommand extends ClientCommand {
     }
 
     @Override
-    void run(WeirClient client) throws IOException {
+    public void run(WeirClient client) throws IOException {
         var position = position();
         var config = readerConfig();
         var lineFormat = RecordLineFormatter.parse(format);
@@ -275,13 +275,13 @@ final class ConsumeCommand extends ClientCommand {
     }
 
     @Override
-    Optional<WaitReasonPrinter.Cause> waitingFor() {
+    public Optional<WaitReasonPrinter.Cause> waitingFor() {
         var loop = activeLoop;
         return loop == null ? Optional.empty() : loop.waitingFor();
     }
 
     @Override
-    String topicName() {
+    public String topicName() {
         return topic;
     }
 

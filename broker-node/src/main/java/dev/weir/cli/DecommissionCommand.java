@@ -38,7 +38,7 @@ import picocli.CommandLine.Parameters;
             "  weir cluster decommission 3 --shrink-internal-topics",
             "  weir cluster decommission 4 --cancel"
         })
-final class DecommissionCommand extends ClientCommand {
+public final class DecommissionCommand extends ClientCommand {
     @Parameters(
             paramLabel = "NODE",
             description = "The node's id; 'weir cluster describe' lists the nodes.")
@@ -82,7 +82,7 @@ final class DecommissionCommand extends ClientCommand {
     private DecommissionNodeResponse latest = DecommissionNodeResponse.getDefaultInstance();
 
     @Override
-    void run(WeirClient client) throws InterruptedException {
+    public void run(WeirClient client) throws InterruptedException {
         var admin = client.admin();
         if (isCancel) {
             cancel(admin);

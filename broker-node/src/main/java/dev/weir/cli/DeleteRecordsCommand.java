@@ -88,17 +88,17 @@ final class DeleteRecordsCommand extends ClientCommand {
     private record Deletion(TopicPartition partition, long logStartOffset) {}
 
     @Override
-    String topicName() {
+    public String topicName() {
         return topic;
     }
 
     @Override
-    String missingTopicHint(String name) {
+    public String missingTopicHint(String name) {
         return TOPIC_LIST_HINT;
     }
 
     @Override
-    void run(WeirClient client) {
+    public void run(WeirClient client) {
         var position = before.position();
         var admin = client.admin();
         var partitions = PartitionArgumentResolver.partitions(client, topic, partition);

@@ -30,7 +30,7 @@ import java.util.stream.IntStream;
 
 /// Creates and manages the directory of a local development cluster. Each node has a subdirectory
 /// `node-N` with its `weir.properties`, `data` and `server.log`.
-final class DevClusterDirectory {
+public final class DevClusterDirectory {
 
     /// The maximum number of nodes. With more, the port ranges of different listeners would
     /// overlap.
@@ -54,10 +54,10 @@ final class DevClusterDirectory {
     ///   ports
     /// @param listenHost the host of the client listeners; null for loopback
     /// @param settings configuration keys and values for all nodes, which replace generated ones
-    record Options(int basePort, @Nullable String listenHost, Map<String, String> settings) {}
+    public record Options(int basePort, @Nullable String listenHost, Map<String, String> settings) {}
 
     /// Prepares a cluster directory without extra settings.
-    static List<Path> prepare(
+    public static List<Path> prepare(
             Path directory, @Nullable Integer nodes, int defaultNodes, int basePort) {
         return prepare(directory, nodes, defaultNodes, new Options(basePort, null, Map.of()));
     }
@@ -69,7 +69,7 @@ final class DevClusterDirectory {
     ///   new cluster
     /// @throws CommandFailedException if the existing cluster has a different number of nodes or is
     ///   incomplete, or if it has other settings or another host than those given
-    static List<Path> prepare(
+    public static List<Path> prepare(
             Path directory, @Nullable Integer nodes, int defaultNodes, Options options) {
         var root = directory.toAbsolutePath().normalize();
         try {
@@ -270,7 +270,7 @@ final class DevClusterDirectory {
     }
 
     /// Deletes a directory tree, ignoring failures.
-    static void delete(Path directory) {
+    public static void delete(Path directory) {
         try (var paths = Files.walk(directory)) {
             for (var path : paths.sorted(Comparator.reverseOrder()).collect(Collectors.toList())) {
                 Files.deleteIfExists(path);

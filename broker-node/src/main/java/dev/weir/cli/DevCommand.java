@@ -42,7 +42,7 @@ import java.util.concurrent.CountDownLatch;
             "  weir dev --dir ./weir-data                  data is kept across restarts",
             "  weir dev --dir ./other --base-port 9900     a second cluster beside the first"
         })
-final class DevCommand implements Callable<Integer> {
+public final class DevCommand implements Callable<Integer> {
 
     private static final int DEFAULT_NODES = 3;
 

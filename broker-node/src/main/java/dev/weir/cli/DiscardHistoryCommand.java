@@ -50,7 +50,7 @@ import java.util.concurrent.Callable;
             "  weir discard-history --config weir.properties",
             "  weir discard-history --config weir.properties --execute"
         })
-final class DiscardHistoryCommand implements Callable<Integer> {
+public final class DiscardHistoryCommand implements Callable<Integer> {
 
     @Mixin private NodeConfigOption configFile = new NodeConfigOption();
 

@@ -60,12 +60,12 @@ final class ElectLeadersCommand extends ClientCommand {
     @Mixin private ConfirmationOptions confirmation = new ConfirmationOptions();
 
     @Override
-    @Nullable String topicName() {
+    public @Nullable String topicName() {
         return topic;
     }
 
     @Override
-    void run(WeirClient client) {
+    public void run(WeirClient client) {
         if (topic == null && !partitions.isEmpty()) {
             throw new CommandFailedException("--partition requires --topic");
         }

@@ -10,13 +10,13 @@ import java.util.List;
 import java.util.stream.Collectors;
 
 /// Formats the log ends of a partition's replicas and the expected result of an unclean election.
-final class ElectionPreviewText {
+public final class ElectionPreviewText {
 
     private static final String ROW = "%4s  %10s  %10s  %14s";
 
     private ElectionPreviewText() {}
 
-    static List<String> lines(UncleanElectionPreview preview) {
+    public static List<String> lines(UncleanElectionPreview preview) {
         var lines = new ArrayList<String>();
         lines.add(ROW.formatted("NODE", "LAST EPOCH", "LOG END", "HIGH WATERMARK"));
         preview.getReplicasList().forEach(replica -> lines.add(row(replica)));

@@ -9,7 +9,7 @@ import java.util.HexFormat;
 /// Converts between option text and bytes, using UTF-8 and the escapes `\n`, `\t`, `\r`, `\0`, `\\`
 /// and `\xHH`. For example, a shell passes `'\t'` as two characters, which this class turns into a
 /// tab. Stateless.
-final class EscapeSequences {
+public final class EscapeSequences {
 
     /// The list of escapes, for help and error texts.
     static final String SYNTAX_HELP = "\\n \\t \\r \\0 \\\\ or \\xHH";
@@ -20,7 +20,7 @@ final class EscapeSequences {
     ///
     /// @param option the option's name, for error messages
     /// @throws CommandFailedException if an escape is invalid
-    static byte[] unescape(String option, String text) {
+    public static byte[] unescape(String option, String text) {
         var bytes = new ByteArrayOutputStream();
         var index = 0;
         while (index < text.length()) {
@@ -36,7 +36,7 @@ final class EscapeSequences {
     }
 
     /// Returns `bytes` as escaped text, for messages.
-    static String escape(byte[] bytes) {
+    public static String escape(byte[] bytes) {
         return new String(bytes, UTF_8)
                 .replace("\\", "\\\\")
                 .replace("\t", "\\t")
@@ -49,7 +49,7 @@ final class EscapeSequences {
     ///
     /// @param index the position after the backslash
     /// @return the position after the escape
-    static int read(String option, String text, int index, ByteArrayOutputStream bytes) {
+    public static int read(String option, String text, int index, ByteArrayOutputStream bytes) {
         var letter = index < text.length() ? text.charAt(index) : ' ';
         switch (letter) {
             case 'n' -> bytes.write('\n');

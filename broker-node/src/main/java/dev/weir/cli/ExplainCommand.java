@@ -20,10 +20,10 @@ import java.util.function.Supplier;
         description =
                 "Diagnoses the cluster, a partition, a record or a consumer group: why it is"
                         + " unavailable, lagging or not visible, and what to do.")
-final class ExplainCommand extends Subcommand.Group {
+public final class ExplainCommand extends Subcommand.Group {
 
     @Override
-    List<Subcommand> subcommands() {
+    public List<Subcommand> subcommands() {
         return List.of(
                 new Subcommand("cluster", ExplainCluster::new),
                 new Subcommand("partition", ExplainPartition::new),
@@ -47,7 +47,7 @@ final class ExplainCommand extends Subcommand.Group {
             })
     static final class ExplainCluster extends ClientCommand {
         @Override
-        void run(WeirClient client) {
+        public void run(WeirClient client) {
             var response = client.admin().explainCluster();
             print(this, response, () -> ExplainFormatter.cluster(response));
         }
@@ -87,7 +87,7 @@ final class ExplainCommand extends Subcommand.Group {
             })
     static final class ExplainPartition extends AbstractPartitionCommand {
         @Override
-        void run(WeirClient client) {
+        public void run(WeirClient client) {
             var response = client.admin().explainPartition(partition());
             print(this, response, () -> ExplainFormatter.partition(partition(), response));
         }
@@ -111,7 +111,7 @@ final class ExplainCommand extends Subcommand.Group {
         private long offset;
 
         @Override
-        void run(WeirClient client) {
+        public void run(WeirClient client) {
             if (offset < 0) {
                 throw new CommandFailedException("offset " + offset + ": use 0 or more");
             }
@@ -138,7 +138,7 @@ final class ExplainCommand extends Subcommand.Group {
         private String group = "";
 
         @Override
-        void run(WeirClient client) {
+        public void run(WeirClient client) {
             var response = client.admin().explainGroup(group);
             print(this, response, () -> ExplainFormatter.group(group, response));
         }

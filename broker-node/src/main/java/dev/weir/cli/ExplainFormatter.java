@@ -19,7 +19,7 @@ import java.util.List;
 import java.util.Locale;
 
 /// Formats the responses of `weir explain` as lines of human-readable text.
-final class ExplainFormatter {
+public final class ExplainFormatter {
 
     private ExplainFormatter() {}
 
@@ -53,7 +53,7 @@ final class ExplainFormatter {
     }
 
     /// Returns a line for the loss of a node and of a rack, as far as their effect is known.
-    static List<String> faultTolerance(ExplainClusterResponse response) {
+    public static List<String> faultTolerance(ExplainClusterResponse response) {
         var tolerance = response.getFaultTolerance();
         var lines = new ArrayList<String>();
         if (tolerance.hasNodeLoss()) {

@@ -38,7 +38,7 @@ import java.util.concurrent.Callable;
             "  weir format --config weir.properties --new-cluster        the first node",
             "  weir format --config weir.properties --cluster-id UUID    every other node"
         })
-final class FormatCommand implements Callable<Integer> {
+public final class FormatCommand implements Callable<Integer> {
 
     @Mixin private NodeConfigOption configFile = new NodeConfigOption();
 

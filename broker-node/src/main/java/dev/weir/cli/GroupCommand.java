@@ -30,10 +30,10 @@ import java.util.OptionalLong;
         name = "group",
         mixinStandardHelpOptions = true,
         description = "Shows, configures and deletes consumer groups, and resets their offsets.")
-final class GroupCommand extends Subcommand.Group {
+public final class GroupCommand extends Subcommand.Group {
 
     @Override
-    List<Subcommand> subcommands() {
+    public List<Subcommand> subcommands() {
         return List.of(
                 new Subcommand("list", ListGroups::new),
                 new Subcommand("describe", Describe::new),
@@ -49,7 +49,7 @@ final class GroupCommand extends Subcommand.Group {
             footer = {"", "Examples:", "  weir group list", "  weir group list --output json"})
     static final class ListGroups extends ClientCommand {
         @Override
-        void run(WeirClient client) {
+        public void run(WeirClient client) {
             var groups = client.admin().listGroups().getGroupsList();
             if (isJsonOutput()) {
                 var listed =
@@ -95,7 +95,7 @@ final class GroupCommand extends Subcommand.Group {
         private String name = "";
 
         @Override
-        void run(WeirClient client) {
+        public void run(WeirClient client) {
             var group = client.admin().describeGroup(name);
             if (isJsonOutput()) {
                 out().println(json(group));
@@ -294,7 +294,7 @@ final class GroupCommand extends Subcommand.Group {
         }
 
         @Override
-        void run(WeirClient client) {
+        public void run(WeirClient client) {
             var position = target.position();
             var admin = client.admin();
             var partitions = new ArrayList<TopicPartition>();
@@ -381,7 +381,7 @@ final class GroupCommand extends Subcommand.Group {
         private String group = "";
 
         @Override
-        void run(WeirClient client) {
+        public void run(WeirClient client) {
             client.admin().deleteGroup(group);
             out().println(
                             isJsonOutput()

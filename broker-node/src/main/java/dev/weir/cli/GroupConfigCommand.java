@@ -40,12 +40,12 @@ final class GroupConfigCommand extends ClientCommand {
     private List<String> removed = List.of();
 
     @Override
-    String invalidConfigHint() {
+    public String invalidConfigHint() {
         return "docs/guides/groups.md lists the keys";
     }
 
     @Override
-    void run(WeirClient client) {
+    public void run(WeirClient client) {
         var scope = new ConfigResource.Group(group);
         if (!configs.isEmpty() || !removed.isEmpty()) {
             client.admin().alterConfigs(scope, configs, removed);

@@ -61,17 +61,17 @@ final class HealthCommand extends ClientCommand {
     /// Uses the full timeout with `--wait`, because the bootstrap node may be the one that is
     /// restarting.
     @Override
-    long reachableTimeoutMs() {
+    public long reachableTimeoutMs() {
         return wait ? TimeUnit.SECONDS.toMillis(timeoutS) : super.reachableTimeoutMs();
     }
 
     @Override
-    void onUnreachable(String message) {
+    public void onUnreachable(String message) {
         print(unknown(message));
     }
 
     @Override
-    void run(WeirClient client) throws InterruptedException {
+    public void run(WeirClient client) throws InterruptedException {
         long endNs = startNs + TimeUnit.SECONDS.toNanos(wait ? timeoutS : 0);
         var health = query(client);
         while (!health.getReady() && System.nanoTime() - endNs < 0) {

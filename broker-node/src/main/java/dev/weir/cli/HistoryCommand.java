@@ -45,7 +45,7 @@ final class HistoryCommand extends ClientCommand {
     private int max;
 
     @Override
-    void run(WeirClient client) {
+    public void run(WeirClient client) {
         if (max < 1 || max > MAX_ENTRIES) {
             throw new CommandFailedException("--max " + max + ": use 1 to " + MAX_ENTRIES);
         }

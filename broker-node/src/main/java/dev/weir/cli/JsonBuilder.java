@@ -18,19 +18,19 @@ import java.util.Map;
 
 /// Builds a JSON object for the CLI's machine-readable output. The object is written on one line,
 /// with keys in insertion order.
-final class JsonBuilder {
+public final class JsonBuilder {
 
     private final Map<String, @Nullable Object> fields = new LinkedHashMap<>();
 
     private JsonBuilder() {}
 
-    static JsonBuilder object() {
+    public static JsonBuilder object() {
         return new JsonBuilder();
     }
 
     /// Adds a field whose value is a string, a number, a boolean, a [JsonBuilder], a list of these,
     /// or null.
-    JsonBuilder put(String name, @Nullable Object value) {
+    public JsonBuilder put(String name, @Nullable Object value) {
         fields.put(name, value);
         return this;
     }

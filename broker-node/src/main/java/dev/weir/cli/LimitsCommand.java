@@ -54,7 +54,7 @@ final class LimitsCommand extends ClientCommand {
     }
 
     @Override
-    void run(WeirClient client) {
+    public void run(WeirClient client) {
         var nodes =
                 client.admin().describeNodes().getNodesList().stream()
                         .filter(node -> nodeId == null || nodeId == node.getNodeId())

@@ -11,7 +11,7 @@ import java.util.Arrays;
 ///
 /// It does not decode characters or strip `\r`, and it returns empty lines. Any bytes after the
 /// last delimiter form a final line. Not thread-safe.
-final class LineReader {
+public final class LineReader {
 
     private static final int BUFFER_BYTES = 256 * 1024;
 
@@ -28,7 +28,7 @@ final class LineReader {
     ///
     /// @param maxLineBytes the maximum line length without the delimiter; a longer line is an
     ///   error, which bounds memory use
-    LineReader(InputStream in, int maxLineBytes) {
+    public LineReader(InputStream in, int maxLineBytes) {
         this(in, maxLineBytes, (byte) '\n');
     }
 
@@ -42,7 +42,7 @@ final class LineReader {
     /// Returns the next line without its delimiter, or null at the end of the input.
     ///
     /// @throws CommandFailedException if the line is too long
-    byte @Nullable [] next() throws IOException {
+    public byte @Nullable [] next() throws IOException {
         byte[] prefix = new byte[0];
         while (true) {
             if (position == limit) {

@@ -40,7 +40,7 @@ final class ListTopicsCommand extends ClientCommand {
     private boolean isLong;
 
     @Override
-    void run(WeirClient client) {
+    public void run(WeirClient client) {
         var topics = client.admin().listTopics(false).getTopicsList();
         if (!isLong && !isJsonOutput()) {
             topics.forEach(topic -> out().println(topic.getName()));

@@ -27,7 +27,7 @@ import java.util.stream.Collectors;
 /// Starts, stops and monitors a cluster on this machine, with each node in its own child process.
 ///
 /// Thread-safe.
-final class LocalCluster {
+public final class LocalCluster {
 
     /// The heap of each node. It is small because several nodes share a developer's machine.
     private static final String MULTI_NODE_HEAP = "256m";
@@ -45,7 +45,7 @@ final class LocalCluster {
     ///
     /// @param files the nodes' configuration files
     /// @param jvmOptions additional options for each node's JVM
-    LocalCluster(List<Path> files, List<String> jvmOptions) {
+    public LocalCluster(List<Path> files, List<String> jvmOptions) {
         for (var file : files) {
             var config = BrokerConfig.load(file);
             settings.put(config.nodeId(), config);
@@ -62,7 +62,7 @@ final class LocalCluster {
     /// @param err receives progress lines if the start is slow
     /// @throws CommandFailedException if a port is in use or a node exits; the other nodes keep
     ///   running
-    void start(PrintWriter err) {
+    public void start(PrintWriter err) {
         settings.values().forEach(DevClusterDirectory::checkPortsAreFree);
         configs.forEach((id, config) -> nodes.put(id, LocalNodeProcess.start(config, jvmOptions)));
         try (var client = WeirClient.connect(bootstrap())) {
@@ -86,12 +86,12 @@ final class LocalCluster {
     }
 
     /// Restarts one node without waiting for it to become ready.
-    void restart(int id) {
+    public void restart(int id) {
         nodes.put(id, LocalNodeProcess.start(config(id), jvmOptions));
     }
 
     /// Waits until every started node is registered and unfenced.
-    void awaitServing(WeirClient client, Duration timeout) {
+    public void awaitServing(WeirClient client, Duration timeout) {
         var deadlineNs = System.nanoTime() + timeout.toNanos();
         while (!areServing(client)) {
             for (var node : nodes.values()) {
@@ -116,7 +116,7 @@ final class LocalCluster {
 
     /// Creates a topic, retrying while there are too few brokers for its replication factor. On an
     /// overloaded machine, a node can be fenced briefly.
-    void createTopic(WeirClient client, NewTopic topic, Duration timeout) {
+    public void createTopic(WeirClient client, NewTopic topic, Duration timeout) {
         var deadlineNs = System.nanoTime() + timeout.toNanos();
         while (true) {
             try {
@@ -146,7 +146,7 @@ final class LocalCluster {
     }
 
     /// Kills every node with SIGKILL and waits for the processes to exit.
-    void killAll() {
+    public void killAll() {
         nodes.values().forEach(LocalNodeProcess::signalKill);
         nodes.values().forEach(LocalNodeProcess::kill);
     }
@@ -167,11 +167,11 @@ final class LocalCluster {
         return node != null && node.isAlive();
     }
 
-    LocalNodeProcess node(int id) {
+    public LocalNodeProcess node(int id) {
         return Objects.requireNonNull(nodes.get(id), "node " + id);
     }
 
-    Path config(int id) {
+    public Path config(int id) {
         return Objects.requireNonNull(configs.get(id), "node " + id);
     }
 
@@ -193,7 +193,7 @@ final class LocalCluster {
     }
 
     /// Returns the addresses of all nodes, separated by commas.
-    String bootstrap() {
+    public String bootstrap() {
         return ids().stream().map(this::address).collect(Collectors.joining(","));
     }
 

@@ -20,7 +20,7 @@ import java.util.concurrent.Future;
 /// A child process that runs one node with `weir server`, as an operator would.
 ///
 /// Its standard error is appended to `server.log` next to its configuration file.
-final class LocalNodeProcess {
+public final class LocalNodeProcess {
 
     private static final Duration STOP_TIMEOUT = Duration.ofSeconds(20);
     private static final int LOG_TAIL_BYTES = 16 * 1024;
@@ -144,13 +144,13 @@ final class LocalNodeProcess {
     }
 
     /// Sends SIGKILL and waits for the process to exit.
-    void kill() {
+    public void kill() {
         signalKill();
         awaitExit(STOP_TIMEOUT);
     }
 
     /// Sends SIGTERM, followed by SIGKILL if the process has not exited after 20 s.
-    void stop() {
+    public void stop() {
         signalStop();
         if (!awaitExit(STOP_TIMEOUT)) {
             kill();
@@ -158,22 +158,22 @@ final class LocalNodeProcess {
     }
 
     /// Sends SIGKILL without waiting.
-    void signalKill() {
+    public void signalKill() {
         process.destroyForcibly();
     }
 
     /// Sends SIGTERM without waiting.
-    void signalStop() {
+    public void signalStop() {
         process.destroy();
     }
 
     /// Sends SIGSTOP, simulating a hung machine.
-    void pause() {
+    public void pause() {
         signal("STOP");
     }
 
     /// Sends SIGCONT to resume a paused process.
-    void resume() {
+    public void resume() {
         signal("CONT");
     }
 

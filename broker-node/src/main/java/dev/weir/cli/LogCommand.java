@@ -32,10 +32,10 @@ import java.util.concurrent.Callable;
         description =
                 "Inspects log segment files. Stop the node first, because a log that is being"
                         + " written may appear to end in an incomplete batch.")
-final class LogCommand extends Subcommand.Group {
+public final class LogCommand extends Subcommand.Group {
 
     @Override
-    List<Subcommand> subcommands() {
+    public List<Subcommand> subcommands() {
         return List.of(
                 new Subcommand("dump", Dump::new),
                 new Subcommand("verify", Verify::new),

@@ -52,12 +52,12 @@ final class LogRestoreCommand extends ClientCommand implements InspectionVisitor
     private long problems;
 
     @Override
-    String topicName() {
+    public String topicName() {
         return target.topic();
     }
 
     @Override
-    void run(WeirClient client) {
+    public void run(WeirClient client) {
         var id =
                 TopicIdPartition.ofDirectoryName(
                         String.valueOf(directory.toAbsolutePath().normalize().getFileName()));

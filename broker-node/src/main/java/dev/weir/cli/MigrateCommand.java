@@ -45,7 +45,7 @@ import java.util.concurrent.locks.LockSupport;
             "  weir migrate --from kafka-1:9092,kafka-2:9092 --topic orders --topic 'audit-*'",
             "  weir migrate --from kafka-1:9093 --from-config client.properties --exclude 'tmp-*'"
         })
-final class MigrateCommand extends ClientCommand {
+public final class MigrateCommand extends ClientCommand {
 
     private static final long POLL_INTERVAL_NS = TimeUnit.MILLISECONDS.toNanos(200);
     private static final long REPORT_INTERVAL_NS = TimeUnit.SECONDS.toNanos(10);
@@ -101,7 +101,7 @@ final class MigrateCommand extends ClientCommand {
     private volatile boolean hasSourceResponded;
 
     @Override
-    Optional<WaitReasonPrinter.Cause> waitingFor() {
+    public Optional<WaitReasonPrinter.Cause> waitingFor() {
         return hasSourceResponded
                 ? Optional.empty()
                 : Optional.of(
@@ -109,7 +109,7 @@ final class MigrateCommand extends ClientCommand {
     }
 
     @Override
-    void run(WeirClient client) {
+    public void run(WeirClient client) {
         var brokers = Arrays.stream(from.split(",", -1)).map(MigrateCommand::broker).toList();
         try (var migration =
                 new KafkaMigration(SourceClientConfig.read(brokers, fromConfig), client)) {

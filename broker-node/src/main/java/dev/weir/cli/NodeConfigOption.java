@@ -13,7 +13,7 @@ import java.nio.file.Path;
 import java.util.Map;
 
 /// The options of the commands that read a node's configuration.
-final class NodeConfigOption {
+public final class NodeConfigOption {
 
     @Option(
             names = "--config",
@@ -44,7 +44,7 @@ final class NodeConfigOption {
     }
 
     /// Loads the configuration from the file, the environment and the overrides.
-    BrokerConfig load() {
+    public BrokerConfig load() {
         var environment = System.getenv();
         if (file == null
                 && overrides.isEmpty()

@@ -4,9 +4,9 @@ package dev.weir.cli;
 import picocli.CommandLine.Option;
 
 /// The `--output` option, which selects the format of a command's output.
-final class OutputOption {
+public final class OutputOption {
     /// The value of `--output`.
-    enum Format {
+    public enum Format {
         /// Human-readable text.
         TEXT,
         /// JSON for scripts, printed as the last line on standard output.
@@ -20,7 +20,7 @@ final class OutputOption {
             description = "Output format. Default: ${DEFAULT-VALUE}.")
     private Format format = Format.TEXT;
 
-    boolean isJson() {
+    public boolean isJson() {
         return format == Format.JSON;
     }
 }

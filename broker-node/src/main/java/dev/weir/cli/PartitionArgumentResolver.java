@@ -10,12 +10,12 @@ import java.util.List;
 
 /// Resolves a command's topic and optional `--partition` argument to a list of partitions.
 /// Stateless.
-final class PartitionArgumentResolver {
+public final class PartitionArgumentResolver {
 
     private PartitionArgumentResolver() {}
 
     /// Returns the given partition, or all partitions of the topic if `partition` is null.
-    static List<TopicPartition> partitions(
+    public static List<TopicPartition> partitions(
             WeirClient client, String topic, @Nullable Integer partition) {
         var all = client.admin().partitionsFor(topic);
         if (partition == null) {

@@ -10,13 +10,13 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
 /// Detects the end of another process, however it ends.
-final class ProcessWatcher {
+public final class ProcessWatcher {
 
     private static final long POLL_INTERVAL_MS = 200;
 
     /// The system property by which a parent process promises to keep this process's standard input
     /// open for as long as it runs.
-    static final String PARENT_PIPE_PROPERTY = "weir.parent.pipe";
+    public static final String PARENT_PIPE_PROPERTY = "weir.parent.pipe";
 
     private ProcessWatcher() {}
 
@@ -43,7 +43,7 @@ final class ProcessWatcher {
     }
 
     /// Runs `action` once process `pid` has ended, on the calling thread if it has already.
-    static void onExit(long pid, Runnable action) {
+    public static void onExit(long pid, Runnable action) {
         if (!exists(pid)) {
             action.run();
             return;

@@ -46,7 +46,7 @@ import java.util.function.Supplier;
             "  weir produce documents a.json b.json --whole-file --header type=json",
             "  weir produce prices --delete-key banana"
         })
-final class ProduceCommand extends ClientCommand {
+public final class ProduceCommand extends ClientCommand {
 
     /// The upper bound of `max.message.bytes`. The producer checks the topic's own limit.
     private static final int MAX_RECORD_BYTES = 32 * 1024 * 1024;
@@ -167,7 +167,7 @@ final class ProduceCommand extends ClientCommand {
     }
 
     @Override
-    void run(WeirClient client) throws IOException {
+    public void run(WeirClient client) throws IOException {
         var startNs = System.nanoTime();
         var parser = recordParser();
         var inputFormat = inputFormat();
@@ -345,7 +345,7 @@ final class ProduceCommand extends ClientCommand {
     }
 
     @Override
-    Optional<WaitReasonPrinter.Cause> waitingFor() {
+    public Optional<WaitReasonPrinter.Cause> waitingFor() {
         var tracker = deliveries;
         if (tracker == null || !tracker.isStalled()) {
             return Optional.empty();
@@ -365,7 +365,7 @@ final class ProduceCommand extends ClientCommand {
     }
 
     @Override
-    String topicName() {
+    public String topicName() {
         return topic;
     }
 

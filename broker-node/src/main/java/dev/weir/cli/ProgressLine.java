@@ -10,7 +10,7 @@ import java.util.function.Supplier;
 
 /// A progress line on standard error that is updated in place. It appears after two seconds, and
 /// only if standard error is a terminal, so that it stays out of logs. Not thread-safe.
-final class ProgressLine {
+public final class ProgressLine {
 
     private static final long INITIAL_DELAY_NS = TimeUnit.SECONDS.toNanos(2);
     private static final long INTERVAL_NS = TimeUnit.MILLISECONDS.toNanos(500);
@@ -21,14 +21,14 @@ final class ProgressLine {
     private long nextNs;
     private boolean isShown;
 
-    ProgressLine(PrintWriter err) {
+    public ProgressLine(PrintWriter err) {
         this.err = err;
         this.isTerminal = isTerminal(2);
         this.nextNs = System.nanoTime() + INITIAL_DELAY_NS;
     }
 
     /// Redraws the line if an update is due. Cheap enough to call for each record.
-    void update(Supplier<String> line) {
+    public void update(Supplier<String> line) {
         if (!isTerminal) {
             return;
         }
@@ -43,7 +43,7 @@ final class ProgressLine {
     }
 
     /// Erases the line, so that later output takes its place.
-    void done() {
+    public void done() {
         if (isShown) {
             err.print(CLEAR);
             err.flush();
@@ -53,12 +53,12 @@ final class ProgressLine {
 
     /// Returns the escape sequence that erases a progress line, to print before other output. Empty
     /// if standard error is not a terminal.
-    static String clear() {
+    public static String clear() {
         return isTerminal(2) ? CLEAR : "";
     }
 
     /// Returns whether a file descriptor of this process refers to a terminal.
-    static boolean isTerminal(int descriptor) {
+    public static boolean isTerminal(int descriptor) {
         try {
             var target =
                     Files.readSymbolicLink(Path.of("/proc/self/fd", String.valueOf(descriptor)))

@@ -30,7 +30,7 @@ import java.util.concurrent.Callable;
             "  weir proto protos",
             "  protoc -I protos --python_out=. $(weir proto protos)"
         })
-final class ProtoCommand implements Callable<Integer> {
+public final class ProtoCommand implements Callable<Integer> {
 
     /// The files to export, as classpath resource names.
     static final List<String> FILES =

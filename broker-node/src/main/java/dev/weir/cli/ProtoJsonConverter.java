@@ -14,11 +14,11 @@ import java.util.List;
 /// Converts protobuf API responses to the CLI's JSON output. Field names follow protobuf's JSON
 /// mapping, but 64-bit integers are written as numbers, ids as hexadecimal strings, and fields with
 /// default values are included.
-final class ProtoJsonConverter {
+public final class ProtoJsonConverter {
 
     private ProtoJsonConverter() {}
 
-    static JsonBuilder of(Message message) {
+    public static JsonBuilder of(Message message) {
         var json = JsonBuilder.object();
         for (var field : message.getDescriptorForType().getFields()) {
             if (field.hasPresence() && !message.hasField(field)) {
@@ -48,7 +48,7 @@ final class ProtoJsonConverter {
     }
 
     /// Formats an id as hexadecimal digits, as everywhere in the CLI. Returns null for an empty id.
-    static @Nullable String id(ByteString bytes) {
+    public static @Nullable String id(ByteString bytes) {
         return bytes.isEmpty() ? null : HexFormat.of().formatHex(bytes.toByteArray());
     }
 }

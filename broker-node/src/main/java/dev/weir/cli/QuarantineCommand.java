@@ -24,7 +24,7 @@ import java.util.List;
         mixinStandardHelpOptions = true,
         description =
                 "Lists, exports, restores and discards records that nodes keep but do not serve.")
-final class QuarantineCommand extends Subcommand.Group {
+public final class QuarantineCommand extends Subcommand.Group {
 
     private static final String ID_HELP = "The entry's id, from 'weir quarantine list'.";
     private static final String UNCOMMITTED_HELP =
@@ -34,7 +34,7 @@ final class QuarantineCommand extends Subcommand.Group {
             "Corrupt batches are skipped with a warning, and the exit code is then 1.";
 
     @Override
-    List<Subcommand> subcommands() {
+    public List<Subcommand> subcommands() {
         return List.of(
                 new Subcommand("list", ListEntries::new),
                 new Subcommand("export", Export::new),
@@ -69,7 +69,7 @@ final class QuarantineCommand extends Subcommand.Group {
         private boolean isAll;
 
         @Override
-        void run(WeirClient client) {
+        public void run(WeirClient client) {
             var listing = client.admin().listQuarantine(nodeId);
             var entries =
                     listing.getEntriesList().stream()
@@ -121,7 +121,7 @@ final class QuarantineCommand extends Subcommand.Group {
         private boolean includesUncommitted;
 
         @Override
-        void run(WeirClient client) {
+        public void run(WeirClient client) {
             var scan = new QuarantineScan(client.admin(), id, includesUncommitted, err());
             var out = out();
             scan.run(
@@ -166,12 +166,12 @@ final class QuarantineCommand extends Subcommand.Group {
         private boolean includesUncommitted;
 
         @Override
-        String topicName() {
+        public String topicName() {
             return target.topic();
         }
 
         @Override
-        void run(WeirClient client) {
+        public void run(WeirClient client) {
             var scan = new QuarantineScan(client.admin(), id, includesUncommitted, err());
             var restorer =
                     target.open(
@@ -218,7 +218,7 @@ final class QuarantineCommand extends Subcommand.Group {
         @Mixin private ConfirmationOptions confirmation = new ConfirmationOptions();
 
         @Override
-        void run(WeirClient client) {
+        public void run(WeirClient client) {
             var listing = client.admin().listQuarantine(nodeId);
             var entries =
                     selection.isAll

@@ -49,7 +49,7 @@ import java.util.concurrent.locks.LockSupport;
             "Exit code 0 means that no record was lost, duplicated or reordered."
         },
         footer = {"", "Examples:", "  weir quickstart", "  weir quickstart /usr/share/dict/words"})
-final class QuickstartCommand implements Callable<Integer> {
+public final class QuickstartCommand implements Callable<Integer> {
 
     private static final String TOPIC = "quickstart";
     private static final int NODES = 3;

@@ -33,7 +33,7 @@ import java.util.TreeMap;
             "  weir quota list",
             "  weir quota delete --user alice"
         })
-final class QuotaCommand extends Subcommand.Group {
+public final class QuotaCommand extends Subcommand.Group {
     private static final String PRODUCER_RATE = QuotaKey.PRODUCER_BYTE_RATE.configName();
     private static final String CONSUMER_RATE = QuotaKey.CONSUMER_BYTE_RATE.configName();
     private static final String REQUEST_TIME = QuotaKey.REQUEST_PERCENTAGE.configName();
@@ -42,7 +42,7 @@ final class QuotaCommand extends Subcommand.Group {
     private static final String DEFAULT = "<default>";
 
     @Override
-    List<Subcommand> subcommands() {
+    public List<Subcommand> subcommands() {
         return List.of(
                 new Subcommand("set", SetQuota::new),
                 new Subcommand("delete", Delete::new),

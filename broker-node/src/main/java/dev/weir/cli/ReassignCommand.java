@@ -37,7 +37,7 @@ import java.util.Map;
             "  {\"version\":1,",
             "   \"partitions\":[{\"topic\":\"orders\",\"partition\":0,\"replicas\":[4,2,3]}]}"
         })
-final class ReassignCommand extends ClientCommand {
+public final class ReassignCommand extends ClientCommand {
     @Parameters(
             paramLabel = "TOPIC",
             arity = "0..1",
@@ -72,7 +72,7 @@ final class ReassignCommand extends ClientCommand {
     @Mixin private WaitOptions wait = new WaitOptions();
 
     @Override
-    void run(WeirClient client) throws InterruptedException {
+    public void run(WeirClient client) throws InterruptedException {
         var admin = client.admin();
         var targets = targets(admin);
         new ReassignmentRunner(this, admin, wait)
@@ -117,12 +117,12 @@ final class ReassignCommand extends ClientCommand {
     }
 
     @Override
-    @Nullable String topicName() {
+    public @Nullable String topicName() {
         return topic;
     }
 
     @Override
-    String missingTopicHint(String name) {
+    public String missingTopicHint(String name) {
         return TOPIC_LIST_HINT;
     }
 }

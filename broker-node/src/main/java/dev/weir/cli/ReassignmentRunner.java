@@ -24,7 +24,7 @@ import java.util.function.Function;
 
 /// The steps that the commands which reassign partitions share: printing the plan, waiting, and
 /// reporting the result.
-record ReassignmentRunner(ClientCommand command, Admin admin, WaitOptions options) {
+public record ReassignmentRunner(ClientCommand command, Admin admin, WaitOptions options) {
 
     /// The exit codes of these commands, for `--help`.
     static final String EXIT_CODES =
@@ -38,8 +38,8 @@ record ReassignmentRunner(ClientCommand command, Admin admin, WaitOptions option
     /// @param topic empty for all topics
     /// @param targets the requested replicas of the selected partitions; empty selects all
     ///   partitions
-    record Scope(String topic, Map<TopicPartition, List<Integer>> targets) {
-        static Scope ofTopic(String topic) {
+    public record Scope(String topic, Map<TopicPartition, List<Integer>> targets) {
+        public static Scope ofTopic(String topic) {
             return new Scope(topic, Map.of());
         }
 
@@ -55,7 +55,7 @@ record ReassignmentRunner(ClientCommand command, Admin admin, WaitOptions option
     ///
     /// @param change sends the request; its argument is whether to only validate it
     /// @param unchanged the message for a plan without partitions
-    void run(
+    public void run(
             Function<Boolean, ReassignmentPlan> change,
             boolean isDryRun,
             Scope scope,

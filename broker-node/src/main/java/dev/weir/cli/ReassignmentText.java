@@ -11,11 +11,11 @@ import java.util.List;
 import java.util.stream.Collectors;
 
 /// Formats the values that the reassignment commands print.
-final class ReassignmentText {
+public final class ReassignmentText {
     private ReassignmentText() {}
 
     /// Formats node ids as `4,2,3`, which is also how options take them.
-    static String ids(List<Integer> nodeIds) {
+    public static String ids(List<Integer> nodeIds) {
         return nodeIds.stream().map(String::valueOf).collect(Collectors.joining(","));
     }
 
@@ -25,7 +25,7 @@ final class ReassignmentText {
 
     /// Returns the name of a membership. Nodes that are too old to report it know only active
     /// nodes.
-    static String membership(Membership membership) {
+    public static String membership(Membership membership) {
         return switch (membership) {
             case MEMBERSHIP_ACTIVE, MEMBERSHIP_UNSPECIFIED -> "active";
             case MEMBERSHIP_JOINING -> "joining";

@@ -41,7 +41,7 @@ import java.util.List;
             "  weir cluster reassignments --cancel orders --partition 0",
             "  weir cluster reassignments --cancel-all --dry-run"
         })
-final class ReassignmentsCommand extends ClientCommand {
+public final class ReassignmentsCommand extends ClientCommand {
     @Option(
             names = "--cancel",
             paramLabel = "TOPIC",
@@ -66,7 +66,7 @@ final class ReassignmentsCommand extends ClientCommand {
     @Mixin private WaitOptions wait = new WaitOptions();
 
     @Override
-    void run(WeirClient client) throws InterruptedException {
+    public void run(WeirClient client) throws InterruptedException {
         if (topic != null && cancelsAll) {
             throw new CommandFailedException(
                     "--cancel and --cancel-all are mutually exclusive: omit one");
@@ -193,12 +193,12 @@ final class ReassignmentsCommand extends ClientCommand {
     }
 
     @Override
-    @Nullable String topicName() {
+    public @Nullable String topicName() {
         return topic;
     }
 
     @Override
-    String missingTopicHint(String name) {
+    public String missingTopicHint(String name) {
         return TOPIC_LIST_HINT;
     }
 }

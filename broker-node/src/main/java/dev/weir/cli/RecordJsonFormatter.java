@@ -16,11 +16,11 @@ import java.util.Base64;
 /// Formats a record as one line of JSON. A key or value that is valid UTF-8 is written as a string;
 /// otherwise it is Base64-encoded and the field name gets the suffix `Base64`. A null key or value
 /// is written as null.
-final class RecordJsonFormatter {
+public final class RecordJsonFormatter {
 
     private RecordJsonFormatter() {}
 
-    static void write(OutputStream out, int partition, Record record) throws IOException {
+    public static void write(OutputStream out, int partition, Record record) throws IOException {
         out.write(line(partition, record));
     }
 
@@ -32,7 +32,7 @@ final class RecordJsonFormatter {
     }
 
     /// Returns the record as JSON without its partition.
-    static JsonBuilder of(Record record) {
+    public static JsonBuilder of(Record record) {
         var json = JsonBuilder.object();
         put(json, record);
         return json;

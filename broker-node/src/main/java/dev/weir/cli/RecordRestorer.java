@@ -25,7 +25,7 @@ import java.util.concurrent.CompletionException;
 /// It writes one batch at a time, because a producer continues with later batches after one has
 /// failed. The written records are therefore always a prefix of the source, and a failed restore
 /// can be resumed at an offset.
-final class RecordRestorer {
+public final class RecordRestorer {
 
     /// The linger time is long so that only a flush sends a batch. The memory holds the largest
     /// record that a topic can allow.
@@ -89,7 +89,7 @@ final class RecordRestorer {
     /// @throws CommandFailedException if reading or writing fails, with the number of written
     ///   records and the offset at which to resume. A failure to read the first record is passed on
     ///   unchanged.
-    void restore(Runnable source) {
+    public void restore(Runnable source) {
         try {
             source.run();
             writePending();
@@ -106,7 +106,7 @@ final class RecordRestorer {
     /// Copies a record into the next batch. If it does not fit, writes that batch first.
     ///
     /// @param compression the codec of the batch that stores the record
-    void add(Record record, Compression compression) {
+    public void add(Record record, Compression compression) {
         if (record.offset() < fromOffset) {
             return;
         }
@@ -181,7 +181,7 @@ final class RecordRestorer {
     }
 
     /// Returns the number of written records, the topic and the partition, for JSON output.
-    JsonBuilder toJson() {
+    public JsonBuilder toJson() {
         return JsonBuilder.object()
                 .put("records", writtenRecords)
                 .put("topic", topic)
@@ -189,7 +189,7 @@ final class RecordRestorer {
     }
 
     /// Returns the line that reports the written records.
-    String summary() {
+    public String summary() {
         return "restored %d record(s) to partition %d of %s"
                 .formatted(writtenRecords, partition, topic);
     }

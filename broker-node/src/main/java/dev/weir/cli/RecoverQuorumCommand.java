@@ -62,7 +62,7 @@ import java.util.stream.Stream;
             "  weir recover-quorum --config weir.properties --execute",
             "  weir recover-quorum --config weir.properties --after-rollback --execute"
         })
-final class RecoverQuorumCommand implements Callable<Integer> {
+public final class RecoverQuorumCommand implements Callable<Integer> {
     @Mixin private NodeConfigOption configFile = new NodeConfigOption();
 
     @Option(names = "--execute", description = "Make this node the only voter.")

@@ -38,7 +38,7 @@ import java.util.stream.Collectors;
             "  weir topic resend orders-dlq orders --filter timeout --dry-run",
             "  weir topic resend orders-dlq orders --partition 0 --from 1200"
         })
-final class ResendCommand extends ClientCommand {
+public final class ResendCommand extends ClientCommand {
 
     private static final int MAX_LISTED_OFFSETS = 20;
 
@@ -104,17 +104,17 @@ final class ResendCommand extends ClientCommand {
     }
 
     @Override
-    String topicName() {
+    public String topicName() {
         return isCheckingTarget ? target : source;
     }
 
     @Override
-    String missingTopicHint(String name) {
+    public String missingTopicHint(String name) {
         return TOPIC_LIST_HINT;
     }
 
     @Override
-    void run(WeirClient client) {
+    public void run(WeirClient client) {
         if (fromOffset < 0 || beforeOffset < fromOffset) {
             throw new CommandFailedException(
                     fromOffset < 0

@@ -11,7 +11,7 @@ import java.util.function.IntSupplier;
 
 /// The options that name the partition to which a command restores stored records, and the first
 /// record to restore.
-final class RestoreTargetOptions {
+public final class RestoreTargetOptions {
 
     @Option(
             names = "--topic",
@@ -34,14 +34,14 @@ final class RestoreTargetOptions {
                             + " value with which to continue.")
     private long fromOffset;
 
-    String topic() {
+    public String topic() {
         return topic;
     }
 
     /// Returns a writer for the target. Fails if it does not exist.
     ///
     /// @param sourcePartition called only if no partition was given
-    RecordRestorer open(WeirClient client, IntSupplier sourcePartition) {
+    public RecordRestorer open(WeirClient client, IntSupplier sourcePartition) {
         return new RecordRestorer(
                 client,
                 topic,

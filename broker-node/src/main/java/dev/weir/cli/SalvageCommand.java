@@ -80,17 +80,17 @@ final class SalvageCommand extends ClientCommand {
     private boolean ignoreUnavailable;
 
     @Override
-    @Nullable String topicName() {
+    public @Nullable String topicName() {
         return topic;
     }
 
     @Override
-    String missingTopicHint(String name) {
+    public String missingTopicHint(String name) {
         return TOPIC_LIST_HINT;
     }
 
     @Override
-    void run(WeirClient client) {
+    public void run(WeirClient client) {
         if (all ? topic != null || partition != null : topic == null) {
             throw new ParameterException(
                     command.commandLine(), "specify either TOPIC, or --all without --partition");

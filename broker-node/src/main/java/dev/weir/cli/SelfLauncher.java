@@ -17,7 +17,7 @@ import java.util.stream.Stream;
 
 /// Builds the command line to run the `weir` binary as a child process, for example as a node of
 /// `weir dev` or a group member in a benchmark.
-final class SelfLauncher {
+public final class SelfLauncher {
 
     /// Named as text, as in `launch.sh`, because the main class depends on every command.
     private static final String MAIN_CLASS = "dev.weir.cli.Weir";
@@ -78,7 +78,7 @@ final class SelfLauncher {
     ///
     /// @param jvmOptions placed after the default options and before the user's
     /// @param arguments the subcommand and its arguments
-    static ProcessBuilder process(List<String> jvmOptions, List<String> arguments) {
+    public static ProcessBuilder process(List<String> jvmOptions, List<String> arguments) {
         var options = new ArrayList<>(jvmOptions);
         var configured = System.getenv(JVM_OPTIONS);
         if (configured != null && !configured.isBlank()) {

@@ -49,7 +49,7 @@ import java.util.concurrent.CountDownLatch;
             "Exit codes: 0 after a clean shutdown, 78 if the configuration, certificates or volumes"
                     + " must be corrected, and others after a failure."
         })
-final class ServerCommand implements Callable<Integer> {
+public final class ServerCommand implements Callable<Integer> {
 
     @Mixin private NodeConfigOption configOptions = new NodeConfigOption();
 
@@ -70,7 +70,7 @@ final class ServerCommand implements Callable<Integer> {
     /// whose annotation processing would take a tenth of a node's startup time.
     ///
     /// @return empty for any other form, which must be parsed by picocli
-    static Optional<ServerCommand> tryParseFast(String... args) {
+    public static Optional<ServerCommand> tryParseFast(String... args) {
         var hasParent = args.length == 5 && args[3].equals("--stop-with");
         var isPlain =
                 (args.length == 3 || (hasParent && args[4].matches("\\d{1,9}")))
@@ -92,7 +92,7 @@ final class ServerCommand implements Callable<Integer> {
     }
 
     /// Runs the node. Returns only if it fails to start, with the exit code.
-    int run(PrintWriter out, PrintWriter err) {
+    public int run(PrintWriter out, PrintWriter err) {
         try {
             return serve(out);
         } catch (RuntimeException | InterruptedException e) {

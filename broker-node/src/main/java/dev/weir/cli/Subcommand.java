@@ -14,16 +14,16 @@ import java.util.function.Supplier;
 ///
 /// @param name must match the name in the command's `@Command` annotation
 /// @param factory creates the command object
-record Subcommand(String name, Supplier<Object> factory) {
+public record Subcommand(String name, Supplier<Object> factory) {
 
     /// A command that only groups subcommands, such as `weir topic`.
-    abstract static class Group implements Callable<Integer> {
+    public abstract static class Group implements Callable<Integer> {
         @Spec
         @SuppressWarnings("NullAway.Init") // set by picocli
         private CommandSpec spec;
 
         /// Returns the subcommands in the order in which `--help` lists them.
-        abstract List<Subcommand> subcommands();
+        public abstract List<Subcommand> subcommands();
 
         /// Prints the usage, because no subcommand was given.
         @Override
@@ -36,7 +36,7 @@ record Subcommand(String name, Supplier<Object> factory) {
     /// Registers subcommands with `parent`, recursively. If the first argument names one, only that
     /// one is added, because inspecting all of them noticeably slows startup. Otherwise all are
     /// added.
-    static void add(CommandLine parent, List<Subcommand> all, List<String> args) {
+    public static void add(CommandLine parent, List<Subcommand> all, List<String> args) {
         var matching =
                 all.stream()
                         .filter(

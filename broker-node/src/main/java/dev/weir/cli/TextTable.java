@@ -11,7 +11,7 @@ import java.util.OptionalLong;
 
 /// A plain-text table for CLI output. Columns are sized to their contents, and numeric columns are
 /// right-aligned.
-final class TextTable {
+public final class TextTable {
 
     /// The placeholder for an unknown or empty value.
     private static final String NONE = "-";
@@ -19,7 +19,7 @@ final class TextTable {
     private final List<List<String>> rows = new ArrayList<>();
     private final boolean[] isNumeric;
 
-    TextTable(String... titles) {
+    public TextTable(String... titles) {
         rows.add(List.of(titles));
         isNumeric = new boolean[titles.length];
     }
@@ -27,7 +27,7 @@ final class TextTable {
     /// Adds a row.
     ///
     /// @param cells one per column: text, a number, or an [OptionalLong]
-    void add(Object... cells) {
+    public void add(Object... cells) {
         var row = new ArrayList<String>();
         for (var cell : cells) {
             isNumeric[row.size()] |= cell instanceof Number || cell instanceof OptionalLong;
@@ -44,7 +44,7 @@ final class TextTable {
         return text.isEmpty() ? NONE : TextEscaper.controls(text);
     }
 
-    void print(PrintWriter out) {
+    public void print(PrintWriter out) {
         var widths = new int[isNumeric.length];
         for (var row : rows) {
             Arrays.setAll(widths, i -> Math.max(widths[i], row.get(i).length()));

@@ -15,10 +15,10 @@ import java.util.regex.Pattern;
 /// as `-15m`. A number that appears to be in another unit is rejected: read as milliseconds,
 /// seconds fall in January 1970 and microseconds in the far future, so a command would select all
 /// records or none.
-final class TimestampParser {
+public final class TimestampParser {
 
     /// The accepted formats, for help and error texts.
-    static final String SYNTAX_HELP =
+    public static final String SYNTAX_HELP =
             "milliseconds since the Unix epoch, a time such as 2026-01-31T12:00Z, or a relative"
                     + " time such as -90s, -15m, -1h or -7d.";
 
@@ -41,7 +41,7 @@ final class TimestampParser {
     /// epoch.
     ///
     /// @param option the option's name, for error messages
-    static long parse(String option, String text, long nowMs) {
+    public static long parse(String option, String text, long nowMs) {
         var ms = read(option, text, nowMs);
         if (ms > nowMs + MAX_CLOCK_SKEW_MS) {
             throw new CommandFailedException(

@@ -37,7 +37,7 @@ import java.util.function.Supplier;
         name = "topic",
         mixinStandardHelpOptions = true,
         description = "Creates, describes, alters and deletes topics.")
-final class TopicCommand extends Subcommand.Group {
+public final class TopicCommand extends Subcommand.Group {
 
     private final Supplier<Object> resend;
 
@@ -45,12 +45,12 @@ final class TopicCommand extends Subcommand.Group {
     ///
     /// @param resend creates `weir topic resend`, which runs the same service as the web console
     ///   and therefore needs the server's code
-    TopicCommand(Supplier<Object> resend) {
+    public TopicCommand(Supplier<Object> resend) {
         this.resend = resend;
     }
 
     @Override
-    List<Subcommand> subcommands() {
+    public List<Subcommand> subcommands() {
         return List.of(
                 new Subcommand("create", Create::new),
                 new Subcommand("list", ListTopicsCommand::new),
@@ -110,7 +110,7 @@ final class TopicCommand extends Subcommand.Group {
         @Mixin private ReplicaAssignmentOption assignment = new ReplicaAssignmentOption();
 
         @Override
-        void run(WeirClient client) {
+        public void run(WeirClient client) {
             var newTopic =
                     new NewTopic(
                             topic,
@@ -148,12 +148,12 @@ final class TopicCommand extends Subcommand.Group {
         private String topic = "";
 
         @Override
-        String topicName() {
+        public String topicName() {
             return topic;
         }
 
         @Override
-        void run(WeirClient client) {
+        public void run(WeirClient client) {
             var response = client.admin().describeTopic(topic);
             var description = response.getTopic();
             var usages = client.admin().describeReplicas(topic).getReplicasList();
@@ -262,12 +262,12 @@ final class TopicCommand extends Subcommand.Group {
         private String topic = "";
 
         @Override
-        String topicName() {
+        public String topicName() {
             return topic;
         }
 
         @Override
-        String missingTopicHint(String name) {
+        public String missingTopicHint(String name) {
             return TOPIC_LIST_HINT;
         }
 
@@ -302,7 +302,7 @@ final class TopicCommand extends Subcommand.Group {
         @Mixin private WaitOptions wait = new WaitOptions();
 
         @Override
-        void run(WeirClient client) throws InterruptedException {
+        public void run(WeirClient client) throws InterruptedException {
             var replicas = assignment.parse();
             if (!replicas.isEmpty() && partitions == null) {
                 throw new CommandFailedException(
@@ -377,12 +377,12 @@ final class TopicCommand extends Subcommand.Group {
         private String topic = "";
 
         @Override
-        String topicName() {
+        public String topicName() {
             return topic;
         }
 
         @Override
-        String missingTopicHint(String name) {
+        public String missingTopicHint(String name) {
             return TOPIC_LIST_HINT;
         }
 
@@ -390,7 +390,7 @@ final class TopicCommand extends Subcommand.Group {
         private boolean ifExists;
 
         @Override
-        void run(WeirClient client) {
+        public void run(WeirClient client) {
             var isDeleted = delete(client);
             if (isJsonOutput()) {
                 out().println(JsonBuilder.object().put("deleted", isDeleted ? topic : null));

@@ -7,7 +7,7 @@ import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.TypeConversionException;
 
 /// Rejects a malformed pattern of `--topic` or `--exclude`, which would otherwise match no topic.
-final class TopicPatternConverter implements ITypeConverter<String> {
+public final class TopicPatternConverter implements ITypeConverter<String> {
     @Override
     public String convert(String pattern) {
         try {

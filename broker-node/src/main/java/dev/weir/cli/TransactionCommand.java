@@ -22,10 +22,10 @@ import java.util.Locale;
         name = "transaction",
         mixinStandardHelpOptions = true,
         description = "Shows and aborts transactions.")
-final class TransactionCommand extends Subcommand.Group {
+public final class TransactionCommand extends Subcommand.Group {
 
     @Override
-    List<Subcommand> subcommands() {
+    public List<Subcommand> subcommands() {
         return List.of(
                 new Subcommand("list", ListTransactions::new),
                 new Subcommand("describe", Describe::new),
@@ -54,7 +54,7 @@ final class TransactionCommand extends Subcommand.Group {
         private @Nullable Long minOpenForMs;
 
         @Override
-        void run(WeirClient client) {
+        public void run(WeirClient client) {
             var transactions =
                     minOpenForMs == null
                             ? client.admin().listTransactions()
@@ -104,7 +104,7 @@ final class TransactionCommand extends Subcommand.Group {
         private String id = "";
 
         @Override
-        void run(WeirClient client) {
+        public void run(WeirClient client) {
             var transaction = client.admin().describeTransaction(id).getTransaction();
             var participants = transaction.getParticipantsList();
             if (isJsonOutput()) {
@@ -166,7 +166,7 @@ final class TransactionCommand extends Subcommand.Group {
         private String id = "";
 
         @Override
-        void run(WeirClient client) {
+        public void run(WeirClient client) {
             var response = client.admin().abortTransaction(id);
             if (!response.hasProducer()) {
                 throw new CommandFailedException(

@@ -8,12 +8,12 @@ import picocli.CommandLine.TypeConversionException;
 
 /// Picocli converters for options that take a duration or a size. A plain number is in the option's
 /// own unit; see [ConfigUnit] for the suffixes.
-final class UnitConverters {
+public final class UnitConverters {
 
     private UnitConverters() {}
 
     /// Converts to a `long` number of milliseconds.
-    static final class Millis implements ITypeConverter<Long> {
+    public static final class Millis implements ITypeConverter<Long> {
         @Override
         public Long convert(String text) {
             return parse(ConfigUnit.MILLISECONDS, text);
@@ -21,7 +21,7 @@ final class UnitConverters {
     }
 
     /// Converts to an `int` number of seconds.
-    static final class Seconds implements ITypeConverter<Integer> {
+    public static final class Seconds implements ITypeConverter<Integer> {
         @Override
         public Integer convert(String text) {
             return parseInt(ConfigUnit.SECONDS, text);
@@ -29,7 +29,7 @@ final class UnitConverters {
     }
 
     /// Converts to an `int` number of bytes.
-    static final class Bytes implements ITypeConverter<Integer> {
+    public static final class Bytes implements ITypeConverter<Integer> {
         @Override
         public Integer convert(String text) {
             return parseInt(ConfigUnit.BYTES, text);
@@ -37,7 +37,7 @@ final class UnitConverters {
     }
 
     /// Converts to a `long` number of bytes.
-    static final class LongBytes implements ITypeConverter<Long> {
+    public static final class LongBytes implements ITypeConverter<Long> {
         @Override
         public Long convert(String text) {
             return parse(ConfigUnit.BYTES, text);

@@ -81,12 +81,12 @@ final class UpgradeCommand extends ClientCommand {
     }
 
     @Override
-    Optional<WaitReasonPrinter.Cause> waitingFor() {
+    public Optional<WaitReasonPrinter.Cause> waitingFor() {
         return waiting;
     }
 
     @Override
-    void run(WeirClient client) throws InterruptedException {
+    public void run(WeirClient client) throws InterruptedException {
         if (isFinalizing && isStrict) {
             throw new CommandFailedException(
                     "--finalize and --strict are mutually exclusive: omit one");

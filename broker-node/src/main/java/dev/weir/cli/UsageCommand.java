@@ -27,7 +27,7 @@ import java.util.List;
 final class UsageCommand extends ClientCommand {
 
     @Override
-    void run(WeirClient client) {
+    public void run(WeirClient client) {
         var nodes = client.admin().describeNodes().getNodesList();
         if (isJsonOutput()) {
             var all = nodes.stream().map(UsageCommand::json).toList();

@@ -31,9 +31,9 @@ import java.util.stream.Collectors;
             "  weir user list",
             "  weir user whoami"
         })
-final class UserCommand extends Subcommand.Group {
+public final class UserCommand extends Subcommand.Group {
     @Override
-    List<Subcommand> subcommands() {
+    public List<Subcommand> subcommands() {
         return List.of(
                 new Subcommand("create", Create::new),
                 new Subcommand("set-password", SetPassword::new),

@@ -6,7 +6,7 @@ import picocli.CommandLine.Option;
 import java.time.Duration;
 
 /// The `--valid-for` option of the commands that issue certificates.
-final class ValidityOption {
+public final class ValidityOption {
     private static final Duration MIN = Duration.ofSeconds(1);
     private static final Duration MAX = Duration.ofDays(3650);
 
@@ -20,7 +20,7 @@ final class ValidityOption {
                             + " ${DEFAULT-VALUE}.")
     private long validityMs;
 
-    Duration get() {
+    public Duration get() {
         var validity = Duration.ofMillis(validityMs);
         if (validity.compareTo(MIN) < 0 || validity.compareTo(MAX) > 0) {
             throw new CommandFailedException(

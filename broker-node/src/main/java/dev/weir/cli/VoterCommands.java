@@ -32,7 +32,7 @@ final class VoterCommands {
         abstract VoterChange step(Admin admin);
 
         @Override
-        final void run(WeirClient client) {
+        public final void run(WeirClient client) {
             var plan = plan(client.admin());
             plan.getWarningsList().forEach(warning -> err().println("warning: " + warning));
             err().flush();

@@ -4,7 +4,7 @@ package dev.weir.cli;
 import picocli.CommandLine.Option;
 
 /// The `--wait` and `--timeout` options of the commands that reassign partitions.
-final class WaitOptions {
+public final class WaitOptions {
     @Option(
             names = "--wait",
             description =

@@ -15,9 +15,9 @@ import java.util.function.Supplier;
 /// for two seconds. Each reason is printed once, even if standard error is not a terminal.
 ///
 /// It polls on its own thread, because the command's thread may be blocked.
-final class WaitReasonPrinter implements AutoCloseable {
+public final class WaitReasonPrinter implements AutoCloseable {
 
-    static final long INITIAL_DELAY_NS = TimeUnit.SECONDS.toNanos(2);
+    public static final long INITIAL_DELAY_NS = TimeUnit.SECONDS.toNanos(2);
 
     private static final long POLL_INTERVAL_NS = TimeUnit.MILLISECONDS.toNanos(250);
 
@@ -28,7 +28,7 @@ final class WaitReasonPrinter implements AutoCloseable {
     ///
     /// @param kind the deduplication key; each kind is printed only once
     /// @param text the message to print
-    record Cause(String kind, String text) {}
+    public record Cause(String kind, String text) {}
 
     private final Supplier<Optional<Cause>> causes;
     private final PrintWriter err;
@@ -46,7 +46,7 @@ final class WaitReasonPrinter implements AutoCloseable {
     ///
     /// @param causes returns the current reason for waiting, if any; called on the reporter's
     ///   thread
-    static WaitReasonPrinter start(Supplier<Optional<Cause>> causes, PrintWriter err) {
+    public static WaitReasonPrinter start(Supplier<Optional<Cause>> causes, PrintWriter err) {
         var reporter = new WaitReasonPrinter(causes, err);
         Thread.ofVirtual().name("wait-notice").start(reporter::run);
         return reporter;

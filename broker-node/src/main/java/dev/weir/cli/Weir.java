@@ -83,7 +83,7 @@ public final class Weir extends Subcommand.Group {
     /// @param err receives messages for the user
     /// @param words the command-line arguments
     /// @return the exit code
-    static int run(PrintWriter out, PrintWriter err, String... words) {
+    public static int run(PrintWriter out, PrintWriter err, String... words) {
         var args = withHelpAsOption(words);
         for (var i = 0; i < args.length; i++) {
             if (args[i].indexOf(UNREADABLE) >= 0) {
@@ -131,7 +131,7 @@ public final class Weir extends Subcommand.Group {
     }
 
     @Override
-    List<Subcommand> subcommands() {
+    public List<Subcommand> subcommands() {
         return CommandCatalog.subcommands();
     }
 

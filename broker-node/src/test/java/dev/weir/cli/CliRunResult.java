@@ -30,7 +30,7 @@ public record CliRunResult(int exitCode, String out, String err) {
     }
 
     /// Repeats a command for up to a minute until its standard output satisfies the condition.
-    static String await(Supplier<CliRunResult> command, Predicate<String> condition) {
+    public static String await(Supplier<CliRunResult> command, Predicate<String> condition) {
         return Await.await("the output of a command")
                 .pollInterval(Duration.ofMillis(100))
                 .until(command::get, result -> condition.test(result.out()))

@@ -23,7 +23,7 @@ import java.util.stream.Stream;
 
 /// Administers a [TestCluster] as an operator would: edits the configuration files of its nodes,
 /// and runs `weir` commands. Closing the cluster fails if a node has asked to halt.
-final class ClusterOperator {
+public final class ClusterOperator {
 
     private static final Pattern FINDING_CODE = Pattern.compile("(?m)^  ([A-Z_]+): ");
     private final Path directory;
@@ -36,7 +36,7 @@ final class ClusterOperator {
     }
 
     /// Begins with a cluster that has no nodes.
-    static ClusterOperator ofEmptyCluster(Path directory) {
+    public static ClusterOperator ofEmptyCluster(Path directory) {
         return new ClusterOperator(directory, TestCluster.builder(directory));
     }
 
@@ -60,7 +60,7 @@ final class ClusterOperator {
     }
 
     /// Returns the cluster, which the caller must close.
-    TestCluster cluster() {
+    public TestCluster cluster() {
         return cluster;
     }
 
@@ -88,7 +88,7 @@ final class ClusterOperator {
 
     /// Configures nodes 1 to `count`, without formatting or starting them. The first `initialCount`
     /// are in `cluster.initial.nodes`.
-    void configureStatically(int initialCount, int count) {
+    public void configureStatically(int initialCount, int count) {
         IntStream.rangeClosed(1, count).forEach(this::configure);
         var nodes =
                 IntStream.rangeClosed(1, initialCount)
@@ -113,7 +113,7 @@ final class ClusterOperator {
     }
 
     /// Returns the value of a line in a node's configuration file.
-    String get(int id, String key) {
+    public String get(int id, String key) {
         return read(id).filter(line -> line.startsWith(key + "="))
                 .findFirst()
                 .orElseThrow()
@@ -121,7 +121,7 @@ final class ClusterOperator {
     }
 
     /// Adds or changes a line of a node's configuration file.
-    void set(int id, String key, String value) {
+    public void set(int id, String key, String value) {
         unset(id, key);
         write(id, Stream.concat(read(id), Stream.of(key + "=" + value)));
     }
@@ -153,18 +153,18 @@ final class ClusterOperator {
     }
 
     /// Stops a node and takes its disk away.
-    void loseDisk(int id) throws IOException {
+    public void loseDisk(int id) throws IOException {
         cluster.stop(id);
         Files.move(dataDir(id), directory.resolve("lost-" + UUID.randomUUID()));
     }
 
     /// Runs a command against any running node, as the administrator if the cluster has one.
-    CliRunResult run(String line) {
+    public CliRunResult run(String line) {
         return runAsAdmin(line + " --bootstrap " + cluster.bootstrap());
     }
 
     /// Runs a command against one node.
-    CliRunResult runOn(int id, String line) {
+    public CliRunResult runOn(int id, String line) {
         return runAsAdmin(line + " --via-bootstrap --bootstrap " + address(id, Listener.CLIENT));
     }
 
@@ -187,7 +187,7 @@ final class ClusterOperator {
     }
 
     /// Waits until every running node sees exactly these voters.
-    void awaitVoters(Integer... ids) {
+    public void awaitVoters(Integer... ids) {
         for (int id : cluster.runningIds()) {
             CliRunResult.await(
                     () -> runOn(id, "cluster quorum"), out -> voters(out).equals(List.of(ids)));
@@ -201,12 +201,12 @@ final class ClusterOperator {
                 .toList();
     }
 
-    void awaitHealthy() {
+    public void awaitHealthy() {
         CliRunResult.await(() -> run("cluster health"), out -> out.startsWith("healthy"));
     }
 
     /// Waits until the cluster's health has no findings other than those with the given codes.
-    void awaitHealthyExceptFor(String... codes) {
+    public void awaitHealthyExceptFor(String... codes) {
         CliRunResult.await(
                 () -> run("cluster health"),
                 out ->
@@ -219,7 +219,7 @@ final class ClusterOperator {
     }
 
     /// Waits until any one node may be stopped.
-    void awaitReady() {
+    public void awaitReady() {
         run("cluster health --wait --timeout 60").succeeded();
     }
 
@@ -227,15 +227,15 @@ final class ClusterOperator {
         return cluster.config(id).get(listener.addressKey());
     }
 
-    Path directory() {
+    public Path directory() {
         return directory;
     }
 
-    Path dataDir(int id) {
+    public Path dataDir(int id) {
         return file(id).resolveSibling("data");
     }
 
-    Path file(int id) {
+    public Path file(int id) {
         return directory.resolve("node-" + id).resolve("weir.properties");
     }
 }

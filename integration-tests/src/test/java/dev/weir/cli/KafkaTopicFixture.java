@@ -22,11 +22,11 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /// Writes and reads topics with Kafka's Java client, which shares no code with `weir backup`.
-final class KafkaTopicFixture {
+public final class KafkaTopicFixture {
     private KafkaTopicFixture() {}
 
     /// Returns a record with a key and a header that are derived from `number`.
-    static ProducerRecord<byte[], byte[]> record(
+    public static ProducerRecord<byte[], byte[]> record(
             String topic, int partition, int number, int valueBytes) {
         var value = new byte[valueBytes];
         new Random(number).nextBytes(value);
@@ -36,7 +36,7 @@ final class KafkaTopicFixture {
     }
 
     /// Writes records with a new idempotent producer.
-    static void produce(
+    public static void produce(
             String address,
             String codec,
             int count,
@@ -66,7 +66,7 @@ final class KafkaTopicFixture {
     }
 
     /// Returns one line for the bounds of each partition, and one for each record.
-    static List<String> dump(String address, String topic) {
+    public static List<String> dump(String address, String topic) {
         var config = Map.<String, Object>of("bootstrap.servers", address, "fetch.max.wait.ms", 10);
         try (var consumer =
                 new KafkaConsumer<>(

@@ -105,7 +105,7 @@ public abstract sealed class LogException extends RuntimeException implements Ex
         }
 
         /// Returns whether the write was refused before any of it could reach the file.
-        boolean isFileUnchanged() {
+        public boolean isFileUnchanged() {
             return isFileUnchanged;
         }
 

@@ -10,7 +10,7 @@ import java.util.Optional;
 /// @param partitions the partitions that lose or might lose records, sorted by topic and partition
 public record DeletionPlan(List<Entry> partitions) {
 
-    static final DeletionPlan EMPTY = new DeletionPlan(List.of());
+    public static final DeletionPlan EMPTY = new DeletionPlan(List.of());
 
     /// The estimate for one partition.
     ///

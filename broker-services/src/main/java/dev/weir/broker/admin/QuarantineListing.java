@@ -34,7 +34,7 @@ public record QuarantineListing(
             long sizeBytes,
             String path) {}
 
-    static QuarantineListing merge(List<QuarantineListing> parts) {
+    public static QuarantineListing merge(List<QuarantineListing> parts) {
         var entries = parts.stream().flatMap(it -> it.entries.stream()).limit(MAX_ENTRIES).toList();
         int total = parts.stream().mapToInt(it -> it.entries.size() + it.omittedEntries).sum();
         var unavailable = parts.stream().flatMap(it -> it.unavailableNodes.stream()).toList();

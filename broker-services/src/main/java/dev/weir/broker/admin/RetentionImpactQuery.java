@@ -16,7 +16,7 @@ public record RetentionImpactQuery(
         TopicIdPartition partition, RetentionPolicy retention, boolean compacts) {
 
     /// Returns the query for a change of settings, or empty if they become no stricter.
-    static Optional<RetentionImpactQuery> of(
+    public static Optional<RetentionImpactQuery> of(
             TopicIdPartition partition, LogConfig before, LogConfig after) {
         var retention =
                 new RetentionPolicy(

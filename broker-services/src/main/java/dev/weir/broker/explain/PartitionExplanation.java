@@ -32,7 +32,7 @@ public record PartitionExplanation(
         Optional<UncleanElectionPreview> uncleanElection) {
 
     /// Returns a copy with the log ends of an offline partition.
-    PartitionExplanation with(UncleanElectionPreview preview) {
+    public PartitionExplanation with(UncleanElectionPreview preview) {
         return new PartitionExplanation(
                 findings,
                 partition,

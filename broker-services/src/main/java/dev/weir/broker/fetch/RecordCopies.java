@@ -33,7 +33,7 @@ public final class RecordCopies {
             @Nullable ByteBuffer valuePayload) {
 
         /// Returns an upper estimate of the size in a response, in bytes.
-        long sizeBytes() {
+        public long sizeBytes() {
             return sizeOf(record) + size(keyPayload) + size(valuePayload);
         }
     }

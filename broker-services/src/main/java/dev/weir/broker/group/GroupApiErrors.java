@@ -74,7 +74,7 @@ public final class GroupApiErrors {
     /// Checks the length of the metadata of a commit.
     ///
     /// @throws ApiException `INVALID_REQUEST`
-    static void requireMetadata(String metadata) {
+    public static void requireMetadata(String metadata) {
         if (metadata.length() > MAX_METADATA_LENGTH) {
             throw new ApiException(
                     ApiError.badField(
@@ -157,7 +157,7 @@ public final class GroupApiErrors {
     /// Returns the error for a caller that has used up its share of the memory for groups.
     ///
     /// @param usage describes the limit and how much of it the caller holds
-    static ApiError outOfMemory(String group, String usage) {
+    public static ApiError outOfMemory(String group, String usage) {
         return ApiError.of(
                 ErrorReason.GROUP_FULL,
                 "the coordinator of group "
@@ -171,14 +171,14 @@ public final class GroupApiErrors {
     /// Checks that a commit names a transactional id .
     ///
     /// @throws ApiException `UNKNOWN_TRANSACTIONAL_ID` if not
-    static void requireTransaction(TransactionalOffsetCommit commit) {
+    public static void requireTransaction(TransactionalOffsetCommit commit) {
         if (commit.transactionalId().isEmpty()) {
             throw new ApiException(of(TransactionRejection.UNKNOWN_PRODUCER, commit));
         }
     }
 
     /// Converts the reason why the group coordinator did not admit a transaction's offsets.
-    static ApiError of(TransactionRejection reason, TransactionalOffsetCommit commit) {
+    public static ApiError of(TransactionRejection reason, TransactionalOffsetCommit commit) {
         var id = "transactional id " + MessageSanitizer.quote(commit.transactionalId());
         var producer = commit.producer();
         return switch (reason) {
@@ -225,7 +225,7 @@ public final class GroupApiErrors {
     }
 
     /// Returns the error for a commit to a partition that the member does not own.
-    static ApiError notOwner(String group) {
+    public static ApiError notOwner(String group) {
         return ApiError.of(
                 ErrorReason.FENCED_MEMBER_EPOCH,
                 "the member no longer owns the partition in group "
@@ -233,7 +233,7 @@ public final class GroupApiErrors {
     }
 
     /// Returns the error for a change that was in progress when the coordinator failed.
-    static ApiError outcomeUnknown(String group) {
+    public static ApiError outcomeUnknown(String group) {
         return ApiError.of(
                 ErrorReason.CHANGE_OUTCOME_UNKNOWN,
                 "the coordinator of group "

@@ -66,7 +66,7 @@ public record GroupDetails(
             OptionalLong lag) {
 
         /// Returns the partition's id, or empty if its topic was deleted.
-        Optional<TopicIdPartition> id(ClusterImage image) {
+        public Optional<TopicIdPartition> id(ClusterImage image) {
             return image.topics()
                     .topic(topic)
                     .map(found -> new TopicIdPartition(found.topicId(), partition));

@@ -48,7 +48,7 @@ public record TransactionDetails(
     public record Participant(String topic, int partition, boolean isUnacknowledged) {}
 
     /// @param wallMs the current time, in milliseconds since the Unix epoch
-    static TransactionDetails of(
+    public static TransactionDetails of(
             TransactionSnapshot snapshot,
             int coordinator,
             long wallMs,

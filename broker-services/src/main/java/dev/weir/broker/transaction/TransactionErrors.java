@@ -31,7 +31,7 @@ public final class TransactionErrors {
         }
     }
 
-    static void requireTimeout(int timeoutMs, int maxTimeoutMs) {
+    public static void requireTimeout(int timeoutMs, int maxTimeoutMs) {
         if (timeoutMs <= 0 || timeoutMs > maxTimeoutMs) {
             var message =
                     "the transaction timeout is %d ms, but must be from 1 to %d ms (transaction.max.timeout.ms)"
@@ -42,7 +42,7 @@ public final class TransactionErrors {
         }
     }
 
-    static void requireParticipantCount(int count) {
+    public static void requireParticipantCount(int count) {
         int limit = TransactionSettings.MAX_PARTICIPANTS;
         if (count > limit) {
             var message =
@@ -56,7 +56,7 @@ public final class TransactionErrors {
     /// Returns the result if it has the expected type.
     ///
     /// @throws ApiException the error for any other result
-    static <T extends TransactionResult> T expect(
+    public static <T extends TransactionResult> T expect(
             Class<T> type, TransactionResult result, String transactionalId) {
         if (type.isInstance(result)) {
             return type.cast(result);
@@ -100,7 +100,7 @@ public final class TransactionErrors {
         };
     }
 
-    static ApiError overloaded(TransactionResult.Overloaded limit) {
+    public static ApiError overloaded(TransactionResult.Overloaded limit) {
         return ApiError.of(
                 ErrorReason.NODE_OVERLOADED,
                 "the transaction coordinator has reached a limit ("
@@ -109,17 +109,17 @@ public final class TransactionErrors {
                         + limit.remedy());
     }
 
-    static ApiError unknown(String transactionalId) {
+    public static ApiError unknown(String transactionalId) {
         return of(new TransactionResult.UnknownProducer(), name(transactionalId));
     }
 
-    static ApiError unknownProducer(long producerId) {
+    public static ApiError unknownProducer(long producerId) {
         return ApiError.of(
                 ErrorReason.UNKNOWN_TRANSACTIONAL_ID,
                 "no transactional id has producer id " + producerId);
     }
 
-    static ApiError notCoordinator() {
+    public static ApiError notCoordinator() {
         return ApiError.of(
                 ErrorReason.NOT_COORDINATOR, "the transaction coordinator is changing; retry");
     }

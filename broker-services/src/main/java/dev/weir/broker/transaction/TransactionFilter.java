@@ -18,14 +18,14 @@ public record TransactionFilter(String afterId, int maxCount, OptionalLong minOp
             new TransactionFilter("", Integer.MAX_VALUE, OptionalLong.empty());
 
     /// Returns the page, given at least its ids in any order.
-    List<TransactionDetails> page(Stream<TransactionDetails> candidates) {
+    public List<TransactionDetails> page(Stream<TransactionDetails> candidates) {
         return candidates
                 .sorted(Comparator.comparing(TransactionDetails::transactionalId))
                 .limit(maxCount)
                 .toList();
     }
 
-    boolean matches(TransactionDetails details) {
+    public boolean matches(TransactionDetails details) {
         return minOpenForMs.isEmpty()
                 || (details.openForMs().isPresent()
                         && details.openForMs().getAsLong() >= minOpenForMs.getAsLong());

@@ -26,13 +26,13 @@ public final class FindingText {
     }
 
     /// Formats node IDs as `node 1` or `node 1 or 2`.
-    static String anyOf(Collection<Integer> nodes) {
+    public static String anyOf(Collection<Integer> nodes) {
         return "node " + join(nodes, " or ");
     }
 
     /// Formats a choice of `count` nodes: `nodes 1 and 2` for all, `node 1 or 2` for one, otherwise
     /// `2 of nodes 1, 2 and 3`.
-    static String someOf(int count, Collection<Integer> nodes) {
+    public static String someOf(int count, Collection<Integer> nodes) {
         if (count == nodes.size()) {
             return nodes(nodes);
         }
