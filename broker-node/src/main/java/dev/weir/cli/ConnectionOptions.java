@@ -2,17 +2,12 @@
 package dev.weir.cli;
 
 import dev.weir.client.ClientException;
+import dev.weir.client.ClientProfile;
 import dev.weir.client.ConnectionConfig;
 import dev.weir.client.ErrorReasons;
 import dev.weir.client.LeaderRouting;
-import dev.weir.client.Profile;
 import dev.weir.client.tls.TlsException;
 import dev.weir.client.tls.TlsMaterial;
-
-import org.jspecify.annotations.Nullable;
-
-import picocli.CommandLine.Option;
-
 import java.io.PrintWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -20,6 +15,8 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Map;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Option;
 
 /// The options and environment variables that select a cluster and the credentials for it.
 ///
@@ -90,7 +87,7 @@ final class ConnectionOptions {
 
     /// Returns the profile's directory, or an empty string if there is none.
     String profile() {
-        return profileOption != null ? profileOption : variable(Profile.VARIABLE);
+        return profileOption != null ? profileOption : variable(ClientProfile.VARIABLE);
     }
 
     /// Checks the profile's certificate files, and warns if its certificate expires soon.
@@ -163,7 +160,7 @@ final class ConnectionOptions {
             return "set WEIR_PROFILE";
         }
         var directory = Path.of(profile());
-        var settings = directory.resolve(Profile.SETTINGS_FILE);
+        var settings = directory.resolve(ClientProfile.SETTINGS_FILE);
         if (readProfile().credentials().isPresent()) {
             return "check the credentials that " + settings + " names";
         }
@@ -173,12 +170,12 @@ final class ConnectionOptions {
                         .formatted(directory, settings);
     }
 
-    private Profile readProfile() {
+    private ClientProfile readProfile() {
         try {
-            return Profile.read(Path.of(profile()));
+            return ClientProfile.read(Path.of(profile()));
         } catch (IllegalArgumentException e) {
             var remedy =
-                    String.valueOf(e.getMessage()).contains(Profile.SETTINGS_FILE + ": ")
+                    String.valueOf(e.getMessage()).contains(ClientProfile.SETTINGS_FILE + ": ")
                             ? ""
                             : ": use a directory that 'weir cert user' wrote, or admin in the"
                                     + " output of 'weir cluster init'";
@@ -187,7 +184,7 @@ final class ConnectionOptions {
     }
 
     private String profileSource() {
-        return profileOption == null ? Profile.VARIABLE : "--profile";
+        return profileOption == null ? ClientProfile.VARIABLE : "--profile";
     }
 
     private String variable(String name) {

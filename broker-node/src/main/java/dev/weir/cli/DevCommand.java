@@ -2,16 +2,8 @@
 package dev.weir.cli;
 
 import dev.weir.broker.logging.Logging;
+import dev.weir.client.ClientProfile;
 import dev.weir.client.ConnectionConfig;
-import dev.weir.client.Profile;
-
-import org.jspecify.annotations.Nullable;
-
-import picocli.CommandLine.Command;
-import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Option;
-import picocli.CommandLine.Spec;
-
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Files;
@@ -21,6 +13,11 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CountDownLatch;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Spec;
 
 /// The `weir dev` command, which runs a local development cluster with one process per node.
 @Command(
@@ -159,7 +156,7 @@ public final class DevCommand implements Callable<Integer> {
         if (!first.equals(ConnectionConfig.DEFAULT_BOOTSTRAP_SERVERS)) {
             err.printf("for commands in other terminals: export WEIR_BOOTSTRAP=%s%n", first);
         }
-        if (!System.getenv().getOrDefault(Profile.VARIABLE, "").isBlank()) {
+        if (!System.getenv().getOrDefault(ClientProfile.VARIABLE, "").isBlank()) {
             err.println("this cluster does not use TLS; for commands: unset WEIR_PROFILE");
         }
         err.printf(

@@ -2,7 +2,6 @@
 package dev.weir.client;
 
 import dev.weir.client.net.NodeAddress;
-
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -100,11 +99,11 @@ public record ConnectionConfig(
     }
 
     /// Returns the defaults of [#of] with the bootstrap servers, certificates and credentials of a
-    /// [Profile].
+    /// [ClientProfile].
     ///
     /// @throws IllegalArgumentException if the directory is not a profile, or a setting is invalid
     public static ConnectionConfig ofProfile(Path directory) {
-        return Profile.read(directory).toConnectionConfig();
+        return ClientProfile.read(directory).toConnectionConfig();
     }
 
     /// Returns a copy with other bootstrap servers, in the format of [#of].

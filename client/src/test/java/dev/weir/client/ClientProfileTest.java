@@ -1,28 +1,25 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.client;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import static java.nio.charset.StandardCharsets.ISO_8859_1;
-
 import io.grpc.Grpc;
 import io.grpc.InsecureChannelCredentials;
 import io.grpc.InsecureServerCredentials;
-
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
-import java.util.Optional;
-
 /// Tests profiles, and the passwords and tokens that a client takes from them.
-class ProfileTest {
+class ClientProfileTest {
     @TempDir Path directory;
 
     @Test
@@ -76,7 +73,7 @@ class ProfileTest {
         var file = write("client.properties", settings.replace(';', '\n'));
 
         assertThatIllegalArgumentException()
-                .isThrownBy(() -> Profile.read(directory))
+                .isThrownBy(() -> ClientProfile.read(directory))
                 .withMessageStartingWith(file + ": ")
                 .withMessageContaining(message)
                 .withMessageNotContaining("hunter2");
@@ -85,7 +82,7 @@ class ProfileTest {
     @Test
     void rejectsDirectoryThatIsNoProfile() {
         assertThatIllegalArgumentException()
-                .isThrownBy(() -> Profile.read(directory))
+                .isThrownBy(() -> ClientProfile.read(directory))
                 .withMessageContaining("is not a profile");
     }
 

@@ -2,7 +2,6 @@
 package dev.weir.client;
 
 import dev.weir.client.tls.TlsMaterial;
-
 import java.io.IOException;
 import java.nio.charset.CharacterCodingException;
 import java.nio.file.AccessDeniedException;
@@ -28,7 +27,7 @@ import java.util.Properties;
 /// @param directory the directory
 /// @param bootstrapServers the value of `bootstrap.servers`
 /// @param credentials the password or token
-public record Profile(
+public record ClientProfile(
         Path directory, Optional<String> bootstrapServers, Optional<Credentials> credentials) {
     /// The environment variable from which the `weir` command takes the directory.
     public static final String VARIABLE = "WEIR_PROFILE";
@@ -44,7 +43,7 @@ public record Profile(
     /// Reads the settings of a profile. Its certificates are read when a client is created.
     ///
     /// @throws IllegalArgumentException if the directory is not a profile, or a setting is invalid
-    public static Profile read(Path directory) {
+    public static ClientProfile read(Path directory) {
         if (!Files.isDirectory(directory) || !Files.isExecutable(directory)) {
             throw new IllegalArgumentException(
                     directory + " is not a directory, or is not accessible to this user");
@@ -63,7 +62,7 @@ public record Profile(
             }
             var bootstrap = value(settings, "bootstrap.servers");
             var unused = bootstrap.map(ConnectionConfig::of);
-            return new Profile(directory, bootstrap, credentials(directory, settings));
+            return new ClientProfile(directory, bootstrap, credentials(directory, settings));
         } catch (IllegalArgumentException e) {
             throw new IllegalArgumentException(file + ": " + e.getMessage(), e);
         }
