@@ -572,7 +572,7 @@
           </executions>
           <configuration>
             <!-- These packages are internal, although their classes are public. -->
-            <excludePackageNames>dev.weir.client.internal,dev.weir.client.internal.*,dev.weir.client.core,dev.weir.client.net</excludePackageNames>
+            <excludePackageNames>dev.weir.client.internal,dev.weir.client.internal.*,dev.weir.client.net</excludePackageNames>
             <!-- Doclint checks references. Missing comments are left to code review. -->
             <doclint>all,-missing</doclint>
             <notimestamp>true</notimestamp>

@@ -1,17 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.client;
 
-import dev.weir.client.core.BatchFailure;
-import dev.weir.client.core.PartitionAccumulator;
-import dev.weir.client.core.ProduceAck;
-import dev.weir.client.core.ProduceAttemptResult;
-import dev.weir.client.core.ProducerBatch;
-import dev.weir.client.core.ProducerCore;
-import dev.weir.client.core.ProducerEffect;
-import dev.weir.client.core.ProducerIdAndEpoch;
+import dev.weir.client.internal.core.BatchFailure;
+import dev.weir.client.internal.core.PartitionAccumulator;
+import dev.weir.client.internal.core.ProduceAck;
+import dev.weir.client.internal.core.ProduceAttemptResult;
+import dev.weir.client.internal.core.ProducerBatch;
+import dev.weir.client.internal.core.ProducerCore;
+import dev.weir.client.internal.core.ProducerEffect;
+import dev.weir.client.internal.core.ProducerIdAndEpoch;
 import dev.weir.record.Compression;
 import dev.weir.record.RecordBatchBuilder;
-
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;

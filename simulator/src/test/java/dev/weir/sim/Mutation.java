@@ -35,7 +35,7 @@ record Mutation(
     private static final String TRANSACTION =
             "broker-services/src/main/java/dev/weir/broker/transaction/core/";
     private static final String LOG = "log-engine/src/main/java/dev/weir/log/";
-    private static final String CLIENT = "client/src/main/java/dev/weir/client/core/";
+    private static final String CLIENT = "client/src/main/java/dev/weir/client/internal/core/";
 
     private static final String CONTROLLER =
             "metadata-quorum/src/main/java/dev/weir/metadata/controller/core/";

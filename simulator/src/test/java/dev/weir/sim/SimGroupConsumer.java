@@ -5,17 +5,14 @@ import dev.weir.broker.group.core.CommittedOffset;
 import dev.weir.broker.group.core.GroupEffect;
 import dev.weir.broker.group.core.GroupError;
 import dev.weir.broker.group.core.GroupEvent;
-import dev.weir.client.core.CommitOutcome;
-import dev.weir.client.core.GroupMemberCore;
-import dev.weir.client.core.GroupMemberEffect;
-import dev.weir.client.core.GroupTopicPartition;
-import dev.weir.client.core.MemberAssignment;
-import dev.weir.client.core.MembershipEndReason;
-import dev.weir.client.core.OffsetAndEpoch;
+import dev.weir.client.internal.core.CommitOutcome;
+import dev.weir.client.internal.core.GroupMemberCore;
+import dev.weir.client.internal.core.GroupMemberEffect;
+import dev.weir.client.internal.core.GroupTopicPartition;
+import dev.weir.client.internal.core.MemberAssignment;
+import dev.weir.client.internal.core.MembershipEndReason;
+import dev.weir.client.internal.core.OffsetAndEpoch;
 import dev.weir.common.TopicIdPartition;
-
-import org.jspecify.annotations.Nullable;
-
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
@@ -28,6 +25,7 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 
 /// A simulated consumer that runs the real [GroupMemberCore]. It stands in for `MembershipManager`
 /// and for an application that uses `Consumer`. The membership protocol continues while the

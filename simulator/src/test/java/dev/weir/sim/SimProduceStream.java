@@ -1,11 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.sim;
 
-import dev.weir.client.core.ProduceAck;
+import dev.weir.client.internal.core.ProduceAck;
 import dev.weir.replica.ProduceParams;
 import dev.weir.replica.core.Acks;
 import dev.weir.replica.core.ProduceOutcome;
-
 import java.nio.ByteBuffer;
 import java.util.OptionalInt;
 
@@ -126,7 +125,7 @@ final class SimProduceStream {
     }
 
     private void respond(
-            long requestId, dev.weir.client.core.ProduceAttemptResult outcome, int requestBytes) {
+            long requestId, dev.weir.client.internal.core.ProduceAttemptResult outcome, int requestBytes) {
         if (node.isDying()) {
             return;
         }
@@ -151,20 +150,20 @@ final class SimProduceStream {
                 });
     }
 
-    private static dev.weir.client.core.ProduceAttemptResult retriable(
+    private static dev.weir.client.internal.core.ProduceAttemptResult retriable(
             boolean isMaybeStored, boolean isWrongNode, long delayMs) {
-        return new dev.weir.client.core.ProduceAttemptResult.Retry(
+        return new dev.weir.client.internal.core.ProduceAttemptResult.Retry(
                 isMaybeStored, isWrongNode, delayMs, RETRY);
     }
 
     /// Maps a partition's outcome to the result that the client would decode from the response.
-    private dev.weir.client.core.ProduceAttemptResult map(int partition, ProduceOutcome outcome) {
+    private dev.weir.client.internal.core.ProduceAttemptResult map(int partition, ProduceOutcome outcome) {
         return switch (outcome) {
             case ProduceOutcome.Accepted(var receipt) -> {
                 if (receipt.duplicate()) {
                     simulation.counters().duplicatesAcknowledged++;
                 }
-                yield new dev.weir.client.core.ProduceAttemptResult.Accepted(
+                yield new dev.weir.client.internal.core.ProduceAttemptResult.Accepted(
                         new ProduceAck(
                                 receipt.baseOffset(),
                                 receipt.leaderEpoch(),
@@ -186,9 +185,9 @@ final class SimProduceStream {
             case ProduceOutcome.Closed(var isUnknown) -> retriable(isUnknown, !isUnknown, 50);
             case ProduceOutcome.LogDirOffline(_, var isUnknown) -> retriable(isUnknown, true, 50);
             case ProduceOutcome.OutOfOrderSequence _, ProduceOutcome.UnknownProducerId _ ->
-                    new dev.weir.client.core.ProduceAttemptResult.OutOfSequence(REJECTED);
+                    new dev.weir.client.internal.core.ProduceAttemptResult.OutOfSequence(REJECTED);
             case ProduceOutcome.ProducerFenced _ ->
-                    new dev.weir.client.core.ProduceAttemptResult.Fenced(REJECTED);
+                    new dev.weir.client.internal.core.ProduceAttemptResult.Fenced(REJECTED);
             case ProduceOutcome.CorruptBatch _,
                     ProduceOutcome.MissingKeys _,
                     ProduceOutcome.TransactionRejected _,
@@ -199,7 +198,7 @@ final class SimProduceStream {
                     ProduceOutcome.DecompressedTooLarge _,
                     ProduceOutcome.InvalidTimestamp _ -> {
                 simulation.checker().fail("A1", "a valid batch was rejected: " + outcome);
-                yield new dev.weir.client.core.ProduceAttemptResult.Rejected(REJECTED);
+                yield new dev.weir.client.internal.core.ProduceAttemptResult.Rejected(REJECTED);
             }
         };
     }

@@ -3,22 +3,20 @@ package dev.weir.sim;
 
 import dev.weir.broker.metadata.ProducerIdAllocator;
 import dev.weir.client.TopicPartition;
-import dev.weir.client.core.BatchFailure;
-import dev.weir.client.core.PartitionAccumulator;
-import dev.weir.client.core.ProducerBatch;
-import dev.weir.client.core.ProducerCore;
-import dev.weir.client.core.ProducerEffect;
-import dev.weir.client.core.ProducerIdAndEpoch;
+import dev.weir.client.internal.core.BatchFailure;
+import dev.weir.client.internal.core.PartitionAccumulator;
+import dev.weir.client.internal.core.ProducerBatch;
+import dev.weir.client.internal.core.ProducerCore;
+import dev.weir.client.internal.core.ProducerEffect;
+import dev.weir.client.internal.core.ProducerIdAndEpoch;
 import dev.weir.log.producer.ProducerOwner;
 import dev.weir.record.Compression;
-
-import org.jspecify.annotations.Nullable;
-
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /// A simulated producer that sends numbered records through the real [ProducerCore] and
 /// accumulators, over the simulated network.
@@ -216,7 +214,7 @@ final class SimProducer {
     void onResponse(
             long streamId,
             long requestId,
-            dev.weir.client.core.ProduceAttemptResult outcome,
+            dev.weir.client.internal.core.ProduceAttemptResult outcome,
             long creditBytes) {
         applyEffects(core.onResponse(streamId, requestId, outcome, creditBytes, nowNs()));
     }

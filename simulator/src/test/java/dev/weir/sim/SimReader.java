@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.sim;
 
-import dev.weir.client.core.FetchPosition;
+import dev.weir.client.internal.core.FetchPosition;
 import dev.weir.record.RecordBatches;
 import dev.weir.replica.FetchOutcome;
 import dev.weir.replica.FetchParams;
@@ -9,7 +9,6 @@ import dev.weir.replica.ListOffsetsOutcome;
 import dev.weir.replica.core.IsolationLevel;
 import dev.weir.replica.core.OffsetQuery;
 import dev.weir.replica.shell.LocalPartition;
-
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.OptionalInt;

@@ -2,7 +2,6 @@
 package dev.weir.client.internal.consumer;
 
 import com.google.protobuf.ByteString;
-
 import dev.weir.api.v1.AssignedPartition;
 import dev.weir.api.v1.Assignment;
 import dev.weir.api.v1.CommitResult;
@@ -18,15 +17,14 @@ import dev.weir.client.ClientException;
 import dev.weir.client.ConsumerConfig;
 import dev.weir.client.ErrorReasons;
 import dev.weir.client.TopicPartition;
-import dev.weir.client.core.CommitOutcome;
-import dev.weir.client.core.FetchPosition;
-import dev.weir.client.core.GroupMemberEffect;
-import dev.weir.client.core.GroupTopicPartition;
-import dev.weir.client.core.MemberAssignment;
-import dev.weir.client.core.MembershipEndReason;
-import dev.weir.client.core.OffsetAndEpoch;
 import dev.weir.client.internal.connection.GrpcErrorMapper;
-
+import dev.weir.client.internal.core.CommitOutcome;
+import dev.weir.client.internal.core.FetchPosition;
+import dev.weir.client.internal.core.GroupMemberEffect;
+import dev.weir.client.internal.core.GroupTopicPartition;
+import dev.weir.client.internal.core.MemberAssignment;
+import dev.weir.client.internal.core.MembershipEndReason;
+import dev.weir.client.internal.core.OffsetAndEpoch;
 import java.util.HashSet;
 import java.util.HexFormat;
 import java.util.LinkedHashMap;

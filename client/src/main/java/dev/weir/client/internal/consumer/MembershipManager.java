@@ -2,7 +2,6 @@
 package dev.weir.client.internal.consumer;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-
 import dev.weir.api.v1.CommitResult;
 import dev.weir.api.v1.GetServerInfoRequest;
 import dev.weir.api.v1.GetServerInfoResponse;
@@ -12,24 +11,18 @@ import dev.weir.api.v1.JoinResponse;
 import dev.weir.api.v1.MetadataServiceGrpc;
 import dev.weir.client.ClientException;
 import dev.weir.client.ConsumerConfig;
-import dev.weir.client.core.AssignmentChange;
-import dev.weir.client.core.GroupMemberCore;
-import dev.weir.client.core.GroupMemberEffect;
-import dev.weir.client.core.GroupTopicPartition;
-import dev.weir.client.core.MemberAssignment;
-import dev.weir.client.core.MembershipEndReason;
-import dev.weir.client.core.OffsetAndEpoch;
 import dev.weir.client.internal.connection.GrpcErrorMapper;
 import dev.weir.client.internal.connection.NodeConnections;
-
+import dev.weir.client.internal.core.AssignmentChange;
+import dev.weir.client.internal.core.GroupMemberCore;
+import dev.weir.client.internal.core.GroupMemberEffect;
+import dev.weir.client.internal.core.GroupTopicPartition;
+import dev.weir.client.internal.core.MemberAssignment;
+import dev.weir.client.internal.core.MembershipEndReason;
+import dev.weir.client.internal.core.OffsetAndEpoch;
 import io.grpc.stub.ClientCallStreamObserver;
 import io.grpc.stub.ClientResponseObserver;
 import io.grpc.stub.StreamObserver;
-
-import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
-
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -44,6 +37,9 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /// Maintains a consumer's group membership over a single `Join` stream: receives assignments, sends
 /// offset commits and reconnects. The membership stays alive whether or not the application polls.

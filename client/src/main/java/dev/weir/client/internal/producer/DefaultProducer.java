@@ -11,26 +11,24 @@ import dev.weir.client.ProducerRecord;
 import dev.weir.client.Receipt;
 import dev.weir.client.SendCallback;
 import dev.weir.client.Transactions;
-import dev.weir.client.core.PartitionAccumulator;
-import dev.weir.client.core.ProducerCore;
-import dev.weir.client.core.ProducerEffect;
-import dev.weir.client.core.ProducerIdAndEpoch;
 import dev.weir.client.internal.connection.GrpcErrorMapper;
+import dev.weir.client.internal.core.PartitionAccumulator;
+import dev.weir.client.internal.core.ProducerCore;
+import dev.weir.client.internal.core.ProducerEffect;
+import dev.weir.client.internal.core.ProducerIdAndEpoch;
 import dev.weir.client.internal.rpc.ProtoConverter;
 import dev.weir.client.internal.rpc.RetryingRpcClient;
 import dev.weir.client.internal.stats.ProducerStats;
 import dev.weir.record.RecordBatchBuilder;
-
-import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
-
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ThreadLocalRandom;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /// Implements [Producer]. Thread-safe.
 ///

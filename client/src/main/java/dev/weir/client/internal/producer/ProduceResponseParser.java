@@ -5,10 +5,9 @@ import dev.weir.api.v1.ProduceResponse;
 import dev.weir.client.ClientException;
 import dev.weir.client.ErrorReasons;
 import dev.weir.client.Receipt;
-import dev.weir.client.core.ProduceAck;
-import dev.weir.client.core.ProduceAttemptResult;
 import dev.weir.client.internal.connection.GrpcErrorMapper;
-
+import dev.weir.client.internal.core.ProduceAck;
+import dev.weir.client.internal.core.ProduceAttemptResult;
 import java.time.Duration;
 import java.util.OptionalInt;
 import java.util.regex.Pattern;

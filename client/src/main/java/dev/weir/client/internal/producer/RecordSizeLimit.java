@@ -7,13 +7,11 @@ import dev.weir.client.ClientException;
 import dev.weir.client.ProducerConfig;
 import dev.weir.client.ProducerRecord;
 import dev.weir.client.TopicPartition;
-import dev.weir.client.core.ProducerCore;
+import dev.weir.client.internal.core.ProducerCore;
 import dev.weir.client.internal.rpc.RetryingRpcClient;
 import dev.weir.record.Compression;
 import dev.weir.record.RecordBatchBuilder;
-
 import io.grpc.ManagedChannel;
-
 import java.util.Optional;
 
 /// The size limits for a batch that contains a single record.

@@ -2,7 +2,6 @@
 package dev.weir.client.internal.reader;
 
 import com.google.protobuf.ByteString;
-
 import dev.weir.api.v1.FetchResponse;
 import dev.weir.api.v1.FetchServiceGrpc;
 import dev.weir.api.v1.ListOffsetsRequest;
@@ -16,21 +15,16 @@ import dev.weir.client.Reader;
 import dev.weir.client.ReaderConfig;
 import dev.weir.client.StartPosition;
 import dev.weir.client.TopicPartition;
-import dev.weir.client.core.FetchPosition;
-import dev.weir.client.core.OffsetAndEpoch;
 import dev.weir.client.internal.connection.GrpcErrorMapper;
 import dev.weir.client.internal.connection.NodeConnections;
+import dev.weir.client.internal.core.FetchPosition;
+import dev.weir.client.internal.core.OffsetAndEpoch;
 import dev.weir.client.internal.rpc.LeaderAddressCache;
 import dev.weir.client.internal.rpc.ProtoConverter;
 import dev.weir.client.internal.rpc.RetryingRpcClient;
 import dev.weir.record.RecordBatch;
 import dev.weir.record.RecordBatchFilter;
 import dev.weir.record.RecordFormatException;
-
-import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
-
 import java.time.Duration;
 import java.util.Collection;
 import java.util.HashMap;
@@ -43,6 +37,9 @@ import java.util.SequencedSet;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /// Implements [Reader]. Fetch streams put their responses in a queue, which the polling thread
 /// processes. All other state is confined to that thread.

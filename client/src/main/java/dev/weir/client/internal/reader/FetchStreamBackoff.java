@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.client.internal.reader;
 
-import dev.weir.client.core.RetryBackoff;
-
+import dev.weir.client.internal.core.RetryBackoff;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;

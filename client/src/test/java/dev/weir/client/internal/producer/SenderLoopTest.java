@@ -6,21 +6,19 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.weir.api.v1.TopicRef;
 import dev.weir.client.SendCallback;
 import dev.weir.client.TopicPartition;
-import dev.weir.client.core.PartitionAccumulator;
-import dev.weir.client.core.ProducerCore;
-import dev.weir.client.core.ProducerEffect;
+import dev.weir.client.internal.core.PartitionAccumulator;
+import dev.weir.client.internal.core.ProducerCore;
+import dev.weir.client.internal.core.ProducerEffect;
 import dev.weir.record.Compression;
-
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
-
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 
 /// Tests that [SenderLoop] does not block while an application thread holds a partition's lock to
 /// append a record.
