@@ -27,7 +27,7 @@
     <module>replica-engine</module>
     <module>metadata-quorum</module>
     <module>client</module>
-    <module>kafka-protocol</module>
+    <module>cli</module>
     <module>broker-services</module>
     <module>broker-node</module>
     <module>simulator</module>
@@ -64,7 +64,7 @@
     <nullaway.version>0.14.3</nullaway.version>
     <!-- 1.28 cuts long /// comments; 1.37 wraps them. -->
     <google-java-format.version>1.37.0</google-java-format.version>
-    <!-- The library of kafka-protocol and weir migrate, and a test oracle; the newest version whose server parts are in Maven Central. -->
+    <!-- The library of the Kafka adapter and weir migrate, and a test oracle; the newest version whose server parts are in Maven Central. -->
     <kafka.version>4.3.1</kafka.version>
     <jmh.version>1.37</jmh.version>
 
@@ -199,7 +199,7 @@
       </dependency>
       <dependency>
         <groupId>dev.weir</groupId>
-        <artifactId>kafka-protocol</artifactId>
+        <artifactId>cli</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
@@ -232,6 +232,12 @@
       <dependency>
         <groupId>dev.weir</groupId>
         <artifactId>broker-services</artifactId>
+        <version>${project.version}</version>
+        <type>test-jar</type>
+      </dependency>
+      <dependency>
+        <groupId>dev.weir</groupId>
+        <artifactId>cli</artifactId>
         <version>${project.version}</version>
         <type>test-jar</type>
       </dependency>

@@ -10,7 +10,7 @@
 
   <artifactId>broker-node</artifactId>
 
-  <description>The Weir binary: node start-up, the gRPC and Kafka protocol adapters, the console and the CLI.</description>
+  <description>The Weir binary: node start-up, the gRPC and Kafka protocol adapters, the console and the local commands.</description>
 
   <properties>
     <maven.deploy.skip>true</maven.deploy.skip>
@@ -52,7 +52,7 @@
     </dependency>
     <dependency>
       <groupId>dev.weir</groupId>
-      <artifactId>kafka-protocol</artifactId>
+      <artifactId>cli</artifactId>
     </dependency>
     <dependency>
       <groupId>org.slf4j</groupId>
@@ -94,10 +94,6 @@
     <dependency>
       <groupId>com.google.code.gson</groupId>
       <artifactId>gson</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>org.hdrhistogram</groupId>
-      <artifactId>HdrHistogram</artifactId>
     </dependency>
     <dependency>
       <groupId>com.google.protobuf</groupId>

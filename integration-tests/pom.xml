@@ -105,6 +105,12 @@
     </dependency>
     <dependency>
       <groupId>dev.weir</groupId>
+      <artifactId>cli</artifactId>
+      <type>test-jar</type>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>dev.weir</groupId>
       <artifactId>broker-node</artifactId>
       <type>test-jar</type>
       <scope>test</scope>
@@ -202,7 +208,7 @@
         </dependency>
         <dependency>
           <groupId>dev.weir</groupId>
-          <artifactId>kafka-protocol</artifactId>
+          <artifactId>cli</artifactId>
         </dependency>
         <dependency>
           <groupId>dev.weir</groupId>

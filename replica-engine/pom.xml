@@ -38,11 +38,6 @@
       <artifactId>error_prone_annotations</artifactId>
     </dependency>
     <dependency>
-      <groupId>org.jetbrains.lincheck</groupId>
-      <artifactId>lincheck</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
       <groupId>dev.weir</groupId>
       <artifactId>log-engine</artifactId>
       <type>test-jar</type>

@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.benchmarks;
 
+import dev.weir.common.FeatureLevels;
+import dev.weir.common.Endpoint;
 import dev.weir.common.IsrMember;
 import dev.weir.common.TopicIdPartition;
+import dev.weir.common.config.ConfigKeys;
 import dev.weir.metadata.codec.MetadataBatchCodec;
-import dev.weir.metadata.common.Endpoint;
-import dev.weir.metadata.config.ConfigKeys;
 import dev.weir.metadata.controller.core.ActiveController;
 import dev.weir.metadata.controller.core.CommandOutcome;
 import dev.weir.metadata.controller.core.CommandResult;
@@ -18,8 +19,6 @@ import dev.weir.metadata.controller.core.Heartbeat;
 import dev.weir.metadata.controller.core.IdentityProbeResult;
 import dev.weir.metadata.image.ApplyResult;
 import dev.weir.metadata.image.ClusterImage;
-import dev.weir.metadata.record.FeatureLevelSet;
-
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -113,7 +112,7 @@ final class SimulatedCluster {
                         Optional.of("rack" + nodeId % RACKS),
                         List.of(directory(nodeId)),
                         1,
-                        FeatureLevelSet.MAX_WEIR_VERSION_LEVEL,
+                        FeatureLevels.MAX_WEIR_VERSION_LEVEL,
                         true,
                         List.of(),
                         List.of(),

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker;
 
+import dev.weir.common.FeatureLevels;
 import dev.weir.broker.config.BrokerConfig;
 import dev.weir.broker.config.BrokerConfigKey;
 import dev.weir.broker.config.ConfigException;
@@ -10,23 +11,20 @@ import dev.weir.broker.limits.ApiLimits;
 import dev.weir.broker.limits.HeapScale;
 import dev.weir.broker.net.NodeChannels;
 import dev.weir.broker.security.authn.AuthenticationService;
+import dev.weir.common.config.ConfigKeys;
 import dev.weir.log.LogDirectoryConfig;
-import dev.weir.metadata.config.ConfigKeys;
 import dev.weir.metadata.controller.core.ControllerCommand;
 import dev.weir.metadata.controller.core.ControllerSettings;
 import dev.weir.metadata.quorum.MetadataQuorum;
 import dev.weir.metadata.quorum.QuorumConfig;
 import dev.weir.metadata.quorum.peer.VoterConnections;
-import dev.weir.metadata.record.FeatureLevelSet;
 import dev.weir.replica.shell.PartitionContext;
 import dev.weir.replica.storage.DataDirectory;
 import dev.weir.replica.storage.DataDirectoryConfig;
 import dev.weir.replica.storage.DirectoryScrubber;
 import dev.weir.replica.storage.NodeStorageStartupState;
 import dev.weir.replica.storage.StorageException;
-
 import io.micrometer.core.instrument.MeterRegistry;
-
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -185,8 +183,8 @@ final class ComponentConfigs {
                 config.internalAdvertisedAddress().toEndpoint(),
                 Optional.ofNullable(config.find(BrokerConfigKey.BROKER_RACK)),
                 start.directories(),
-                FeatureLevelSet.MIN_WEIR_VERSION_LEVEL,
-                FeatureLevelSet.MAX_WEIR_VERSION_LEVEL,
+                FeatureLevels.MIN_WEIR_VERSION_LEVEL,
+                FeatureLevels.MAX_WEIR_VERSION_LEVEL,
                 start.isSameBoot(),
                 start.unverified(),
                 start.recentIncarnations(),

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker;
 
+import dev.weir.address.HostPort;
 import dev.weir.broker.catalog.MetadataReadService;
 import dev.weir.broker.config.BrokerConfig;
 import dev.weir.broker.config.BrokerConfigKey;
-import dev.weir.broker.config.HostPort;
 import dev.weir.broker.config.Listener;
 import dev.weir.broker.console.ConsoleLogin;
 import dev.weir.broker.console.ConsoleServer;
@@ -15,14 +15,8 @@ import dev.weir.broker.limits.NodeReadiness;
 import dev.weir.broker.security.RequestContext;
 import dev.weir.broker.security.authn.AuthenticationService;
 import dev.weir.broker.tls.NodeTls;
-
 import io.grpc.ManagedChannel;
 import io.grpc.ServerServiceDefinition;
-
-import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
-
 import java.io.UncheckedIOException;
 import java.security.cert.CertificateParsingException;
 import java.util.Collection;
@@ -32,6 +26,9 @@ import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /// The web console that runs inside a node: its HTTP server, and the in-process gRPC server through
 /// which it calls the node's services.

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker;
 
+import dev.weir.address.VoterConfig;
 import dev.weir.broker.config.BrokerConfig;
 import dev.weir.broker.config.ConfigException;
-import dev.weir.broker.config.VoterConfig;
 import dev.weir.broker.controller.KnownNodeAddresses;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.diskspace.Ballast;
@@ -15,7 +15,6 @@ import dev.weir.metadata.quorum.MetadataQuorum;
 import dev.weir.metadata.quorum.VoterDirectory;
 import dev.weir.replica.storage.DataDirectory;
 import dev.weir.replica.storage.StorageException;
-
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.UUID;

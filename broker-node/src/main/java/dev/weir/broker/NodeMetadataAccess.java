@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker;
 
+import dev.weir.address.HostPort;
 import dev.weir.broker.admin.VoterChangeService;
 import dev.weir.broker.config.BrokerConfig;
 import dev.weir.broker.config.BrokerConfigKey;
-import dev.weir.broker.config.HostPort;
 import dev.weir.broker.controller.FormationGrpcHandler;
 import dev.weir.broker.controller.QuorumRoleClient;
 import dev.weir.broker.controller.QuorumRoleGrpcHandler;
@@ -18,17 +18,15 @@ import dev.weir.broker.peer.PeerTlsMonitor;
 import dev.weir.broker.problem.core.HealthCode;
 import dev.weir.broker.problem.core.NodeProblem;
 import dev.weir.broker.problem.core.Severity;
+import dev.weir.common.Endpoint;
 import dev.weir.common.TimelinePosition;
 import dev.weir.metadata.HaltCallback;
-import dev.weir.metadata.common.Endpoint;
 import dev.weir.metadata.controller.IdentityProbe;
 import dev.weir.metadata.controller.RejectedRegistration;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.quorum.MetadataQuorum;
-
 import io.grpc.ServerServiceDefinition;
 import io.micrometer.core.instrument.MeterRegistry;
-
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;

@@ -4,11 +4,10 @@ package dev.weir.broker;
 import dev.weir.broker.config.BrokerConfig;
 import dev.weir.broker.metadata.MetadataSource;
 import dev.weir.broker.peer.PeerTlsMonitor.Target;
-import dev.weir.metadata.common.Endpoint;
+import dev.weir.common.Endpoint;
 import dev.weir.metadata.image.BrokerState;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.quorum.MetadataQuorum;
-
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;

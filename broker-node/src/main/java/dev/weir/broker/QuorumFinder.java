@@ -1,27 +1,24 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker;
 
+import dev.weir.address.HostPort;
 import dev.weir.broker.config.BrokerConfig;
-import dev.weir.broker.config.HostPort;
 import dev.weir.broker.controller.KnownNodeAddresses;
 import dev.weir.broker.controller.QuorumRoleClient;
 import dev.weir.broker.metadata.MetadataSource;
 import dev.weir.broker.metadata.QuorumRole;
-import dev.weir.metadata.common.Endpoint;
+import dev.weir.common.Endpoint;
 import dev.weir.metadata.image.BrokersImage;
 import dev.weir.metadata.quorum.peer.BrokerAddressLookup;
 import dev.weir.metadata.quorum.peer.VoterConnections;
-
 import io.grpc.ManagedChannel;
-
-import org.jspecify.annotations.Nullable;
-
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /// Searches for the metadata quorum on behalf of a node that has lost contact with it. It asks all
 /// known nodes which nodes are the voters, and remembers their responses.

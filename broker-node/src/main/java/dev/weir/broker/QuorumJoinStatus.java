@@ -1,18 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker;
 
+import dev.weir.address.HostPort;
+import dev.weir.address.VoterConfig;
 import dev.weir.broker.config.BrokerConfig;
-import dev.weir.broker.config.HostPort;
 import dev.weir.broker.config.LoopbackCheck;
-import dev.weir.broker.config.VoterConfig;
 import dev.weir.broker.lifecycle.PeerConnectionDiagnostics;
 import dev.weir.broker.problem.core.HealthCode;
 import dev.weir.broker.problem.core.NodeProblem;
 import dev.weir.broker.problem.core.Severity;
-import dev.weir.metadata.common.Endpoint;
+import dev.weir.common.Endpoint;
 import dev.weir.metadata.quorum.MetadataQuorum;
 import dev.weir.metadata.quorum.QuorumStatus;
-
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Collectors;

@@ -12,13 +12,13 @@ import dev.weir.broker.formation.ClusterFormation;
 import dev.weir.broker.metadata.QuorumRole;
 import dev.weir.broker.metadata.QuorumRoleAdmin;
 import dev.weir.broker.problem.core.NodeProblem;
+import dev.weir.common.Endpoint;
 import dev.weir.common.TimelinePosition;
+import dev.weir.common.config.ConfigKeys;
 import dev.weir.diskspace.DiskShortage;
 import dev.weir.mailbox.NamedThreadFactory;
 import dev.weir.metadata.HaltCallback;
 import dev.weir.metadata.QuorumException;
-import dev.weir.metadata.common.Endpoint;
-import dev.weir.metadata.config.ConfigKeys;
 import dev.weir.metadata.config.TopicDefaults;
 import dev.weir.metadata.image.RecoveryEpoch;
 import dev.weir.metadata.quorum.MetadataQuorum;
@@ -26,14 +26,8 @@ import dev.weir.metadata.quorum.QuorumStatus;
 import dev.weir.metadata.quorum.VoterDirectory;
 import dev.weir.metadata.quorum.peer.VoterConnections;
 import dev.weir.metadata.record.QuorumVoter;
-
 import io.grpc.ManagedChannel;
 import io.micrometer.core.instrument.MeterRegistry;
-
-import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
-
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
@@ -48,6 +42,9 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /// Keeps a node in the role that the Raft configuration gives it, voter or observer, and changes
 /// the role while the node runs (ADR 0031).

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker;
 
+import dev.weir.address.HostPort;
 import dev.weir.broker.config.ConfigException;
-import dev.weir.broker.config.HostPort;
 import dev.weir.broker.kafka.KeyedEntries;
 import dev.weir.broker.lifecycle.RegistrationException;
 import dev.weir.client.tls.TlsException;
@@ -12,7 +12,6 @@ import dev.weir.log.disk.PermissionDiagnostics;
 import dev.weir.metadata.BindErrorMessages;
 import dev.weir.metadata.MetadataException;
 import dev.weir.replica.storage.StorageException;
-
 import java.io.IOException;
 import java.nio.file.AccessMode;
 import java.nio.file.Files;

@@ -7,11 +7,10 @@ import dev.weir.broker.BrokerNode;
 import dev.weir.broker.config.BrokerConfig;
 import dev.weir.broker.config.LoggingLevel;
 import dev.weir.broker.logging.Logging;
+import dev.weir.cli.command.CliErrorHandler;
+import dev.weir.cli.dev.DevClusterDirectory;
 import dev.weir.client.NewTopic;
 import dev.weir.client.WeirClient;
-
-import org.jspecify.annotations.Nullable;
-
 import java.io.BufferedReader;
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;
@@ -30,6 +29,7 @@ import java.util.Properties;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /// The entry point of the process that the `test-server` module starts. Unlike `weir dev`, it
 /// formats and runs a node in one JVM, which saves the start of a second one.

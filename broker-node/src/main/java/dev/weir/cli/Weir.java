@@ -6,17 +6,18 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import dev.weir.broker.config.LoggingLevel;
 import dev.weir.broker.logging.ExitMessageStream;
 import dev.weir.broker.logging.Logging;
-
-import picocli.CommandLine;
-import picocli.CommandLine.Command;
-import picocli.CommandLine.Model.UsageMessageSpec;
-
+import dev.weir.cli.command.CliErrorHandler;
+import dev.weir.cli.command.Subcommand;
+import dev.weir.cli.server.ServerCommand;
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;
 import java.io.PrintWriter;
 import java.util.List;
 import java.util.Locale;
 import java.util.stream.Stream;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.UsageMessageSpec;
 
 /// The entry point of the `weir` binary. It parses the arguments, runs the subcommand, and converts
 /// any failure into a one-line message and an exit code.
@@ -26,7 +27,7 @@ import java.util.stream.Stream;
 /// | 0 | Success |
 /// | 1 | Failure; one line on standard error gives the cause and the remedy |
 /// | 2 | Invalid arguments |
-/// | 78 | `weir server` is misconfigured; see [ServerExitCode] |
+/// | 78 | `weir server` is misconfigured; see `ServerExitCode` |
 /// | 141 | Standard output was closed by its reader (broken pipe) |
 @Command(
         name = "weir",
@@ -131,7 +132,7 @@ public final class Weir extends Subcommand.Group {
     }
 
     @Override
-    public List<Subcommand> subcommands() {
+    protected List<Subcommand> subcommands() {
         return CommandCatalog.subcommands();
     }
 

@@ -73,15 +73,13 @@ class BrokerArchitectureTest {
                 .resideInAnyPackage(
                         "com.google.re2j",
                         "dev.weir.broker..core",
-                        "dev.weir.common",
+                        "dev.weir.common..",
                         "dev.weir.log.epoch",
                         "dev.weir.log.producer",
                         "dev.weir.metadata.config",
                         "dev.weir.metadata.controller.core",
                         "dev.weir.metadata.image",
-                        "dev.weir.metadata.common",
                         "dev.weir.metadata.record",
-                        "dev.weir.metadata.security",
                         "dev.weir.replica.core",
                         "java.lang..",
                         "java.nio",
@@ -131,6 +129,15 @@ class BrokerArchitectureTest {
     }
 
     @Test
+    void kafkaWireFormatDependsOnNoOtherWeirPackage() {
+        var protocol = resideInAPackage("dev.weir.broker.kafka.protocol");
+        assertNoAccess(
+                protocol,
+                resideInAPackage("dev.weir..").and(not(protocol)),
+                "the wire format is independent of the handlers and services");
+    }
+
+    @Test
     void adaptersDoNotAuthorize() {
         assertNoAccess(
                 ADAPTERS,
@@ -169,7 +176,7 @@ class BrokerArchitectureTest {
                                 "com.google.rpc..",
                                 "io.grpc..",
                                 "org.apache.kafka..",
-                                "dev.weir.kafka..")
+                                "dev.weir.broker.kafka.protocol..")
                         // The library for SCRAM and for the messages of OAUTHBEARER.
                         .and(not(resideInAPackage("org.apache.kafka.common.security.."))),
                 "services take and return plain values");

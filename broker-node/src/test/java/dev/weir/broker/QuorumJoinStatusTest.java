@@ -3,16 +3,14 @@ package dev.weir.broker;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.weir.broker.config.HostPort;
-import dev.weir.broker.config.VoterConfig;
+import dev.weir.address.HostPort;
+import dev.weir.address.VoterConfig;
 import dev.weir.broker.problem.core.HealthCode;
-import dev.weir.metadata.common.Endpoint;
+import dev.weir.common.Endpoint;
 import dev.weir.metadata.quorum.QuorumStatus.VoterStatus;
-
-import org.junit.jupiter.api.Test;
-
 import java.util.List;
 import java.util.UUID;
+import org.junit.jupiter.api.Test;
 
 /// Tests how [QuorumJoinStatus] diagnoses wrong voter addresses and voter lists.
 class QuorumJoinStatusTest {

@@ -1,10 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker;
 
-import dev.weir.metadata.common.Endpoint;
+import dev.weir.common.Endpoint;
 import dev.weir.metadata.record.BrokerRegistered;
 import dev.weir.metadata.record.BrokerRegistration;
-
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;

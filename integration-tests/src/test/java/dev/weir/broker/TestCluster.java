@@ -3,13 +3,13 @@ package dev.weir.broker;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.weir.address.HostPort;
 import dev.weir.api.v1.AdminServiceGrpc;
 import dev.weir.api.v1.CreateTopicRequest;
 import dev.weir.api.v1.DeleteTopicRequest;
 import dev.weir.api.v1.ListTopicsRequest;
 import dev.weir.api.v1.MetadataServiceGrpc;
 import dev.weir.broker.config.BrokerConfig;
-import dev.weir.broker.config.HostPort;
 import dev.weir.broker.security.Authenticator;
 import dev.weir.broker.security.Authorizer;
 import dev.weir.log.disk.Disk;
@@ -17,11 +17,9 @@ import dev.weir.metadata.quorum.MetadataQuorum;
 import dev.weir.replica.Clocks;
 import dev.weir.replica.storage.DataDirectory;
 import dev.weir.replica.storage.DirectoryOpener;
-
 import io.grpc.ManagedChannel;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
-
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;

@@ -1,13 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.cli;
 
+import dev.weir.address.HostPort;
 import dev.weir.broker.TestCluster;
 import dev.weir.broker.TestNodeSettings;
-import dev.weir.broker.config.HostPort;
 import dev.weir.broker.config.Listener;
 import dev.weir.client.ConnectionConfig;
 import dev.weir.testkit.FreePorts;
-
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;

@@ -2,13 +2,10 @@
 package dev.weir.cli;
 
 import static dev.weir.testkit.Await.await;
-
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.broker.TestCluster;
-
-import picocli.CommandLine;
-
+import dev.weir.cli.command.ClientCommand;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -21,6 +18,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import picocli.CommandLine;
 
 /// Runs examples from `--help` in a directory that stands for the user's machine.
 ///

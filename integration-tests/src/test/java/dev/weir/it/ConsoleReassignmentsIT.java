@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.it;
 
+import dev.weir.common.FeatureLevels;
 import static dev.weir.it.ClusterAwait.awaitCluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.api.v1.PartitionDescription;
 import dev.weir.client.ProducerRecord;
-import dev.weir.metadata.record.FeatureLevelSet;
 
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -145,7 +145,7 @@ class ConsoleReassignmentsIT {
                         "weir_cluster_under_replicated_partitions 0.0",
                         "weir_cluster_health_status 0.0",
                         "weir_metadata_feature_level "
-                                + (double) FeatureLevelSet.MAX_WEIR_VERSION_LEVEL);
+                                + (double) FeatureLevels.MAX_WEIR_VERSION_LEVEL);
     }
 
     @Test

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.it;
 
+import dev.weir.common.FeatureLevels;
 import static dev.weir.it.DataDirectoryWriter.JOURNALED_VALUE;
 import static dev.weir.it.DataDirectoryWriter.PASSWORD;
 import static dev.weir.testkit.Await.await;
@@ -20,7 +21,6 @@ import dev.weir.client.Admin;
 import dev.weir.client.AdminResults;
 import dev.weir.client.ClientException;
 import dev.weir.client.ConfigResource;
-import dev.weir.metadata.record.FeatureLevelSet;
 
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.common.TopicPartition;
@@ -68,7 +68,7 @@ class DataDirectoryIT {
     }
 
     static Stream<DataDirectoryArchive> archives() {
-        return IntStream.rangeClosed(FIRST_LEVEL, FeatureLevelSet.MAX_WEIR_VERSION_LEVEL)
+        return IntStream.rangeClosed(FIRST_LEVEL, FeatureLevels.MAX_WEIR_VERSION_LEVEL)
                 .mapToObj(level -> new DataDirectoryArchive(ARCHIVES, level));
     }
 
@@ -100,14 +100,14 @@ class DataDirectoryIT {
                 var admin = client.admin();
                 assertThat(admin.describeCluster().getFeatureLevel())
                         .isEqualTo(archive.featureLevel());
-                if (archive.featureLevel() >= FeatureLevelSet.CLIENT_ISOLATION_LEVEL) {
+                if (archive.featureLevel() >= FeatureLevels.CLIENT_ISOLATION_LEVEL) {
                     assertThat(admin.security().listBlockedUsers())
                             .containsExactly("former-alice", "former-bob");
                 }
                 assertTopics(node, admin);
                 assertTransactions(node, admin);
                 assertGroups(admin);
-                if (archive.featureLevel() >= FeatureLevelSet.KAFKA_COMPATIBILITY_LEVEL) {
+                if (archive.featureLevel() >= FeatureLevels.KAFKA_COMPATIBILITY_LEVEL) {
                     assertOverlappingOffsets(admin);
                 }
                 assertSecurityMetadata(admin);

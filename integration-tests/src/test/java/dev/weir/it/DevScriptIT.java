@@ -3,13 +3,12 @@ package dev.weir.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
-
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 /// Tests that `./weir-dev` compiles changed source files and runs the result without a Maven build.
 @Tag("long")
@@ -28,10 +27,12 @@ class DevScriptIT {
         copy("weir-dev", "");
         copy(".mvn", "");
         copy("broker-node/src", "broker-node");
+        Files.createDirectories(directory.resolve("cli"));
+        copy("cli/src", "cli");
         assertThat(run()).contains("--help").doesNotContain("compiling");
 
         // When
-        var changed = directory.resolve("broker-node/src/main/java/dev/weir/cli/ProtoCommand.java");
+        var changed = directory.resolve("cli/src/main/java/dev/weir/cli/proto/ProtoCommand.java");
         var text = Files.readString(changed);
         Files.writeString(
                 changed,

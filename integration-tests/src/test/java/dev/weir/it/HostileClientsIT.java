@@ -4,14 +4,12 @@ package dev.weir.it;
 import static dev.weir.broker.api.TestApiClient.sequenced;
 import static dev.weir.broker.api.TestApiClient.topic;
 import static dev.weir.it.ClusterAwait.awaitCluster;
-
+import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.junit.jupiter.api.Named.named;
 import static org.junit.jupiter.params.provider.Arguments.argumentSet;
-
-import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import dev.weir.api.v1.AdminServiceGrpc;
 import dev.weir.api.v1.CreateTopicRequest;
@@ -25,13 +23,12 @@ import dev.weir.api.v1.WhoAmIRequest;
 import dev.weir.broker.TestCertificates;
 import dev.weir.broker.api.TestApiClient;
 import dev.weir.broker.kafka.RecordRequestFactory;
+import dev.weir.broker.kafka.protocol.KafkaApi;
 import dev.weir.broker.security.TestAcls;
 import dev.weir.broker.tls.TlsPeer;
 import dev.weir.client.ClientException;
 import dev.weir.it.GreedyTenant.Load;
 import dev.weir.it.StateLoads.ProducerIds;
-import dev.weir.kafka.KafkaApi;
-
 import io.grpc.CallOptions;
 import io.grpc.MethodDescriptor;
 import io.grpc.StatusRuntimeException;
@@ -39,29 +36,6 @@ import io.grpc.health.v1.HealthCheckRequest;
 import io.grpc.health.v1.HealthGrpc;
 import io.grpc.reflection.v1.ServerReflectionGrpc;
 import io.grpc.reflection.v1.ServerReflectionRequest;
-
-import org.apache.kafka.clients.admin.Admin;
-import org.apache.kafka.common.errors.InvalidRequestException;
-import org.apache.kafka.common.message.ApiVersionsRequestData;
-import org.apache.kafka.common.message.ApiVersionsResponseData;
-import org.apache.kafka.common.message.InitProducerIdRequestData;
-import org.apache.kafka.common.message.InitProducerIdResponseData;
-import org.apache.kafka.common.message.ProduceResponseData;
-import org.apache.kafka.common.utils.ByteUtils;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Named;
-import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.TestInstance;
-import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.Arguments;
-import org.junit.jupiter.params.provider.EnumSource;
-import org.junit.jupiter.params.provider.MethodSource;
-
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.net.Socket;
@@ -83,6 +57,27 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.common.errors.InvalidRequestException;
+import org.apache.kafka.common.message.ApiVersionsRequestData;
+import org.apache.kafka.common.message.ApiVersionsResponseData;
+import org.apache.kafka.common.message.InitProducerIdRequestData;
+import org.apache.kafka.common.message.InitProducerIdResponseData;
+import org.apache.kafka.common.message.ProduceResponseData;
+import org.apache.kafka.common.utils.ByteUtils;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Named;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /// Tests that clients with no credentials, no permissions or narrow permissions cannot stop the
 /// nodes of a secure cluster, block another user or gain a permission. Each test uses one kind of

@@ -7,7 +7,6 @@ import static dev.weir.it.GreedyTenant.CLOSED;
 import static dev.weir.it.GreedyTenant.DELAYED;
 
 import com.google.protobuf.ByteString;
-
 import dev.weir.api.v1.AppendRequest;
 import dev.weir.api.v1.FetchRequest;
 import dev.weir.api.v1.FetchServiceGrpc;
@@ -19,18 +18,11 @@ import dev.weir.api.v1.WhoAmIRequest;
 import dev.weir.broker.api.TestApiClient;
 import dev.weir.broker.kafka.RawKafkaClient;
 import dev.weir.broker.kafka.RecordRequestFactory;
+import dev.weir.broker.kafka.protocol.KafkaApi;
 import dev.weir.client.ProducerConfig;
 import dev.weir.client.ProducerRecord;
 import dev.weir.it.GreedyTenant.Load;
-import dev.weir.kafka.KafkaApi;
-
 import io.grpc.MethodDescriptor;
-
-import org.apache.kafka.common.message.ApiVersionsRequestData;
-import org.apache.kafka.common.message.DescribeConfigsRequestData;
-import org.apache.kafka.common.message.DescribeConfigsRequestData.DescribeConfigsResource;
-import org.apache.kafka.common.message.FetchRequestData.FetchPartition;
-
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.net.Socket;
@@ -43,6 +35,10 @@ import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
+import org.apache.kafka.common.message.ApiVersionsRequestData;
+import org.apache.kafka.common.message.DescribeConfigsRequestData;
+import org.apache.kafka.common.message.DescribeConfigsRequestData.DescribeConfigsResource;
+import org.apache.kafka.common.message.FetchRequestData.FetchPartition;
 
 /// The loads with which a [GreedyTenant] fills the nodes with requests, responses and connections.
 final class TrafficLoads {

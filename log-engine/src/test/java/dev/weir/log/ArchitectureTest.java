@@ -27,7 +27,7 @@ class ArchitectureTest {
                 .should()
                 .onlyDependOnClassesThat()
                 .resideInAnyPackage(
-                        "dev.weir.common",
+                        "dev.weir.common..",
                         "dev.weir.diskspace",
                         "dev.weir.log..",
                         "dev.weir.record..",
@@ -130,7 +130,7 @@ class ArchitectureTest {
         var allowed = new String[others.length + 3];
         allowed[0] = one;
         allowed[1] = ERRORS;
-        allowed[2] = "dev.weir.common";
+        allowed[2] = "dev.weir.common..";
         System.arraycopy(others, 0, allowed, 3, others.length);
         classes()
                 .that()

@@ -3,13 +3,12 @@ package dev.weir.log;
 
 import static dev.weir.log.producer.ProducerStateBudget.OPEN_TRANSACTION_BYTES;
 import static dev.weir.log.producer.ProducerStates.RETRY_WINDOW_MS;
-
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.common.FairShare;
 import dev.weir.common.ResourceOwner;
 import dev.weir.common.TopicIdPartition;
-import dev.weir.log.checkpoint.ChecksummedFrame;
+import dev.weir.common.checksum.ChecksummedFrame;
 import dev.weir.log.epoch.LeaderEpochHistory;
 import dev.weir.log.producer.ProducerBatchMetadata;
 import dev.weir.log.producer.ProducerOwner;
@@ -22,12 +21,6 @@ import dev.weir.record.EndMarker;
 import dev.weir.record.RecordBatch;
 import dev.weir.record.RecordBatchBuilder;
 import dev.weir.record.RecordBatchFormat;
-
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.ValueSource;
-
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -36,6 +29,10 @@ import java.util.UUID;
 import java.util.concurrent.Callable;
 import java.util.concurrent.Executors;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// Tests the node's limit for producer state on real logs: as leader, as follower and in recovery.
 class ProducerStateLimitTest {

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata;
 
+import java.util.ArrayList;
+import java.util.List;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 
@@ -17,8 +19,6 @@ class MetadataArchitectureTest {
 
     private static final String ROOT = "dev.weir.metadata";
     private static final String RECORDS = "dev.weir.metadata.record";
-    private static final String NAMES = "dev.weir.metadata.common";
-    private static final String SECURITY = "dev.weir.metadata.security";
     private static final String CODEC = "dev.weir.metadata.codec";
     private static final String IMAGE = "dev.weir.metadata.image";
     private static final String CONFIG = "dev.weir.metadata.config";
@@ -75,12 +75,6 @@ class MetadataArchitectureTest {
     }
 
     @Test
-    void namePackageHasNoDependencies() {
-        assertDependsOnlyOn(NAMES);
-        assertDependsOnlyOn(SECURITY);
-    }
-
-    @Test
     void imageDependsOnlyOnRecords() {
         assertDependsOnlyOn(
                 IMAGE,
@@ -106,7 +100,7 @@ class MetadataArchitectureTest {
 
     @Test
     void identityDependsOnlyOnFileApis() {
-        assertDependsOnlyOn(IDENTITY, ROOT, "dev.weir.diskspace", "java.io", "java.nio..");
+        assertDependsOnlyOn(IDENTITY, ROOT, "dev.weir.diskspace", "dev.weir.file", "java.io", "java.nio..");
     }
 
     @Test
@@ -118,7 +112,7 @@ class MetadataArchitectureTest {
                 IDENTITY,
                 RECORDS,
                 IMAGE,
-                "dev.weir.diskspace",
+                "dev.weir.diskspace", "dev.weir.file",
                 "dev.weir.time",
                 "java.io",
                 "java.nio..");
@@ -211,21 +205,14 @@ class MetadataArchitectureTest {
     }
 
     private static void assertDependsOnlyOn(String packageName, String... others) {
-        var allowed = new String[others.length + 7];
-        allowed[0] = packageName;
-        allowed[1] = "java.lang..";
-        allowed[2] = "java.util..";
-        allowed[3] = "org.jspecify.annotations";
-        allowed[4] = NAMES;
-        allowed[5] = "dev.weir.common";
-        allowed[6] = SECURITY;
-        System.arraycopy(others, 0, allowed, 7, others.length);
+        var allowed = new ArrayList<>(List.of(packageName, "java.lang..", "java.util..", "org.jspecify.annotations", "dev.weir.common.."));
+        allowed.addAll(List.of(others));
         classes()
                 .that()
                 .resideInAPackage(packageName)
                 .should()
                 .onlyDependOnClassesThat()
-                .resideInAnyPackage(allowed)
+                .resideInAnyPackage(allowed.toArray(String[]::new))
                 .check(CLASSES);
     }
 }

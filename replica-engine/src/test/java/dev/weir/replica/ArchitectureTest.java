@@ -20,7 +20,7 @@ class ArchitectureTest {
     private static final JavaClasses CLASSES =
             new ClassFileImporter()
                     .withImportOption(new ImportOption.DoNotIncludeTests())
-                    .importPackages("dev.weir.replica", "dev.weir.mailbox");
+                    .importPackages("dev.weir.replica");
 
     @Test
     void dependsOnlyOnJdkLogAndRecordFormat() {
@@ -30,7 +30,7 @@ class ArchitectureTest {
                 .resideInAnyPackage(
                         "dev.weir.replica..",
                         "dev.weir.mailbox",
-                        "dev.weir.common",
+                        "dev.weir.common..",
                         "dev.weir.diskspace",
                         "dev.weir.time",
                         "dev.weir.log..",
@@ -44,23 +44,6 @@ class ArchitectureTest {
     }
 
     @Test
-    void mailboxPackageIsSelfContained() {
-        classes()
-                .that()
-                .resideInAPackage("dev.weir.mailbox")
-                .should()
-                .onlyDependOnClassesThat()
-                .resideInAnyPackage(
-                        "dev.weir.mailbox",
-                        "dev.weir.time",
-                        "java..",
-                        "org.jspecify.annotations",
-                        "org.slf4j..")
-                .because("the mailbox alone determines which thread owns a partition")
-                .check(CLASSES);
-    }
-
-    @Test
     void corePackagesUseNoIoOrThreads() {
         classes()
                 .that()
@@ -69,7 +52,7 @@ class ArchitectureTest {
                 .onlyDependOnClassesThat()
                 .resideInAnyPackage(
                         "dev.weir.replica..core",
-                        "dev.weir.common",
+                        "dev.weir.common..",
                         "dev.weir.log.epoch",
                         "dev.weir.log.producer",
                         "java.lang..",

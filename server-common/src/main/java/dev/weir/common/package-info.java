@@ -1,10 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-
-/// Immutable value types shared by the log, the replicas and the cluster metadata, and
-/// [dev.weir.common.FairShare], the rule by which they all divide a resource among its owners.
+/// Value types that the server modules and the command-line tool share, and [FairShare], the rule
+/// by which a resource is divided among its owners.
 ///
-/// This package depends only on the JDK, so every server module and every `.core` package may use
-/// it.
+/// This package and its subpackages depend only on the JDK and perform no I/O, so every `.core`
+/// package may use them.
 @NullMarked
 package dev.weir.common;
 

@@ -8,7 +8,7 @@ import com.tngtech.archunit.core.importer.ImportOption;
 
 import org.junit.jupiter.api.Test;
 
-/// Checks that `dev.weir.common` depends only on basic JDK packages and nullness annotations.
+/// Enforces the dependency rules of the shared packages with ArchUnit.
 class ArchitectureTest {
 
     @Test
@@ -17,15 +17,32 @@ class ArchitectureTest {
                 .should()
                 .onlyDependOnClassesThat()
                 .resideInAnyPackage(
-                        "dev.weir.common",
+                        "dev.weir.common..",
                         "java.lang..",
                         "java.util",
-                        "java.util.function",
+                        "java.nio", "java.util.function", "java.util.regex", "java.util.stream", "java.util.zip",
                         "org.jspecify.annotations")
                 .because("every server module and every pure core may use these types")
                 .check(
                         new ClassFileImporter()
                                 .withImportOption(new ImportOption.DoNotIncludeTests())
                                 .importPackages("dev.weir.common"));
+    }
+
+    @Test
+    void mailboxPackageIsSelfContained() {
+        classes()
+                .that()
+                .resideInAPackage("dev.weir.mailbox")
+                .should()
+                .onlyDependOnClassesThat()
+                .resideInAnyPackage(
+                        "dev.weir.mailbox",
+                        "dev.weir.time",
+                        "java..",
+                        "org.jspecify.annotations",
+                        "org.slf4j..")
+                .because("the mailbox alone determines which thread owns a partition")
+                .check(new ClassFileImporter().withImportOption(new ImportOption.DoNotIncludeTests()).importPackages("dev.weir.mailbox"));
     }
 }

@@ -1,15 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.sim;
 
+import dev.weir.common.Endpoint;
 import dev.weir.common.TopicIdPartition;
-import dev.weir.metadata.common.Endpoint;
 import dev.weir.metadata.controller.core.CommandOutcome;
 import dev.weir.metadata.controller.core.ControllerCommand;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.record.PartitionState;
 import dev.weir.replica.core.ReplicationLane;
 import dev.weir.replica.shell.LocalPartition;
-
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;

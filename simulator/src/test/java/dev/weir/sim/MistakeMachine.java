@@ -1,21 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.sim;
 
+import dev.weir.common.Endpoint;
 import dev.weir.common.TimelineRelation;
 import dev.weir.log.LogException;
 import dev.weir.log.checkpoint.BootId;
 import dev.weir.log.checkpoint.LogDirectoryIdentity;
 import dev.weir.log.sim.CrashPolicy;
 import dev.weir.log.sim.SimulatedDisk;
-import dev.weir.metadata.common.Endpoint;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.replica.storage.DataDirectory;
 import dev.weir.replica.storage.StorageException;
-
-import org.jspecify.annotations.Nullable;
-
 import java.nio.file.Path;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /// A machine of a [MistakeSimulation]: its address, its disk and the process that runs on it.
 final class MistakeMachine {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.sim;
 
+import dev.weir.common.FeatureLevels;
 import dev.weir.broker.admin.RetentionWarningMonitor;
 import dev.weir.broker.config.BrokerConfig;
 import dev.weir.broker.lifecycle.core.BrokerLifecycle;
@@ -11,6 +12,7 @@ import dev.weir.broker.metadata.DirectoryOriginCheck;
 import dev.weir.broker.metadata.ReplicaAssignmentApplier;
 import dev.weir.broker.problem.NodeProblemRegistry;
 import dev.weir.broker.problem.core.NodeProblem;
+import dev.weir.common.Endpoint;
 import dev.weir.common.TimelinePosition;
 import dev.weir.common.TimelineRelation;
 import dev.weir.common.TopicIdPartition;
@@ -18,12 +20,10 @@ import dev.weir.log.LogDirectoryConfig;
 import dev.weir.log.LogException;
 import dev.weir.log.disk.Disk;
 import dev.weir.log.journal.JournalConfig;
-import dev.weir.metadata.common.Endpoint;
 import dev.weir.metadata.config.TopicDefaults;
 import dev.weir.metadata.controller.core.ControllerCommand;
 import dev.weir.metadata.controller.core.ReplicaFault;
 import dev.weir.metadata.image.ClusterImage;
-import dev.weir.metadata.record.FeatureLevelSet;
 import dev.weir.replica.CatchUpThrottles;
 import dev.weir.replica.Clocks;
 import dev.weir.replica.PartitionDependencies;
@@ -37,9 +37,6 @@ import dev.weir.replica.storage.DirectoryDependencies;
 import dev.weir.replica.storage.DirectoryScrubber;
 import dev.weir.replica.storage.NodeStorageStartupState;
 import dev.weir.time.Clock;
-
-import org.jspecify.annotations.Nullable;
-
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -48,6 +45,7 @@ import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
 
 /// One broker process of a [MistakeSimulation]. Connects a real data directory, broker lifecycle
 /// and [RetentionWarningMonitor] as `BrokerNode` does.
@@ -157,8 +155,8 @@ final class MistakeProcess implements SimulationEngine.Process, ReplicaControlle
                 machine.endpoint(),
                 Optional.empty(),
                 start.directories(),
-                FeatureLevelSet.MIN_WEIR_VERSION_LEVEL,
-                FeatureLevelSet.MAX_WEIR_VERSION_LEVEL,
+                FeatureLevels.MIN_WEIR_VERSION_LEVEL,
+                FeatureLevels.MAX_WEIR_VERSION_LEVEL,
                 start.isSameBoot(),
                 start.unverified(),
                 start.recentIncarnations(),

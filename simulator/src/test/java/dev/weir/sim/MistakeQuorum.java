@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.sim;
 
+import dev.weir.common.Endpoint;
 import dev.weir.common.TimelineRelation;
 import dev.weir.common.TopicIdPartition;
-import dev.weir.metadata.common.Endpoint;
-import dev.weir.metadata.config.ConfigKeys;
+import dev.weir.common.config.ConfigKeys;
 import dev.weir.metadata.controller.core.ActiveController;
 import dev.weir.metadata.controller.core.CommandOutcome;
 import dev.weir.metadata.controller.core.ControllerCommand;
@@ -17,9 +17,6 @@ import dev.weir.metadata.image.ApplyResult;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.RecoveryEpoch;
 import dev.weir.metadata.record.MetadataBatch;
-
-import org.jspecify.annotations.Nullable;
-
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
@@ -30,6 +27,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /// Runs the real controller on a model of the metadata quorum, in which each voter stores the last
 /// image that it has received.

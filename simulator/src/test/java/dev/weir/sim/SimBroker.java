@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.sim;
 
+import dev.weir.common.FeatureLevels;
 import dev.weir.broker.lifecycle.core.BrokerLifecycle;
 import dev.weir.broker.lifecycle.core.LifecycleEffect;
 import dev.weir.broker.lifecycle.core.LifecycleEvent;
@@ -11,7 +12,6 @@ import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.controller.core.ControllerCommand;
 import dev.weir.metadata.controller.core.ReplicaFault;
 import dev.weir.metadata.image.ClusterImage;
-import dev.weir.metadata.record.FeatureLevelSet;
 import dev.weir.replica.ReplicaControllerChannel;
 import dev.weir.replica.core.AlterIsrOutcome;
 import dev.weir.replica.core.ReplicaEffect;
@@ -97,7 +97,7 @@ final class SimBroker {
                 Optional.empty(),
                 List.of(storage.directoryId()),
                 1,
-                FeatureLevelSet.MAX_WEIR_VERSION_LEVEL,
+                FeatureLevels.MAX_WEIR_VERSION_LEVEL,
                 storage.isSameBoot(),
                 storage.isUnproven() ? List.of(storage.directoryId()) : List.of(),
                 storage.recentIncarnations(),

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.sim;
 
-import dev.weir.metadata.common.Endpoint;
-import dev.weir.metadata.config.ConfigKeys;
+import dev.weir.common.Endpoint;
+import dev.weir.common.config.ConfigKeys;
 import dev.weir.metadata.controller.core.ActiveController;
 import dev.weir.metadata.controller.core.CommandOutcome;
 import dev.weir.metadata.controller.core.ControllerCommand;
@@ -15,7 +15,6 @@ import dev.weir.metadata.image.ApplyResult;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.log.ProposalOutcome;
 import dev.weir.metadata.record.MetadataBatch;
-
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;

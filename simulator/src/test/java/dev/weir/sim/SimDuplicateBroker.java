@@ -1,15 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.sim;
 
+import dev.weir.common.FeatureLevels;
 import dev.weir.broker.lifecycle.core.BrokerLifecycle;
 import dev.weir.broker.lifecycle.core.LifecycleEffect;
 import dev.weir.broker.lifecycle.core.LifecycleEvent;
 import dev.weir.broker.lifecycle.core.LifecycleSettings;
-import dev.weir.metadata.common.Endpoint;
+import dev.weir.common.Endpoint;
 import dev.weir.metadata.controller.core.CommandOutcome;
 import dev.weir.metadata.controller.core.ControllerCommand.RegisterBroker;
-import dev.weir.metadata.record.FeatureLevelSet;
-
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
@@ -99,7 +98,7 @@ final class SimDuplicateBroker implements SimulationEngine.Process {
                 Optional.empty(),
                 List.of(directoryId),
                 1,
-                FeatureLevelSet.MAX_WEIR_VERSION_LEVEL,
+                FeatureLevels.MAX_WEIR_VERSION_LEVEL,
                 kind.hasSameDisk(),
                 List.of(),
                 kind.hasSameDisk() ? List.of(incarnation, copiedIncarnation) : List.of(incarnation),

@@ -1,18 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.sim;
 
+import dev.weir.common.Endpoint;
 import dev.weir.log.LogException;
 import dev.weir.log.checkpoint.DiskFailureMarker;
 import dev.weir.log.sim.CrashPolicy;
 import dev.weir.log.sim.DiskFault;
 import dev.weir.log.sim.DiskOperation;
 import dev.weir.log.sim.SimulatedDisk;
-import dev.weir.metadata.common.Endpoint;
 import dev.weir.metadata.record.BrokerMembership;
-
-import org.jspecify.annotations.Nullable;
-
 import java.util.UUID;
+import org.jspecify.annotations.Nullable;
 
 /// A simulated machine with its disk and its broker process, which can crash, pause, lose power and
 /// restart.

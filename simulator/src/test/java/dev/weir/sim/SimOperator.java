@@ -2,11 +2,10 @@
 package dev.weir.sim;
 
 import dev.weir.common.TopicIdPartition;
-import dev.weir.metadata.common.ConfigScope;
-import dev.weir.metadata.config.ConfigKeys;
+import dev.weir.common.config.ConfigKeys;
+import dev.weir.common.config.ConfigScope;
 import dev.weir.metadata.controller.core.CommandOutcome;
 import dev.weir.metadata.controller.core.ControllerCommand;
-
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.sim;
 
+import dev.weir.common.FeatureLevels;
+import dev.weir.common.Endpoint;
 import dev.weir.common.IsrMember;
 import dev.weir.common.TopicIdPartition;
-import dev.weir.metadata.common.Endpoint;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.record.BrokerFenced;
 import dev.weir.metadata.record.BrokerRegistered;
@@ -18,7 +19,6 @@ import dev.weir.metadata.record.ReplicasChanged;
 import dev.weir.metadata.record.TopicCreated;
 import dev.weir.replica.core.AlterIsrOutcome;
 import dev.weir.replica.core.ReplicaEffect;
-
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -46,7 +46,7 @@ final class SimPartitionController {
                     List.of(
                             new FeatureLevelSet(
                                     FeatureLevelSet.WEIR_VERSION,
-                                    FeatureLevelSet.MAX_WEIR_VERSION_LEVEL)));
+                                    FeatureLevels.MAX_WEIR_VERSION_LEVEL)));
 
     SimPartitionController(TransactionSimulation simulation) {
         this.simulation = simulation;
@@ -95,7 +95,7 @@ final class SimPartitionController {
                         Optional.empty(),
                         directories(List.of(nodeId)),
                         1,
-                        FeatureLevelSet.MAX_WEIR_VERSION_LEVEL);
+                        FeatureLevels.MAX_WEIR_VERSION_LEVEL);
         commit(List.of(new BrokerRegistered(registration)));
         return latest.offset();
     }

@@ -3,7 +3,6 @@ package dev.weir.broker.console;
 
 import com.sun.net.httpserver.Headers;
 import com.sun.net.httpserver.HttpExchange;
-
 import dev.weir.broker.catalog.MetadataReadService;
 import dev.weir.broker.error.ApiError;
 import dev.weir.broker.error.ApiException;
@@ -12,23 +11,20 @@ import dev.weir.broker.limits.NodeReadiness;
 import dev.weir.broker.net.ContextHeader;
 import dev.weir.broker.security.RequestContext;
 import dev.weir.client.WeirClient;
-import dev.weir.metadata.config.Secret;
-
+import dev.weir.common.config.Secret;
 import io.grpc.Channel;
 import io.grpc.ClientInterceptors;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;
-
-import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
-
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.URI;
 import java.util.List;
 import java.util.function.Function;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /// The HTTP server of the web console. It serves the static pages, the gRPC API as JSON, and
 /// server-sent events.

@@ -3,6 +3,7 @@ package dev.weir.broker.kafka;
 
 import dev.weir.broker.admission.ConnectionAdmission;
 import dev.weir.broker.admission.ConnectionSlot;
+import dev.weir.broker.kafka.protocol.KafkaApi;
 import dev.weir.broker.limits.MemoryBudget;
 import dev.weir.broker.security.RequestContext;
 import dev.weir.broker.security.authn.AuthenticationService;
@@ -14,13 +15,16 @@ import dev.weir.broker.security.authn.LoginResult.Rejected;
 import dev.weir.broker.security.authn.Mechanism;
 import dev.weir.broker.security.authn.SaslExchange;
 import dev.weir.broker.security.authn.SaslExchange.Step;
-import dev.weir.kafka.KafkaApi;
-import dev.weir.metadata.common.Endpoint;
-
+import dev.weir.common.Endpoint;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
 import io.netty.handler.ssl.SslHandler;
-
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.ObjLongConsumer;
 import org.apache.kafka.common.message.SaslAuthenticateRequestData;
 import org.apache.kafka.common.message.SaslAuthenticateResponseData;
 import org.apache.kafka.common.message.SaslHandshakeRequestData;
@@ -28,13 +32,6 @@ import org.apache.kafka.common.message.SaslHandshakeResponseData;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.protocol.Readable;
 import org.jspecify.annotations.Nullable;
-
-import java.util.Objects;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Future;
-import java.util.concurrent.TimeUnit;
-import java.util.function.Consumer;
-import java.util.function.ObjLongConsumer;
 
 /// Tracks the login of one Kafka connection at the client listener of a node that has `tls.dir`:
 /// the SASL exchange, re-authentication (KIP-368), and the end of the session.

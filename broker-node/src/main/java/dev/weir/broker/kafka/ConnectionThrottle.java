@@ -1,23 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka;
 
+import dev.weir.broker.kafka.protocol.KafkaApi;
 import dev.weir.broker.limits.QuotaEnforcer;
 import dev.weir.broker.limits.Throttle;
 import dev.weir.broker.security.Principal;
 import dev.weir.broker.security.RequestContext;
-import dev.weir.kafka.KafkaApi;
-import dev.weir.metadata.security.QuotaKey;
+import dev.weir.common.security.QuotaKey;
 import dev.weir.time.Clock;
-
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
 import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.message.FetchResponseData;
 import org.apache.kafka.common.message.ProduceRequestData;
 import org.apache.kafka.common.message.ProduceResponseData;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.jspecify.annotations.Nullable;
-
-import java.util.concurrent.Future;
-import java.util.concurrent.TimeUnit;
 
 /// Applies client quotas to one Kafka connection (KIP-219). When a client exceeds its quota, the
 /// response is sent at once with `throttle_time_ms`. If the client sends another request of the

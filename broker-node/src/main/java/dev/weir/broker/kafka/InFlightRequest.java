@@ -1,15 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka;
 
+import dev.weir.broker.kafka.protocol.KafkaApi;
+import dev.weir.broker.kafka.protocol.KafkaFrameCodec;
 import dev.weir.broker.limits.FetchMemoryLimiter;
 import dev.weir.broker.limits.ParsedRequestLimits;
 import dev.weir.broker.security.RequestContext;
-import dev.weir.kafka.KafkaApi;
-import dev.weir.kafka.KafkaFrameCodec;
-
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.EventLoop;
-
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Supplier;
 import org.apache.kafka.common.message.ProduceResponseData;
 import org.apache.kafka.common.message.RequestHeaderData;
 import org.apache.kafka.common.protocol.ApiMessage;
@@ -17,13 +21,6 @@ import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-
-import java.util.ArrayList;
-import java.util.List;
-import java.util.Objects;
-import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.Supplier;
 
 /// Tracks one Kafka request from when it is fully received until its response is sent. It parses
 /// the request, runs its handler, encodes the response, and accounts for the memory of both.

@@ -1,14 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka;
 
+import dev.weir.broker.kafka.protocol.KafkaApi;
 import dev.weir.broker.limits.OpenStreamRegistry;
 import dev.weir.broker.net.ProtocolDetector;
-import dev.weir.kafka.KafkaApi;
-import dev.weir.metadata.common.Endpoint;
-
+import dev.weir.common.Endpoint;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandler;
-
 import org.apache.kafka.common.message.ApiVersionsRequestData;
 import org.jspecify.annotations.Nullable;
 

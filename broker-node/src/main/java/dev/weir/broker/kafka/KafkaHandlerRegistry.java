@@ -1,11 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka;
 
-import dev.weir.kafka.KafkaApi;
-
-import org.apache.kafka.common.protocol.ApiMessage;
-import org.apache.kafka.common.protocol.Readable;
-
+import dev.weir.broker.kafka.protocol.KafkaApi;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.Map;
@@ -14,6 +10,8 @@ import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
+import org.apache.kafka.common.protocol.ApiMessage;
+import org.apache.kafka.common.protocol.Readable;
 
 /// Maps Kafka API keys to their handlers. It is filled before the first connection is accepted and
 /// only read afterwards.

@@ -2,10 +2,9 @@
 package dev.weir.broker.kafka;
 
 import dev.weir.broker.security.ResolvedTopic;
+import dev.weir.common.Endpoint;
 import dev.weir.common.TopicIdPartition;
-import dev.weir.metadata.common.Endpoint;
 import dev.weir.replica.storage.PartitionRegistry;
-
 import java.util.Optional;
 
 /// Looks up the current leader of a partition for Produce and Fetch error responses, so that a

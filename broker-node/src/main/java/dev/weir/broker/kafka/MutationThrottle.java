@@ -1,17 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka;
 
+import dev.weir.broker.kafka.protocol.KafkaApi;
 import dev.weir.broker.limits.QuotaEnforcer;
 import dev.weir.broker.security.RequestContext;
-import dev.weir.kafka.KafkaApi;
-import dev.weir.metadata.security.QuotaKey;
-
+import dev.weir.common.security.QuotaKey;
+import java.util.Map;
 import org.apache.kafka.common.message.CreatePartitionsResponseData;
 import org.apache.kafka.common.message.CreateTopicsResponseData;
 import org.apache.kafka.common.message.DeleteTopicsResponseData;
 import org.apache.kafka.common.protocol.ApiMessage;
-
-import java.util.Map;
 
 /// Applies `controller_mutation_rate` to the Kafka requests that create and delete partitions
 /// (KIP-599). Versions that predate `THROTTLING_QUOTA_EXCEEDED` are never rejected. Instead, they

@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka;
 
+import dev.weir.broker.kafka.protocol.KafkaApi;
 import dev.weir.broker.security.authn.AuthenticationService;
-import dev.weir.kafka.KafkaApi;
-
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;

@@ -1,10 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka;
 
+import dev.weir.broker.kafka.protocol.KafkaApi;
 import dev.weir.broker.security.authn.LoginFailure;
-import dev.weir.kafka.KafkaApi;
-import dev.weir.metadata.common.Endpoint;
-
+import dev.weir.common.Endpoint;
 import org.apache.kafka.common.message.MetadataResponseData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;

@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.cli.cert;
 
-import dev.weir.broker.config.HostPort;
+import dev.weir.address.HostPort;
 import dev.weir.broker.config.Listener;
-
 import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.List;

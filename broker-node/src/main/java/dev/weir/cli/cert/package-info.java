@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-
-/// The certificate authority behind `weir cluster init` and `weir cert`. It works offline, on a
-/// [ClusterDirectory].
+/// The command `weir cert`, and the certificate authority that it shares with `weir cluster init`.
+/// Both work offline, on a [ClusterDirectory].
 @NullMarked
 package dev.weir.cli.cert;
 

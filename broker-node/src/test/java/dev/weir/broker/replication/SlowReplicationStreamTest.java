@@ -3,22 +3,19 @@ package dev.weir.broker.replication;
 
 import static dev.weir.broker.replication.TestReplicaMessages.PARTITION;
 import static dev.weir.broker.replication.TestReplicationPeer.await;
-
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.weir.common.Endpoint;
 import dev.weir.mailbox.OutputCork;
-import dev.weir.metadata.common.Endpoint;
 import dev.weir.replica.core.ReplicationLane;
 import dev.weir.testkit.Latency;
 import dev.weir.testkit.TcpProxy;
-
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Test;
-
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
 
 /// Tests a replication stream over a throttled connection, on which one frame takes longer to
 /// transfer than the stream's inactivity timeout.

@@ -15,16 +15,14 @@ import dev.weir.broker.security.core.AclDelegation;
 import dev.weir.broker.security.core.AclEvaluator;
 import dev.weir.common.FairShare;
 import dev.weir.common.ResourceOwner;
+import dev.weir.common.security.Acl;
+import dev.weir.common.security.AclFilter;
+import dev.weir.common.security.AclFilterIndex;
+import dev.weir.common.security.AclPatternType;
 import dev.weir.metadata.controller.core.ControllerCommand.SecurityCommand;
-import dev.weir.metadata.security.Acl;
-import dev.weir.metadata.security.AclFilter;
-import dev.weir.metadata.security.AclFilterIndex;
-import dev.weir.metadata.security.AclPatternType;
-
-import org.jspecify.annotations.Nullable;
-
 import java.util.List;
 import java.util.NavigableSet;
+import org.jspecify.annotations.Nullable;
 
 /// Decides which ACLs the caller of one request may list or change. A caller with the required
 /// permission on the cluster has access to all ACLs. A delegated administrator has access only to

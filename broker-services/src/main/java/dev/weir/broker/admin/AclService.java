@@ -1,19 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.admin;
 
+import dev.weir.address.IpLiterals;
 import dev.weir.broker.admin.SecurityCommandSubmitter.ItemType;
 import dev.weir.broker.security.AccessControl;
 import dev.weir.broker.security.Authorizer.Operation;
 import dev.weir.broker.security.CertificateUserMapper;
 import dev.weir.broker.security.RequestContext;
+import dev.weir.common.security.Acl;
+import dev.weir.common.security.AclFilter;
+import dev.weir.common.security.AclFilterIndex;
+import dev.weir.common.security.AclPermission;
+import dev.weir.common.security.SecurityValidator;
 import dev.weir.metadata.controller.core.CommandResult;
 import dev.weir.metadata.controller.core.ControllerCommand.SecurityCommand;
-import dev.weir.metadata.security.Acl;
-import dev.weir.metadata.security.AclFilter;
-import dev.weir.metadata.security.AclFilterIndex;
-import dev.weir.metadata.security.AclPermission;
-import dev.weir.metadata.security.SecurityValidator;
-
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;

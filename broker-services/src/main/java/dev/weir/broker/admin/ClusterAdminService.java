@@ -10,8 +10,8 @@ import dev.weir.broker.security.AccessControl;
 import dev.weir.broker.security.Authorizer.Operation;
 import dev.weir.broker.security.RequestContext;
 import dev.weir.broker.security.RequestedPartition;
+import dev.weir.common.Endpoint;
 import dev.weir.common.TopicIdPartition;
-import dev.weir.metadata.common.Endpoint;
 import dev.weir.metadata.controller.core.CommandResult.Done;
 import dev.weir.metadata.controller.core.CommandResult.LeadersElected;
 import dev.weir.metadata.controller.core.CommandResult.VotersUpdated;
@@ -19,7 +19,6 @@ import dev.weir.metadata.controller.core.ControllerCommand;
 import dev.weir.metadata.controller.core.ControllerCommand.ElectionKind;
 import dev.weir.metadata.controller.core.FeatureGate;
 import dev.weir.metadata.record.QuorumVoter;
-
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;

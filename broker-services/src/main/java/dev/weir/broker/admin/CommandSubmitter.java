@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.admin;
 
+import dev.weir.common.FeatureLevels;
 import dev.weir.broker.error.ApiException;
 import dev.weir.broker.error.ControllerErrors;
 import dev.weir.broker.limits.ApiLimits;
@@ -13,7 +14,6 @@ import dev.weir.metadata.controller.core.CommandOutcome;
 import dev.weir.metadata.controller.core.CommandRejection;
 import dev.weir.metadata.controller.core.CommandResult;
 import dev.weir.metadata.controller.core.ControllerCommand;
-import dev.weir.metadata.record.FeatureLevelSet;
 import dev.weir.metadata.record.MetadataChangeAuthor;
 import dev.weir.time.Clock;
 
@@ -133,7 +133,7 @@ public final class CommandSubmitter {
                     case Principal.Node _ -> MetadataChangeAuthor.Kind.NODE;
                 };
         // An older controller rejects a command with a field that it does not know.
-        if (metadata.image().featureLevel() < FeatureLevelSet.CLIENT_ISOLATION_LEVEL) {
+        if (metadata.image().featureLevel() < FeatureLevels.CLIENT_ISOLATION_LEVEL) {
             kind = MetadataChangeAuthor.Kind.UNKNOWN;
         }
         return new ControllerCommand.Attributed(

@@ -4,11 +4,10 @@ package dev.weir.broker.admin;
 import dev.weir.broker.problem.core.HealthCode;
 import dev.weir.broker.problem.core.NodeProblem;
 import dev.weir.broker.problem.core.Severity;
-import dev.weir.metadata.config.ConfigUnit;
+import dev.weir.common.config.ConfigUnit;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.TopicImage;
 import dev.weir.replica.storage.CompactionStatus;
-
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;

@@ -10,14 +10,13 @@ import dev.weir.broker.security.Authorizer.Operation;
 import dev.weir.broker.security.Authorizer.Resource;
 import dev.weir.broker.security.RequestContext;
 import dev.weir.broker.security.RequestedTopic;
-import dev.weir.metadata.common.ConfigScope;
-import dev.weir.metadata.common.GroupIdValidator;
-import dev.weir.metadata.config.ConfigKeys;
+import dev.weir.common.config.ConfigKeys;
+import dev.weir.common.config.ConfigScope;
+import dev.weir.common.validation.GroupIdValidator;
 import dev.weir.metadata.config.GroupConfigPolicy;
 import dev.weir.metadata.controller.core.CommandResult.Done;
 import dev.weir.metadata.controller.core.ControllerCommand;
 import dev.weir.metadata.image.ClusterImage;
-
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;

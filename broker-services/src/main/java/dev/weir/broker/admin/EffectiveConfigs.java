@@ -4,21 +4,18 @@ package dev.weir.broker.admin;
 import dev.weir.broker.config.BrokerConfig;
 import dev.weir.broker.config.BrokerConfigKey;
 import dev.weir.broker.metadata.TopicMetadata;
-import dev.weir.metadata.common.ConfigScope;
-import dev.weir.metadata.config.ConfigKey;
-import dev.weir.metadata.config.ConfigKey.Level;
-import dev.weir.metadata.config.ConfigKeys;
+import dev.weir.common.config.ConfigKey;
+import dev.weir.common.config.ConfigKey.Level;
+import dev.weir.common.config.ConfigKeys;
+import dev.weir.common.config.ConfigScope;
+import dev.weir.common.config.GroupConfigKeys;
 import dev.weir.metadata.config.ConfigResolver;
 import dev.weir.metadata.config.ConfigResolver.ResolvedValue;
 import dev.weir.metadata.config.ConfigResolver.Source;
-import dev.weir.metadata.config.GroupConfigKeys;
 import dev.weir.metadata.config.TopicReplicationConfig;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.ConfigsImage;
 import dev.weir.metadata.image.TopicImage;
-
-import org.pcollections.TreePMap;
-
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -26,6 +23,7 @@ import java.util.Objects;
 import java.util.OptionalInt;
 import java.util.UUID;
 import java.util.function.Function;
+import org.pcollections.TreePMap;
 
 /// Computes the effective configuration of topics, groups, brokers and the cluster from the dynamic
 /// settings in the metadata and this node's configuration file.

@@ -1,19 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.admin;
 
+import dev.weir.address.IpLiterals;
 import dev.weir.broker.admin.SecurityCommandSubmitter.ItemType;
 import dev.weir.broker.error.ApiException;
 import dev.weir.broker.error.ControllerErrors;
 import dev.weir.broker.security.AccessControl;
 import dev.weir.broker.security.Authorizer.Operation;
 import dev.weir.broker.security.RequestContext;
+import dev.weir.common.security.QuotaChange;
+import dev.weir.common.security.QuotaEntity;
+import dev.weir.common.security.QuotaKey;
+import dev.weir.common.security.SecurityValidator;
 import dev.weir.metadata.controller.core.ControllerCommand.SecurityCommand;
 import dev.weir.metadata.controller.core.FeatureGate;
-import dev.weir.metadata.security.QuotaChange;
-import dev.weir.metadata.security.QuotaEntity;
-import dev.weir.metadata.security.QuotaKey;
-import dev.weir.metadata.security.SecurityValidator;
-
 import java.util.List;
 import java.util.Optional;
 import java.util.SortedMap;

@@ -8,11 +8,10 @@ import dev.weir.broker.metadata.MetadataSource;
 import dev.weir.broker.security.AccessControl;
 import dev.weir.broker.security.RequestContext;
 import dev.weir.broker.security.RequestedTopic;
-import dev.weir.metadata.common.ConfigScope;
-import dev.weir.metadata.config.ConfigKeys;
+import dev.weir.common.config.ConfigKeys;
+import dev.weir.common.config.ConfigScope;
 import dev.weir.metadata.controller.core.CommandResult;
 import dev.weir.time.Clock;
-
 import java.util.Collections;
 import java.util.Map;
 import java.util.Optional;

@@ -5,12 +5,11 @@ import dev.weir.broker.metadata.MetadataSource;
 import dev.weir.broker.metadata.TopicSettings;
 import dev.weir.broker.security.core.Visibility;
 import dev.weir.common.TopicIdPartition;
+import dev.weir.common.config.ConfigScope;
 import dev.weir.log.LogConfig;
-import dev.weir.metadata.common.ConfigScope;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.ConfigsImage;
 import dev.weir.time.Clock;
-
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

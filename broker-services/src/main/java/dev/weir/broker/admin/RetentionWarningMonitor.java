@@ -2,7 +2,6 @@
 package dev.weir.broker.admin;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-
 import dev.weir.broker.config.BrokerConfig;
 import dev.weir.broker.config.BrokerConfigKey;
 import dev.weir.broker.problem.NodeProblemRegistry;
@@ -10,24 +9,22 @@ import dev.weir.broker.problem.core.HealthCode;
 import dev.weir.broker.problem.core.NodeProblem;
 import dev.weir.broker.problem.core.Severity;
 import dev.weir.common.TopicIdPartition;
-import dev.weir.metadata.config.ConfigKeys;
+import dev.weir.common.config.ConfigKeys;
+import dev.weir.common.config.ConfigUnit;
 import dev.weir.metadata.config.ConfigResolver;
-import dev.weir.metadata.config.ConfigUnit;
 import dev.weir.metadata.config.TopicDefaults;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.record.PartitionState;
 import dev.weir.replica.storage.DataDirectories;
 import dev.weir.replica.storage.NodeQuarantine;
 import dev.weir.replica.storage.OrphanedPartition;
-
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
-
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /// Warns the operator when this node keeps or deletes records differently than they may expect (ADR
 /// 0029). It reports four conditions in the log and as health problems: quarantined records,

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.admin;
 
+import dev.weir.common.FeatureLevels;
 import dev.weir.broker.admin.wire.RemoteReplicaSalvage;
 import dev.weir.broker.error.ApiError;
 import dev.weir.broker.error.ApiException;
@@ -21,7 +22,6 @@ import dev.weir.metadata.controller.core.ControllerCommand.ElectionKind;
 import dev.weir.metadata.image.BrokerState;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.TopicImage;
-import dev.weir.metadata.record.FeatureLevelSet;
 import dev.weir.metadata.record.PartitionState;
 import dev.weir.replica.ReplicaSalvage;
 import dev.weir.time.Clock;
@@ -271,7 +271,7 @@ public final class SalvageService {
         ///
         /// @return the leader epoch that the partition has unless it changed since the scan
         private CompletionStage<Integer> recordLoss(int node, PartitionState scanned) {
-            if (metadata.image().featureLevel() < FeatureLevelSet.RECOVERY_LEVEL) {
+            if (metadata.image().featureLevel() < FeatureLevels.RECOVERY_LEVEL) {
                 return CompletableFuture.completedFuture(scanned.leaderEpoch());
             }
             return submit(ElectionKind.BEFORE_SALVAGE, node)

@@ -1,19 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.admin;
 
+import dev.weir.common.FeatureLevels;
 import dev.weir.broker.error.ApiError;
 import dev.weir.broker.error.ApiException;
 import dev.weir.broker.error.ControllerErrors;
 import dev.weir.broker.error.ErrorReason;
 import dev.weir.broker.metadata.CommandCombiner;
 import dev.weir.broker.security.RequestContext;
+import dev.weir.common.security.AclOperation;
 import dev.weir.metadata.controller.core.CommandResult;
 import dev.weir.metadata.controller.core.ControllerCommand.SecurityCommand;
 import dev.weir.metadata.controller.core.FeatureGate;
 import dev.weir.metadata.image.ClusterImage;
-import dev.weir.metadata.record.FeatureLevelSet;
-import dev.weir.metadata.security.AclOperation;
-
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -102,7 +101,7 @@ final class SecurityCommandSubmitter {
         }
         var tooLow =
                 FeatureGate.require(
-                        image(), FeatureLevelSet.SECURITY_LEVEL, "changing users, ACLs or quotas");
+                        image(), FeatureLevels.SECURITY_LEVEL, "changing users, ACLs or quotas");
         if (tooLow.isPresent()) {
             throw new ApiException(ControllerErrors.of(tooLow.get()));
         }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.admin;
 
+import dev.weir.common.FeatureLevels;
 import dev.weir.broker.error.ApiException;
 import dev.weir.broker.error.TopicErrors;
 import dev.weir.broker.limits.ApiLimits;
@@ -12,13 +13,11 @@ import dev.weir.broker.security.Authorizer.Operation;
 import dev.weir.broker.security.RequestContext;
 import dev.weir.broker.security.RequestedTopic;
 import dev.weir.common.ResourceOwner;
-import dev.weir.metadata.common.TopicNameValidator;
+import dev.weir.common.validation.TopicNameValidator;
 import dev.weir.metadata.controller.core.CommandResult.TopicCreatedOrAltered;
 import dev.weir.metadata.controller.core.CommandResult.TopicRemoved;
 import dev.weir.metadata.controller.core.ControllerCommand;
 import dev.weir.metadata.image.TopicImage;
-import dev.weir.metadata.record.FeatureLevelSet;
-
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -135,7 +134,7 @@ public final class TopicAdminService {
 
     /// Returns no owner while an older node may be the controller, which would reject the command.
     private ResourceOwner ownerOf(RequestContext caller) {
-        return metadata.image().featureLevel() >= FeatureLevelSet.CLIENT_ISOLATION_LEVEL
+        return metadata.image().featureLevel() >= FeatureLevels.CLIENT_ISOLATION_LEVEL
                 ? caller.owner()
                 : ResourceOwner.UNKNOWN;
     }

@@ -9,10 +9,9 @@ import dev.weir.broker.security.AccessControl;
 import dev.weir.broker.security.Authorizer.Operation;
 import dev.weir.broker.security.Principal;
 import dev.weir.broker.security.RequestContext;
+import dev.weir.common.security.SecurityValidator;
 import dev.weir.metadata.controller.core.ControllerCommand.SecurityCommand;
 import dev.weir.metadata.controller.core.FeatureGate;
-import dev.weir.metadata.security.SecurityValidator;
-
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 import java.util.stream.Stream;

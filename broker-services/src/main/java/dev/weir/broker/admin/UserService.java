@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.admin;
 
+import dev.weir.common.FeatureLevels;
 import dev.weir.broker.admin.SecurityCommandSubmitter.ItemType;
 import dev.weir.broker.error.ApiError;
 import dev.weir.broker.error.ApiException;
@@ -11,17 +12,15 @@ import dev.weir.broker.security.Authorizer.Operation;
 import dev.weir.broker.security.DeniedResource;
 import dev.weir.broker.security.Principal;
 import dev.weir.broker.security.RequestContext;
-import dev.weir.metadata.config.Secret;
+import dev.weir.common.config.Secret;
+import dev.weir.common.security.Acl;
+import dev.weir.common.security.ScramAlgorithm;
+import dev.weir.common.security.ScramVerifier;
+import dev.weir.common.security.SecurityValidator;
+import dev.weir.common.security.UserChange;
 import dev.weir.metadata.controller.core.ControllerCommand.SecurityCommand;
 import dev.weir.metadata.controller.core.FeatureGate;
-import dev.weir.metadata.record.FeatureLevelSet;
-import dev.weir.metadata.security.Acl;
-import dev.weir.metadata.security.ScramAlgorithm;
-import dev.weir.metadata.security.ScramVerifier;
-import dev.weir.metadata.security.SecurityValidator;
-import dev.weir.metadata.security.UserChange;
 import dev.weir.time.Clock;
-
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -126,7 +125,7 @@ public final class UserService {
         var tooLow =
                 FeatureGate.require(
                         image,
-                        FeatureLevelSet.CLIENT_ISOLATION_LEVEL,
+                        FeatureLevels.CLIENT_ISOLATION_LEVEL,
                         "changing one's own password");
         if (tooLow.isPresent()) {
             throw new ApiException(ControllerErrors.of(tooLow.get()));

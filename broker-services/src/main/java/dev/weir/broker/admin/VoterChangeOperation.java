@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.admin;
 
+import dev.weir.common.FeatureLevels;
 import dev.weir.broker.admin.core.VoterSelection;
 import dev.weir.broker.admin.core.VoterStepPlanner;
 import dev.weir.broker.error.ApiError;
@@ -16,7 +17,6 @@ import dev.weir.metadata.controller.core.CommittedVoters;
 import dev.weir.metadata.controller.core.ControllerCommand;
 import dev.weir.metadata.controller.core.FeatureGate;
 import dev.weir.metadata.record.BrokerMembership;
-import dev.weir.metadata.record.FeatureLevelSet;
 import dev.weir.metadata.record.QuorumVoter;
 import dev.weir.time.Clock;
 
@@ -202,7 +202,7 @@ final class VoterChangeOperation {
         var rejection =
                 FeatureGate.require(
                         metadata.image(),
-                        FeatureLevelSet.REASSIGNMENT_LEVEL,
+                        FeatureLevels.REASSIGNMENT_LEVEL,
                         "changing the voters by node id");
         if (rejection.isPresent()) {
             throw new ApiException(ControllerErrors.of(rejection.get()));

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.catalog;
 
+import dev.weir.common.FeatureLevels;
 import dev.weir.broker.admin.EffectiveConfigs;
 import dev.weir.broker.error.ApiError;
 import dev.weir.broker.error.ApiException;
@@ -17,7 +18,6 @@ import dev.weir.common.LimitUsage;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.history.ImageLookupResult;
 import dev.weir.metadata.image.ClusterImage;
-import dev.weir.metadata.record.FeatureLevelSet;
 import dev.weir.metadata.record.PartitionState;
 import dev.weir.metadata.watch.ImageWatch;
 import dev.weir.metadata.watch.ImageWatchEvent;
@@ -170,7 +170,7 @@ public final class MetadataReadService {
 
     /// Returns whether the cluster's feature level enables transactions.
     public boolean areTransactionsEnabled() {
-        return metadata.image().featureLevel() >= FeatureLevelSet.TRANSACTIONS_LEVEL;
+        return metadata.image().featureLevel() >= FeatureLevels.TRANSACTIONS_LEVEL;
     }
 
     /// Returns the node that leads the quorum, if this node knows one.

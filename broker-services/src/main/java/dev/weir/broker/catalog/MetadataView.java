@@ -14,8 +14,8 @@ import dev.weir.broker.security.RequestContext;
 import dev.weir.broker.security.RequestedTopic;
 import dev.weir.common.TimelinePosition;
 import dev.weir.common.TimelineRelation;
-import dev.weir.metadata.common.ConfigScope;
-import dev.weir.metadata.config.ConfigKeys;
+import dev.weir.common.config.ConfigKeys;
+import dev.weir.common.config.ConfigScope;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.ImageDelta;
 import dev.weir.metadata.image.TopicImage;
@@ -25,7 +25,6 @@ import dev.weir.metadata.record.ControllerActivated;
 import dev.weir.metadata.record.FeatureLevelSet;
 import dev.weir.metadata.record.ProducerIdsAllocated;
 import dev.weir.metadata.record.SecurityRecord;
-
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

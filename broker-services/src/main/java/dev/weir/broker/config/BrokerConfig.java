@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.config;
 
-import dev.weir.metadata.common.Endpoint;
-import dev.weir.metadata.config.ConfigKeys;
-import dev.weir.metadata.config.ConfigUnit;
-import dev.weir.metadata.config.NameSuggester;
-import dev.weir.metadata.config.Secret;
-
-import org.jspecify.annotations.Nullable;
-
+import dev.weir.address.HostPort;
+import dev.weir.address.VoterConfig;
+import dev.weir.common.Endpoint;
+import dev.weir.common.config.ConfigKeys;
+import dev.weir.common.config.ConfigUnit;
+import dev.weir.common.config.NameSuggester;
+import dev.weir.common.config.Secret;
+import dev.weir.common.text.TextEscaper;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -21,6 +21,7 @@ import java.util.TreeMap;
 import java.util.UUID;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /// A node's static configuration, parsed from its file, environment and command line, and
 /// validated. Immutable.

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.config;
 
-import dev.weir.metadata.config.NameSuggester;
-
+import dev.weir.common.config.NameSuggester;
+import dev.weir.common.text.TextEscaper;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,10 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.config;
 
-import dev.weir.metadata.config.Secret;
-
-import org.apache.kafka.common.security.ssl.SslPrincipalMapper;
-
+import dev.weir.address.HostPort;
+import dev.weir.address.VoterConfig;
+import dev.weir.common.config.Secret;
 import java.net.URI;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -19,6 +18,7 @@ import java.util.UUID;
 import java.util.function.Function;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.apache.kafka.common.security.ssl.SslPrincipalMapper;
 
 /// The type of a configuration value: a parser that validates the text, and a description of the
 /// valid values.

@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.config;
 
-import dev.weir.metadata.config.ConfigKey;
-import dev.weir.metadata.config.ConfigKeys;
-
+import dev.weir.common.config.ConfigKey;
+import dev.weir.common.config.ConfigKeys;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;

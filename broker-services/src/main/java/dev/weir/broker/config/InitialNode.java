@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.config;
 
+import dev.weir.address.HostPort;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.config;
 
+import dev.weir.address.HostPort;
+import dev.weir.common.text.TextEscaper;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Supplier;

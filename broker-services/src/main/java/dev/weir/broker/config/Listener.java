@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.config;
 
+import dev.weir.address.HostPort;
 import dev.weir.common.StableConstants;
-
 import java.util.Locale;
 
 /// The network listeners of a node, as `insecure.listeners` names them.

@@ -1,15 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.config;
 
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
-
+import dev.weir.address.HostPort;
+import dev.weir.address.VoterConfig;
 import java.net.InetAddress;
 import java.net.NetworkInterface;
 import java.net.SocketException;
 import java.net.UnknownHostException;
 import java.util.Optional;
 import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /// A startup check that detects when a node listens on or advertises a loopback address although
 /// its peers run on other machines and could not reach it.

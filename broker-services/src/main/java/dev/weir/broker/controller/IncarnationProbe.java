@@ -4,23 +4,20 @@ package dev.weir.broker.controller;
 import dev.weir.api.internal.v1.IdentifyRequest;
 import dev.weir.api.internal.v1.IdentifyResponse;
 import dev.weir.api.internal.v1.IdentityServiceGrpc;
+import dev.weir.common.Endpoint;
 import dev.weir.metadata.MalformedMetadataException;
 import dev.weir.metadata.codec.MetadataProtoConverter;
-import dev.weir.metadata.common.Endpoint;
 import dev.weir.metadata.controller.IdentityProbe;
 import dev.weir.metadata.controller.TcpBrokerPortProbe;
 import dev.weir.metadata.controller.core.IdentityProbeResult;
-
 import io.grpc.ManagedChannel;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.StreamObserver;
-
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
-
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /// Lets the controller check which broker process (incarnation) is running at an address. It
 /// implements both the server and the client of `weir.internal.v1.IdentityService`. Thread-safe.

@@ -6,11 +6,11 @@ import dev.weir.api.internal.v1.QuorumView;
 import dev.weir.api.internal.v1.ReadHistoricalImageRequest;
 import dev.weir.api.internal.v1.ReadHistoricalImageResponse;
 import dev.weir.broker.metadata.MetadataReplica;
+import dev.weir.common.Endpoint;
 import dev.weir.common.TimelinePosition;
 import dev.weir.metadata.HaltCallback;
 import dev.weir.metadata.MetadataException;
 import dev.weir.metadata.codec.MetadataProtoConverter;
-import dev.weir.metadata.common.Endpoint;
 import dev.weir.metadata.history.ImageLookupResult;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.ImageDelta;
@@ -18,11 +18,9 @@ import dev.weir.metadata.quorum.QuorumStatus;
 import dev.weir.metadata.watch.ImageListener;
 import dev.weir.metadata.watch.ImagePublisher;
 import dev.weir.metadata.watch.ImageSubscription;
-
 import io.grpc.ManagedChannel;
 import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
-
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;

@@ -2,7 +2,6 @@
 package dev.weir.broker.controller;
 
 import com.google.protobuf.ByteString;
-
 import dev.weir.api.internal.v1.DescribeRoleRequest;
 import dev.weir.api.internal.v1.PrepareVoterRequest;
 import dev.weir.api.internal.v1.QuorumRoleServiceGrpc;
@@ -10,14 +9,12 @@ import dev.weir.api.internal.v1.QuorumRoleServiceGrpc.QuorumRoleServiceBlockingS
 import dev.weir.api.internal.v1.RefreshRoleRequest;
 import dev.weir.broker.metadata.QuorumRole;
 import dev.weir.broker.metadata.QuorumRoleAdmin;
+import dev.weir.common.Endpoint;
 import dev.weir.metadata.codec.MetadataProtoConverter;
-import dev.weir.metadata.common.Endpoint;
 import dev.weir.metadata.record.QuorumVoter;
-
 import io.grpc.ManagedChannel;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
-
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;

@@ -2,15 +2,13 @@
 package dev.weir.broker.controller;
 
 import com.google.protobuf.ByteString;
-
 import dev.weir.api.internal.v1.DescribeRoleResponse;
 import dev.weir.api.internal.v1.QuorumPeer;
 import dev.weir.broker.metadata.QuorumRole;
+import dev.weir.common.Endpoint;
 import dev.weir.metadata.codec.MetadataProtoConverter;
-import dev.weir.metadata.common.Endpoint;
 import dev.weir.metadata.controller.core.CommittedVoters;
 import dev.weir.metadata.record.QuorumVoter;
-
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;

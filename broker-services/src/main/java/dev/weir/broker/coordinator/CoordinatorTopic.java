@@ -2,14 +2,13 @@
 package dev.weir.broker.coordinator;
 
 import dev.weir.common.TopicIdPartition;
-import dev.weir.metadata.config.ConfigKeys;
+import dev.weir.common.config.ConfigKeys;
 import dev.weir.metadata.config.TopicReplicationConfig;
 import dev.weir.metadata.controller.core.ControllerCommand;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.TopicImage;
 import dev.weir.metadata.record.PartitionState;
 import dev.weir.record.Murmur2;
-
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.error;
 
-import dev.weir.broker.config.TextEscaper;
+import dev.weir.common.text.TextEscaper;
 
 /// Makes untrusted text safe for an error message or a log line, by truncating it and escaping it
 /// with [TextEscaper#controls].

@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.error;
 
-import dev.weir.metadata.common.TopicNameValidator;
-
+import dev.weir.common.validation.TopicNameValidator;
 import java.util.UUID;
 
 /// Creates the [ApiError]s for invalid, unknown, deleted and internal topics.

@@ -36,7 +36,7 @@ import dev.weir.broker.security.Authorizer.Operation;
 import dev.weir.broker.security.RequestContext;
 import dev.weir.broker.security.RequestedPartition;
 import dev.weir.common.TopicIdPartition;
-import dev.weir.metadata.config.ConfigKeys;
+import dev.weir.common.config.ConfigKeys;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.replica.Partition;
 import dev.weir.replica.core.BlockingTransaction;
@@ -45,7 +45,6 @@ import dev.weir.replica.core.NotLeaderHint;
 import dev.weir.replica.core.OffsetInspection;
 import dev.weir.replica.core.ReplicaDiagnostics;
 import dev.weir.time.Clock;
-
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;

@@ -24,15 +24,14 @@ import dev.weir.broker.security.RequestContext;
 import dev.weir.broker.security.RequestedTopic;
 import dev.weir.broker.security.ResolvedTopic;
 import dev.weir.common.TopicIdPartition;
+import dev.weir.common.security.QuotaKey;
 import dev.weir.metadata.image.BrokerState;
 import dev.weir.metadata.record.BrokerRegistration;
-import dev.weir.metadata.security.QuotaKey;
 import dev.weir.replica.ListOffsetsOutcome;
 import dev.weir.replica.Partition;
 import dev.weir.replica.core.OffsetQuery;
 import dev.weir.time.Clock;
 import dev.weir.time.Scheduler;
-
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;

@@ -1,23 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.formation;
 
+import dev.weir.address.HostPort;
+import dev.weir.address.VoterConfig;
 import dev.weir.broker.config.BrokerConfig;
 import dev.weir.broker.config.ConfigException;
-import dev.weir.broker.config.HostPort;
-import dev.weir.broker.config.VoterConfig;
 import dev.weir.broker.formation.core.FormationRules;
 import dev.weir.broker.formation.core.FormationRules.Decision;
 import dev.weir.broker.formation.core.FormationState;
 import dev.weir.broker.formation.core.FormationState.Formed;
 import dev.weir.broker.formation.core.FormationState.Unformed;
+import dev.weir.common.Endpoint;
 import dev.weir.metadata.QuorumException;
-import dev.weir.metadata.common.Endpoint;
 import dev.weir.metadata.identity.MetadataDirectory;
 import dev.weir.metadata.record.QuorumVoter;
-
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
-
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -26,6 +22,8 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /// Finds out whether a node's cluster already exists or must be created, by polling the other nodes
 /// in `cluster.initial.nodes`. It holds the result as a [FormationState].

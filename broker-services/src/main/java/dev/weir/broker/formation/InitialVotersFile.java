@@ -1,11 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.formation;
 
-import dev.weir.broker.config.VoterConfig;
+import dev.weir.address.VoterConfig;
 import dev.weir.metadata.QuorumException;
 import dev.weir.metadata.identity.AtomicFile;
 import dev.weir.metadata.record.QuorumVoter;
-
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;

@@ -8,7 +8,7 @@ import dev.weir.broker.error.MessageSanitizer;
 import dev.weir.broker.group.core.CommittedOffset;
 import dev.weir.broker.group.core.GroupError;
 import dev.weir.broker.group.core.GroupMemoryBudget;
-import dev.weir.metadata.common.GroupIdValidator;
+import dev.weir.common.validation.GroupIdValidator;
 import dev.weir.replica.core.TransactionRejection;
 
 /// Validates the fields of consumer group requests and builds the API errors for group operations.

@@ -19,12 +19,11 @@ import dev.weir.broker.group.core.NodeGroupMemory;
 import dev.weir.broker.group.wire.GroupStateRecordCodec;
 import dev.weir.broker.metadata.MetadataSource;
 import dev.weir.common.ResourceOwner;
-import dev.weir.metadata.common.TopicNameValidator;
-import dev.weir.metadata.config.ConfigKeys;
+import dev.weir.common.config.ConfigKeys;
+import dev.weir.common.validation.TopicNameValidator;
 import dev.weir.metadata.watch.ImageSubscription;
 import dev.weir.replica.TransactionChannel;
 import dev.weir.replica.core.TransactionMessage;
-
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;

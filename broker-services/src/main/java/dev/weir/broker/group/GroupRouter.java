@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.group;
 
+import dev.weir.common.FeatureLevels;
 import static dev.weir.broker.group.GroupCoordinator.OFFSETS_TOPIC;
 
 import dev.weir.broker.coordinator.CoordinatorListener;
@@ -20,7 +21,6 @@ import dev.weir.broker.routing.RouteTarget;
 import dev.weir.broker.security.AccessControl;
 import dev.weir.broker.security.Authorizer.Operation;
 import dev.weir.broker.security.RequestContext;
-import dev.weir.metadata.record.FeatureLevelSet;
 
 import java.util.Objects;
 import java.util.Set;
@@ -74,7 +74,7 @@ public record GroupRouter(
                 () -> {
                     if (!group.isEmpty()
                             || metadata().image().featureLevel()
-                                    < FeatureLevelSet.KAFKA_COMPATIBILITY_LEVEL) {
+                                    < FeatureLevels.KAFKA_COMPATIBILITY_LEVEL) {
                         GroupApiErrors.requireName(group);
                     }
                     access.requireGroup(caller, operation, group);

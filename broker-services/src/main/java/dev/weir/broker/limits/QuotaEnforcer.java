@@ -2,7 +2,6 @@
 package dev.weir.broker.limits;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-
 import dev.weir.broker.error.ApiException;
 import dev.weir.broker.error.MessageSanitizer;
 import dev.weir.broker.error.StreamErrors;
@@ -11,16 +10,12 @@ import dev.weir.broker.limits.core.QuotaBuckets;
 import dev.weir.broker.limits.core.QuotaRules;
 import dev.weir.broker.metrics.RequestMeters;
 import dev.weir.broker.security.RequestContext;
+import dev.weir.common.security.QuotaKey;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.ImageDelta;
-import dev.weir.metadata.security.QuotaKey;
 import dev.weir.metadata.watch.ImageListener;
 import dev.weir.time.Clock;
 import dev.weir.time.Scheduler;
-
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
-
 import java.math.BigDecimal;
 import java.net.InetAddress;
 import java.util.HashSet;
@@ -29,6 +24,8 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Future;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /// Enforces client quotas (KIP-13, KIP-55, KIP-124, KIP-599, KIP-612) on one node, for all of its
 /// protocols, connections and threads together. Streams and connections use a [Throttle], and

@@ -8,15 +8,13 @@ import dev.weir.broker.limits.core.QuotaRules;
 import dev.weir.broker.limits.core.TokenBucket;
 import dev.weir.broker.security.Principal;
 import dev.weir.broker.security.RequestContext;
-import dev.weir.metadata.security.QuotaKey;
-
-import org.jspecify.annotations.Nullable;
-
+import dev.weir.common.security.QuotaKey;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.Future;
+import org.jspecify.annotations.Nullable;
 
 /// Enforces one kind of client quota, such as `producer_byte_rate`, on one stream or connection.
 /// The stream calls [#tryAdmit] before it reads a request or sends records, and then reports the

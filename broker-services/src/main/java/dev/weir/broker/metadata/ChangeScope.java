@@ -2,10 +2,9 @@
 package dev.weir.broker.metadata;
 
 import dev.weir.common.TopicIdPartition;
-import dev.weir.metadata.common.ConfigScope;
+import dev.weir.common.config.ConfigScope;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.ImageDelta;
-
 import java.util.LinkedHashSet;
 import java.util.Set;
 import java.util.UUID;

@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.metadata;
 
-import dev.weir.metadata.common.Endpoint;
+import dev.weir.common.Endpoint;
 import dev.weir.metadata.controller.core.CommittedVoters;
-
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;

@@ -1,25 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.metadata;
 
+import dev.weir.common.FeatureLevels;
 import dev.weir.common.TopicIdPartition;
-import dev.weir.metadata.common.ConfigScope;
+import dev.weir.common.config.ConfigScope;
 import dev.weir.metadata.config.ConfigResolver;
 import dev.weir.metadata.config.TopicDefaults;
 import dev.weir.metadata.image.BrokerState;
 import dev.weir.metadata.image.BrokersImage;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.TopicImage;
-import dev.weir.metadata.record.FeatureLevelSet;
 import dev.weir.metadata.record.PartitionState;
 import dev.weir.replica.core.AssignedReplica;
 import dev.weir.replica.core.PartitionAssignment;
 import dev.weir.replica.storage.PartitionRegistry;
 import dev.weir.replica.storage.ReplicaAssignmentChange;
-
-import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
-
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -29,6 +24,9 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /// Applies metadata images to this node's replicas: creates, updates and removes them to match each
 /// image.
@@ -257,7 +255,7 @@ public final class ReplicaAssignmentApplier {
                                             fileConfigs,
                                             key.topicId(),
                                             key.replicationFactor()));
-            boolean hasRecoveryLevel = image.featureLevel() >= FeatureLevelSet.RECOVERY_LEVEL;
+            boolean hasRecoveryLevel = image.featureLevel() >= FeatureLevels.RECOVERY_LEVEL;
             assigned.add(
                     new ReplicaAssignmentChange.Assigned(
                             id,

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.metadata;
 
+import dev.weir.common.FeatureLevels;
 import dev.weir.metadata.controller.ControllerGateway;
 import dev.weir.metadata.controller.core.ControllerCommand.ReportReplicaLimit;
 import dev.weir.metadata.image.ClusterImage;
-import dev.weir.metadata.record.FeatureLevelSet;
 
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -15,7 +15,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 /// Reports to the controller how many replicas this node can host, once an upgrade is finalized
 /// (ADR 0049).
 ///
-/// A node that started below [FeatureLevelSet#GROWTH_LEVEL] has registered without its limit, so
+/// A node that started below [dev.weir.common.FeatureLevels#GROWTH_LEVEL] has registered without its limit, so
 /// the other nodes do not know its heap. The report is repeated until the metadata contains the
 /// limit.
 ///
@@ -49,7 +49,7 @@ public final class ReplicaLimitReporter implements AutoCloseable {
     /// Starts or stops reporting. Must be called with the images in their order.
     public void onImage(ClusterImage image) {
         isNeeded =
-                image.featureLevel() >= FeatureLevelSet.GROWTH_LEVEL
+                image.featureLevel() >= FeatureLevels.GROWTH_LEVEL
                         && image.brokers()
                                 .broker(report.nodeId())
                                 .filter(broker -> broker.incarnation().equals(report.incarnation()))

@@ -1,10 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.metadata;
 
-import dev.weir.metadata.common.TopicNameValidator;
+import dev.weir.common.validation.TopicNameValidator;
 import dev.weir.metadata.image.TopicImage;
 import dev.weir.metadata.record.PartitionState;
-
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;

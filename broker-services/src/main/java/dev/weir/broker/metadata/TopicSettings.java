@@ -1,20 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.metadata;
 
+import dev.weir.common.config.ConfigKey;
+import dev.weir.common.config.ConfigKeys;
+import dev.weir.common.validation.TopicNameValidator;
 import dev.weir.log.LogConfig;
 import dev.weir.log.RetentionPolicy;
 import dev.weir.log.compaction.CompactionConfig;
 import dev.weir.log.disk.WritePriority;
-import dev.weir.metadata.common.TopicNameValidator;
-import dev.weir.metadata.config.ConfigKey;
-import dev.weir.metadata.config.ConfigKeys;
 import dev.weir.metadata.config.ConfigResolver;
 import dev.weir.metadata.config.TopicReplicationConfig;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.TopicImage;
 import dev.weir.replica.core.Durability;
 import dev.weir.replica.core.PartitionConfig;
-
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;

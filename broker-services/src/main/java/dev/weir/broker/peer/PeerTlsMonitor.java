@@ -2,16 +2,10 @@
 package dev.weir.broker.peer;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-
 import dev.weir.broker.problem.core.HealthCode;
 import dev.weir.broker.problem.core.NodeProblem;
 import dev.weir.broker.problem.core.Severity;
-import dev.weir.metadata.common.Endpoint;
-
-import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
-
+import dev.weir.common.Endpoint;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -26,6 +20,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /// Probes the other nodes, so that a node that cannot be reached because of TLS is reported with
 /// that cause in the log, in the errors of a starting node and in the cluster's health.

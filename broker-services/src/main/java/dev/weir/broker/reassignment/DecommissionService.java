@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.reassignment;
 
+import dev.weir.common.FeatureLevels;
 import dev.weir.broker.admin.CommandSubmitter;
 import dev.weir.broker.admin.VoterChangeService;
 import dev.weir.broker.error.ApiError;
@@ -15,7 +16,6 @@ import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.controller.core.ControllerCommand.MembershipChange;
 import dev.weir.metadata.controller.core.FeatureGate;
 import dev.weir.metadata.image.ClusterImage;
-import dev.weir.metadata.record.FeatureLevelSet;
 
 import java.util.ArrayList;
 import java.util.List;
@@ -72,7 +72,7 @@ public final class DecommissionService {
             // Checked here, because an older controller cannot decode the command.
             FeatureGate.require(
                             metadata.image(),
-                            FeatureLevelSet.RECOVERY_LEVEL,
+                            FeatureLevels.RECOVERY_LEVEL,
                             "shrinking the internal topics")
                     .ifPresent(
                             rejection -> {

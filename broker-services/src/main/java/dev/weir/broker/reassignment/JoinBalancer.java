@@ -2,7 +2,6 @@
 package dev.weir.broker.reassignment;
 
 import dev.weir.broker.admin.CommandSubmitter;
-import dev.weir.broker.explain.core.FindingText;
 import dev.weir.broker.metadata.MetadataSource;
 import dev.weir.broker.reassignment.core.ClusterUsage;
 import dev.weir.broker.reassignment.core.JoinBalancePolicy;
@@ -10,23 +9,22 @@ import dev.weir.broker.reassignment.core.JoinBalancePolicy.Decision;
 import dev.weir.broker.reassignment.core.PlacementPlan;
 import dev.weir.broker.reassignment.core.ReassignmentPlanner;
 import dev.weir.broker.security.core.Visibility;
+import dev.weir.common.text.DisplayText;
 import dev.weir.metadata.controller.core.ControllerCommand.MembershipChange;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.ImageDelta;
 import dev.weir.metadata.watch.ImageListener;
 import dev.weir.time.Clock;
 import dev.weir.time.Scheduler;
-
-import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
-
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /// Balances the cluster when new nodes have joined it, as [JoinBalancePolicy] decides.
 ///
@@ -136,7 +134,7 @@ public final class JoinBalancer implements ImageListener {
         LOG.atInfo()
                 .addKeyValue("partitions", plan.partitions().size())
                 .addKeyValue("bytes", plan.totalBytes())
-                .log("Started the automatic balance for {}", FindingText.nodes(nodes));
+                .log("Started the automatic balance for {}", DisplayText.nodes(nodes));
         plan.warnings().forEach(warning -> LOG.warn("Automatic balance: {}", warning));
     }
 
@@ -150,7 +148,7 @@ public final class JoinBalancer implements ImageListener {
     }
 
     private void logWaiting(List<Integer> nodes, String waitingFor) {
-        var condition = FindingText.nodes(nodes) + " is waiting for " + waitingFor;
+        var condition = DisplayText.nodes(nodes) + " is waiting for " + waitingFor;
         if (!condition.equals(loggedCondition)) {
             loggedCondition = condition;
             LOG.info("The automatic balance for {}", condition);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.reassignment;
 
+import dev.weir.common.FeatureLevels;
 import dev.weir.broker.admin.CommandSubmitter;
 import dev.weir.broker.admin.CommittedCommandResult;
 import dev.weir.broker.error.ApiError;
@@ -18,7 +19,6 @@ import dev.weir.metadata.controller.core.ControllerCommand.ElectionKind;
 import dev.weir.metadata.controller.core.ControllerCommand.MembershipChange;
 import dev.weir.metadata.controller.core.FeatureGate;
 import dev.weir.metadata.image.ClusterImage;
-import dev.weir.metadata.record.FeatureLevelSet;
 
 import java.util.ArrayList;
 import java.util.List;
@@ -49,7 +49,7 @@ record ReassignmentCommands(
     CompletionStage<ClusterImage> latestImage() {
         FeatureGate.require(
                         submitter.metadata().image(),
-                        FeatureLevelSet.REASSIGNMENT_LEVEL,
+                        FeatureLevels.REASSIGNMENT_LEVEL,
                         "partition reassignment")
                 .ifPresent(
                         rejection -> {
@@ -62,7 +62,7 @@ record ReassignmentCommands(
     /// controller may then run an older version, which does not know the command.
     CompletionStage<ClusterImage> latestImageAtAnyLevel() {
         var metadata = submitter.metadata();
-        return metadata.image().featureLevel() < FeatureLevelSet.REASSIGNMENT_LEVEL
+        return metadata.image().featureLevel() < FeatureLevels.REASSIGNMENT_LEVEL
                 ? CompletableFuture.completedStage(metadata.image())
                 : send(new AlterReassignments(new TreeMap<>(), true))
                         .thenApply(_ -> metadata.image());

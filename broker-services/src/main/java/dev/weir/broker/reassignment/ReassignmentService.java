@@ -18,13 +18,12 @@ import dev.weir.broker.security.RequestedPartition;
 import dev.weir.broker.security.RequestedTopic;
 import dev.weir.broker.security.core.Visibility;
 import dev.weir.common.TopicIdPartition;
-import dev.weir.metadata.common.TopicNameValidator;
+import dev.weir.common.validation.TopicNameValidator;
 import dev.weir.metadata.config.CatchUpThrottleConfig;
 import dev.weir.metadata.controller.core.ReassignmentValidator;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.record.BrokerMembership;
 import dev.weir.metadata.record.PartitionState;
-
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;

@@ -12,10 +12,9 @@ import dev.weir.broker.security.DeniedResource;
 import dev.weir.broker.security.RequestContext;
 import dev.weir.broker.security.RequestedPartition;
 import dev.weir.common.TopicIdPartition;
-import dev.weir.metadata.common.TopicNameValidator;
+import dev.weir.common.validation.TopicNameValidator;
 import dev.weir.metadata.controller.core.ReassignmentValidator;
 import dev.weir.metadata.image.ClusterImage;
-
 import java.util.List;
 
 /// Validates the target replicas of a reassignment request against one metadata image. Stateless.

@@ -11,10 +11,9 @@ import dev.weir.broker.security.Authorizer.Operation;
 import dev.weir.broker.security.Authorizer.Resource;
 import dev.weir.broker.security.core.TransactionalIds;
 import dev.weir.broker.security.core.Visibility;
-import dev.weir.metadata.common.TopicNameValidator;
+import dev.weir.common.validation.TopicNameValidator;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.TopicImage;
-
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Optional;

@@ -2,14 +2,13 @@
 package dev.weir.broker.security;
 
 import dev.weir.broker.security.core.AclEvaluator;
+import dev.weir.common.security.Acl;
+import dev.weir.common.security.AclOperation;
+import dev.weir.common.security.AclResourceType;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.ImageDelta;
 import dev.weir.metadata.record.SecurityRecord;
-import dev.weir.metadata.security.Acl;
-import dev.weir.metadata.security.AclOperation;
-import dev.weir.metadata.security.AclResourceType;
 import dev.weir.metadata.watch.ImageListener;
-
 import java.util.NavigableSet;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;

@@ -2,15 +2,13 @@
 package dev.weir.broker.security;
 
 import dev.weir.broker.security.core.AclEvaluator;
-import dev.weir.metadata.security.Acl;
-import dev.weir.metadata.security.AclOperation;
-import dev.weir.metadata.security.AclResourceType;
-
-import org.jspecify.annotations.Nullable;
-
+import dev.weir.common.security.Acl;
+import dev.weir.common.security.AclOperation;
+import dev.weir.common.security.AclResourceType;
 import java.util.Map;
 import java.util.NavigableSet;
 import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
 
 /// Remembers the decisions of [AclEvaluator], because clients repeat the same requests. Any change
 /// of the ACLs discards them, and so does reaching [#MAX_ENTRIES]. Thread-safe; never blocks.

@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.security;
 
-import dev.weir.metadata.security.Acl;
-
+import dev.weir.common.security.Acl;
 import java.util.EnumSet;
 import java.util.Set;
 import java.util.stream.Stream;

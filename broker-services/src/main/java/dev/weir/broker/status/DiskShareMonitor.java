@@ -9,12 +9,11 @@ import dev.weir.broker.status.core.DiskSharePolicy;
 import dev.weir.broker.status.core.NodeReport;
 import dev.weir.common.ResourceOwner;
 import dev.weir.common.TopicIdPartition;
-import dev.weir.metadata.common.TopicNameValidator;
+import dev.weir.common.validation.TopicNameValidator;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.TopicImage;
 import dev.weir.replica.storage.PartitionRegistry;
 import dev.weir.time.Scheduler;
-
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;

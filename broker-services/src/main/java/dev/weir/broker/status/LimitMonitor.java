@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.status;
 
-import dev.weir.broker.explain.core.FindingText;
 import dev.weir.broker.group.core.GroupMemoryBudget;
 import dev.weir.broker.limits.ResourceUsageRegistry;
 import dev.weir.broker.limits.TopicMemory;
@@ -12,7 +11,7 @@ import dev.weir.common.FairShare;
 import dev.weir.common.LimitUsage;
 import dev.weir.common.ResourceOwner;
 import dev.weir.common.ResourceUsage;
-
+import dev.weir.common.text.DisplayText;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Optional;
@@ -79,7 +78,7 @@ public final class LimitMonitor {
     }
 
     private static String format(long amount, LimitUsage.Unit unit) {
-        return unit == LimitUsage.Unit.BYTES ? FindingText.bytes(amount) : Long.toString(amount);
+        return unit == LimitUsage.Unit.BYTES ? DisplayText.bytes(amount) : Long.toString(amount);
     }
 
     private Stream<LimitUsage> limitsAndState() {

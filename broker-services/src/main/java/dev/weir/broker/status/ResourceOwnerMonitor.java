@@ -2,7 +2,6 @@
 package dev.weir.broker.status;
 
 import dev.weir.broker.error.MessageSanitizer;
-import dev.weir.broker.explain.core.FindingText;
 import dev.weir.broker.group.core.GroupMemoryBudget;
 import dev.weir.broker.group.core.NodeGroupMemory;
 import dev.weir.broker.limits.MemoryBudget;
@@ -14,10 +13,8 @@ import dev.weir.common.FairShare;
 import dev.weir.common.FairShare.Holding;
 import dev.weir.common.ResourceOwner;
 import dev.weir.common.ResourceUsage;
+import dev.weir.common.text.DisplayText;
 import dev.weir.time.Scheduler;
-
-import org.jspecify.annotations.Nullable;
-
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -26,6 +23,7 @@ import java.util.Optional;
 import java.util.StringJoiner;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /// Adds a problem to the cluster's health when an owner (a user or client) has used up its share of
 /// one of this node's memory limits.
@@ -191,7 +189,7 @@ public final class ResourceOwnerMonitor {
                         holdings.add(
                                 MessageSanitizer.message(owner.toString())
                                         + ", with "
-                                        + FindingText.abbreviatedList(parts)));
+                                        + DisplayText.abbreviatedList(parts)));
         return Optional.of(
                 new NodeProblem(
                         HealthCode.CLIENT_AT_MEMORY_LIMIT,

@@ -4,10 +4,9 @@ package dev.weir.broker.status;
 import dev.weir.broker.status.core.ClusterStatus;
 import dev.weir.common.StableConstants;
 import dev.weir.common.TopicIdPartition;
-import dev.weir.metadata.common.TopicNameValidator;
+import dev.weir.common.validation.TopicNameValidator;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.TopicImage;
-
 import java.util.Comparator;
 import java.util.List;
 import java.util.OptionalLong;

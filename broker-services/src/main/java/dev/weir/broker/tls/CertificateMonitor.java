@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.tls;
 
+import dev.weir.address.HostPort;
 import dev.weir.broker.config.BrokerConfig;
 import dev.weir.broker.config.BrokerConfigKey;
-import dev.weir.broker.config.HostPort;
 import dev.weir.broker.metrics.NodeMetric;
 import dev.weir.broker.metrics.NodeMetrics;
 import dev.weir.broker.problem.NodeProblemRegistry;
@@ -13,11 +13,6 @@ import dev.weir.broker.problem.core.Severity;
 import dev.weir.client.tls.ReloadingTls;
 import dev.weir.client.tls.TlsException;
 import dev.weir.time.Clock;
-
-import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
-
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -30,6 +25,9 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /// Reloads a node's certificates every second, and reports invalid files and approaching expiry in
 /// the log, the metrics and the cluster's health.

@@ -10,10 +10,9 @@ import dev.weir.broker.security.RequestContext;
 import dev.weir.broker.security.ResolvedTopic;
 import dev.weir.broker.security.core.TransactionalIds;
 import dev.weir.broker.transaction.TransactionService;
-import dev.weir.metadata.security.QuotaKey;
+import dev.weir.common.security.QuotaKey;
 import dev.weir.time.Clock;
 import dev.weir.time.Scheduler;
-
 import java.util.UUID;
 import java.util.concurrent.Executor;
 import java.util.function.ToIntFunction;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.transaction;
 
+import dev.weir.common.FeatureLevels;
 import dev.weir.broker.coordinator.CoordinatorRouter;
 import dev.weir.broker.coordinator.CoordinatorTopic;
 import dev.weir.broker.error.ApiError;
@@ -17,12 +18,10 @@ import dev.weir.broker.transaction.core.TransactionEvent;
 import dev.weir.broker.transaction.core.TransactionResult;
 import dev.weir.broker.transaction.core.TransactionSnapshot;
 import dev.weir.common.TopicIdPartition;
-import dev.weir.metadata.common.GroupIdValidator;
+import dev.weir.common.validation.GroupIdValidator;
 import dev.weir.metadata.controller.core.FeatureGate;
-import dev.weir.metadata.record.FeatureLevelSet;
 import dev.weir.replica.core.ProducerIdentity;
 import dev.weir.replica.core.TransactionalProducerIds;
-
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
@@ -386,7 +385,7 @@ public final class LocalTransactionService {
         var rejection =
                 FeatureGate.require(
                         routes.metadata().image(),
-                        FeatureLevelSet.TRANSACTIONS_LEVEL,
+                        FeatureLevels.TRANSACTIONS_LEVEL,
                         "a transaction");
         if (rejection.isPresent()) {
             throw new ApiException(ControllerErrors.of(rejection.get()));

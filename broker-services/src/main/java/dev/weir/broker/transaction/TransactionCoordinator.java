@@ -2,7 +2,6 @@
 package dev.weir.broker.transaction;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-
 import dev.weir.broker.coordinator.CoordinatorEnvironment;
 import dev.weir.broker.coordinator.CoordinatorListener;
 import dev.weir.broker.coordinator.CoordinatorPool;
@@ -22,18 +21,13 @@ import dev.weir.common.FairShare;
 import dev.weir.common.ResourceOwner;
 import dev.weir.common.ResourceUsage;
 import dev.weir.common.TopicIdPartition;
-import dev.weir.metadata.common.TopicNameValidator;
-import dev.weir.metadata.config.ConfigKeys;
+import dev.weir.common.config.ConfigKeys;
+import dev.weir.common.validation.TopicNameValidator;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.ImageDelta;
 import dev.weir.metadata.watch.ImageListener;
 import dev.weir.replica.core.TransactionMessage;
 import dev.weir.replica.core.TransactionalProducerIds;
-
-import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
-
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -46,6 +40,9 @@ import java.util.function.Function;
 import java.util.function.LongFunction;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /// Coordinates the transactional ids whose `__transaction_state` partition this node leads, on a
 /// [CoordinatorPool]. The pool is created when the topic first exists.

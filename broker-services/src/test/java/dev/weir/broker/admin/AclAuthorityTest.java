@@ -8,17 +8,15 @@ import dev.weir.broker.security.AccessControl;
 import dev.weir.broker.security.Authorizer;
 import dev.weir.broker.security.Principal;
 import dev.weir.broker.security.RequestContext;
-import dev.weir.metadata.security.Acl;
-import dev.weir.metadata.security.AclOperation;
-import dev.weir.metadata.security.AclPatternType;
-import dev.weir.metadata.security.AclPermission;
-import dev.weir.metadata.security.AclResourceType;
-
-import org.junit.jupiter.api.Test;
-
+import dev.weir.common.security.Acl;
+import dev.weir.common.security.AclOperation;
+import dev.weir.common.security.AclPatternType;
+import dev.weir.common.security.AclPermission;
+import dev.weir.common.security.AclResourceType;
 import java.util.List;
 import java.util.NavigableSet;
 import java.util.TreeSet;
+import org.junit.jupiter.api.Test;
 
 /// Tests the limit on ACLs that applies to users who manage them through the `GRANT` permission.
 class AclAuthorityTest {

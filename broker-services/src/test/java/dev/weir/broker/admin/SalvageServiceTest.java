@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.admin;
 
+import dev.weir.common.FeatureLevels;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -13,11 +14,11 @@ import dev.weir.broker.security.Authorizer;
 import dev.weir.broker.security.RequestedPartition;
 import dev.weir.broker.security.RequestedTopic;
 import dev.weir.broker.security.TestCallers;
+import dev.weir.common.Endpoint;
 import dev.weir.log.epoch.LeaderEpochHistory;
 import dev.weir.log.salvage.IntactOffsetsSummary;
 import dev.weir.log.salvage.OffsetRange;
 import dev.weir.log.salvage.SalvagePlan;
-import dev.weir.metadata.common.Endpoint;
 import dev.weir.metadata.controller.core.CommandOutcome;
 import dev.weir.metadata.controller.core.CommandResult;
 import dev.weir.metadata.controller.core.ControllerCommand;
@@ -32,9 +33,6 @@ import dev.weir.metadata.record.PartitionCreated;
 import dev.weir.metadata.record.PartitionState;
 import dev.weir.metadata.record.TopicCreated;
 import dev.weir.replica.ReplicaSalvage;
-
-import org.junit.jupiter.api.Test;
-
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -46,6 +44,7 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.IntFunction;
+import org.junit.jupiter.api.Test;
 
 /// Tests the order of the steps that rebuild a partition from damaged replicas (a salvage) on node
 /// 1, including the case that the partition gets a leader before the salvage has elected one.
@@ -71,7 +70,7 @@ class SalvageServiceTest {
     @Test
     void lossIsRecordedBeforeTheLogIsRebuilt() {
         var level =
-                new FeatureLevelSet(FeatureLevelSet.WEIR_VERSION, FeatureLevelSet.RECOVERY_LEVEL);
+                new FeatureLevelSet(FeatureLevelSet.WEIR_VERSION, FeatureLevels.RECOVERY_LEVEL);
         var cluster =
                 new StubMetadataSource(imageLedBy(OptionalInt.empty()).with(List.of(level))) {
                     @Override

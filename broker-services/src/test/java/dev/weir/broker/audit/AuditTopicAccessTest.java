@@ -4,15 +4,13 @@ package dev.weir.broker.audit;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.broker.security.core.AclEvaluator;
-import dev.weir.metadata.security.Acl;
-import dev.weir.metadata.security.AclOperation;
-import dev.weir.metadata.security.AclPatternType;
-import dev.weir.metadata.security.AclPermission;
-import dev.weir.metadata.security.AclResourceType;
-
-import org.junit.jupiter.api.Test;
-
+import dev.weir.common.security.Acl;
+import dev.weir.common.security.AclOperation;
+import dev.weir.common.security.AclPatternType;
+import dev.weir.common.security.AclPermission;
+import dev.weir.common.security.AclResourceType;
 import java.util.TreeSet;
+import org.junit.jupiter.api.Test;
 
 class AuditTopicAccessTest {
     private final TreeSet<Acl> acls = new TreeSet<>();

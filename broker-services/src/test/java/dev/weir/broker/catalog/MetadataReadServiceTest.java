@@ -2,7 +2,6 @@
 package dev.weir.broker.catalog;
 
 import static dev.weir.broker.security.TestCallers.ANONYMOUS;
-
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
@@ -13,7 +12,7 @@ import dev.weir.broker.error.ErrorReason;
 import dev.weir.broker.metadata.TopicMetadata;
 import dev.weir.broker.security.Authorizer;
 import dev.weir.broker.security.Authorizer.Resource;
-import dev.weir.metadata.common.ConfigScope;
+import dev.weir.common.config.ConfigScope;
 import dev.weir.metadata.image.ApplyResult;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.record.ConfigRemoved;
@@ -26,15 +25,13 @@ import dev.weir.metadata.record.PartitionState;
 import dev.weir.metadata.record.TopicCreated;
 import dev.weir.metadata.record.TopicDeleted;
 import dev.weir.metadata.watch.ImageWatchEvent;
-
-import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
-import org.junit.jupiter.api.Test;
-
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.UUID;
 import java.util.stream.Stream;
+import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
+import org.junit.jupiter.api.Test;
 
 /// Tests that metadata reads show only what the caller may describe.
 class MetadataReadServiceTest {

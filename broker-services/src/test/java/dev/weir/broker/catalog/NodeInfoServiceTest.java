@@ -10,20 +10,16 @@ import dev.weir.broker.catalog.wire.MetadataPeers;
 import dev.weir.broker.net.PeerClient;
 import dev.weir.broker.security.Authorizer;
 import dev.weir.broker.security.RequestContext;
-import dev.weir.metadata.common.Endpoint;
+import dev.weir.common.Endpoint;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.record.BrokerRegistered;
 import dev.weir.metadata.record.BrokerRegistration;
 import dev.weir.metadata.record.BrokerUnfenced;
 import dev.weir.replica.clock.ClockMonitor;
 import dev.weir.time.Clock;
-
 import io.grpc.inprocess.InProcessChannelBuilder;
 import io.grpc.inprocess.InProcessServerBuilder;
 import io.grpc.stub.StreamObserver;
-
-import org.junit.jupiter.api.Test;
-
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -31,6 +27,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Test;
 
 /// Tests that [NodeInfoService] reports the clocks of other nodes to the clock monitor.
 class NodeInfoServiceTest {

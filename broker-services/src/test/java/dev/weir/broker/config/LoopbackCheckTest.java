@@ -4,11 +4,11 @@ package dev.weir.broker.config;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import org.junit.jupiter.api.Test;
-
+import dev.weir.address.HostPort;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.UUID;
+import org.junit.jupiter.api.Test;
 
 /// Tests that [LoopbackCheck] rejects loopback addresses when the node has peers on other machines.
 class LoopbackCheckTest {

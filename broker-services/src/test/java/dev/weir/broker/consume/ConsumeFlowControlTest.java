@@ -6,17 +6,14 @@ import static dev.weir.broker.consume.ConsumeFixture.P0;
 import static dev.weir.broker.consume.ConsumeFixture.P1;
 import static dev.weir.broker.consume.ConsumeFixture.options;
 import static dev.weir.broker.consume.InMemoryConsumeBackend.batch;
-
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.broker.limits.TestLimits;
 import dev.weir.broker.security.TestCallers;
-import dev.weir.metadata.security.QuotaKey;
-
+import dev.weir.common.security.QuotaKey;
+import java.util.Map;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
-
-import java.util.Map;
 
 /// Tests how a slow client, its quota and the memory budgets limit a stream.
 class ConsumeFlowControlTest {

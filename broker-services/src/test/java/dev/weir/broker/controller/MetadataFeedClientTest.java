@@ -1,18 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.controller;
 
+import dev.weir.common.FeatureLevels;
 import static dev.weir.testkit.Await.await;
-
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.api.internal.v1.FeedMetadataRequest;
 import dev.weir.api.internal.v1.FeedMetadataResponse;
 import dev.weir.api.internal.v1.MetadataFeedServiceGrpc;
 import dev.weir.api.internal.v1.QuorumView;
+import dev.weir.common.Endpoint;
 import dev.weir.common.TimelineHistory;
 import dev.weir.common.TimelinePosition;
-import dev.weir.metadata.common.ConfigScope;
-import dev.weir.metadata.common.Endpoint;
+import dev.weir.common.config.ConfigScope;
 import dev.weir.metadata.controller.core.RecoveredImage;
 import dev.weir.metadata.image.ApplyResult;
 import dev.weir.metadata.image.ClusterImage;
@@ -21,17 +21,11 @@ import dev.weir.metadata.image.RecoveryEpoch;
 import dev.weir.metadata.record.ConfigSet;
 import dev.weir.metadata.record.FeatureLevelSet;
 import dev.weir.metadata.record.MetadataBatch;
-
 import io.grpc.ManagedChannel;
 import io.grpc.Server;
 import io.grpc.inprocess.InProcessChannelBuilder;
 import io.grpc.inprocess.InProcessServerBuilder;
 import io.grpc.stub.StreamObserver;
-
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Test;
-
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
@@ -44,6 +38,9 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
 
 /// Tests how [MetadataFeedClient] recovers from failures, using a single fake voter over an
 /// in-process transport.
@@ -169,7 +166,7 @@ class MetadataFeedClientTest {
 
     @Test
     void endsIfTheClusterHasAnUnsupportedFeatureLevel() throws Exception {
-        int level = FeatureLevelSet.MAX_WEIR_VERSION_LEVEL + 1;
+        int level = FeatureLevels.MAX_WEIR_VERSION_LEVEL + 1;
         sentImage =
                 ClusterImage.EMPTY.with(
                         List.of(new FeatureLevelSet(FeatureLevelSet.WEIR_VERSION, level)));

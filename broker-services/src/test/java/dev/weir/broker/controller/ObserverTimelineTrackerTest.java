@@ -1,26 +1,24 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.controller;
 
+import dev.weir.common.FeatureLevels;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.entry;
 
+import dev.weir.common.Endpoint;
 import dev.weir.common.TimelineRelation;
-import dev.weir.metadata.common.Endpoint;
 import dev.weir.metadata.controller.core.RecoveredImage;
 import dev.weir.metadata.image.ApplyResult;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.record.BrokerRegistered;
 import dev.weir.metadata.record.BrokerRegistration;
 import dev.weir.metadata.record.BrokerUnfenced;
-import dev.weir.metadata.record.FeatureLevelSet;
 import dev.weir.metadata.record.MetadataBatch;
-
-import org.junit.jupiter.api.Test;
-
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Test;
 
 /// Tests when a voter reports that an observer has applied metadata which the voter's own history
 /// lacks.
@@ -85,7 +83,7 @@ class ObserverTimelineTrackerTest {
                         Optional.empty(),
                         List.of(new UUID(1, 1)),
                         1,
-                        FeatureLevelSet.MAX_WEIR_VERSION_LEVEL));
+                        FeatureLevels.MAX_WEIR_VERSION_LEVEL));
     }
 
     private static ClusterImage activate(ClusterImage image, long offset) {

@@ -8,9 +8,8 @@ import dev.weir.broker.routing.LeaderRouter;
 import dev.weir.broker.routing.ManualScheduler;
 import dev.weir.broker.routing.core.Leadership;
 import dev.weir.broker.security.TestCallers;
-import dev.weir.metadata.common.Endpoint;
+import dev.weir.common.Endpoint;
 import dev.weir.time.Clock;
-
 import io.netty.bootstrap.Bootstrap;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.EventLoop;
@@ -18,10 +17,6 @@ import io.netty.channel.EventLoopGroup;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.nio.NioIoHandler;
 import io.netty.channel.socket.nio.NioSocketChannel;
-
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Test;
-
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -29,6 +24,8 @@ import java.net.Socket;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
 
 /// Tests the connection on which a node relays a client's requests to another node. A plain socket
 /// stands in for the other node.

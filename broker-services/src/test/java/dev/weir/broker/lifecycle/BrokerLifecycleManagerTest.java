@@ -1,27 +1,25 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.lifecycle;
 
+import dev.weir.common.FeatureLevels;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.weir.broker.EmptyPartitionRegistry;
 import dev.weir.broker.lifecycle.core.BrokerLifecycle;
 import dev.weir.broker.lifecycle.core.LifecycleSettings;
-import dev.weir.metadata.common.Endpoint;
+import dev.weir.common.Endpoint;
 import dev.weir.metadata.controller.BrokerSession;
 import dev.weir.metadata.controller.ControllerGateway;
 import dev.weir.metadata.controller.core.CommandOutcome;
 import dev.weir.metadata.controller.core.ControllerCommand;
 import dev.weir.metadata.controller.core.GcPressure;
-import dev.weir.metadata.record.FeatureLevelSet;
-
-import org.junit.jupiter.api.Test;
-
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Test;
 
 /// Tests that a JVM error during a controller request fails the broker's registration.
 class BrokerLifecycleManagerTest {
@@ -64,7 +62,7 @@ class BrokerLifecycleManagerTest {
                 Optional.empty(),
                 List.of(new UUID(2, 1)),
                 1,
-                FeatureLevelSet.MAX_WEIR_VERSION_LEVEL,
+                FeatureLevels.MAX_WEIR_VERSION_LEVEL,
                 true,
                 List.of(),
                 List.of(),

@@ -1,11 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.limits;
 
-import static dev.weir.metadata.security.QuotaEntity.ABSENT;
-import static dev.weir.metadata.security.QuotaEntity.DEFAULT;
-import static dev.weir.metadata.security.QuotaKey.CONSUMER_BYTE_RATE;
-import static dev.weir.metadata.security.QuotaKey.PRODUCER_BYTE_RATE;
-
+import static dev.weir.common.security.QuotaEntity.ABSENT;
+import static dev.weir.common.security.QuotaEntity.DEFAULT;
+import static dev.weir.common.security.QuotaKey.CONSUMER_BYTE_RATE;
+import static dev.weir.common.security.QuotaKey.PRODUCER_BYTE_RATE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -15,12 +14,9 @@ import dev.weir.broker.limits.core.QuotaRules;
 import dev.weir.broker.metrics.RequestMeters;
 import dev.weir.broker.security.Principal;
 import dev.weir.broker.security.RequestContext;
-import dev.weir.metadata.security.QuotaEntity;
-import dev.weir.metadata.security.QuotaKey;
+import dev.weir.common.security.QuotaEntity;
+import dev.weir.common.security.QuotaKey;
 import dev.weir.time.Clock;
-
-import org.junit.jupiter.api.Test;
-
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -33,6 +29,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
 
 /// Tests the rules of client quotas on a simulated clock.
 class QuotaEnforcerTest {

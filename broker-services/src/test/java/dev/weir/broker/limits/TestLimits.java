@@ -2,10 +2,9 @@
 package dev.weir.broker.limits;
 
 import dev.weir.broker.limits.core.QuotaRules;
-import dev.weir.metadata.security.QuotaEntity;
-import dev.weir.metadata.security.QuotaKey;
+import dev.weir.common.security.QuotaEntity;
+import dev.weir.common.security.QuotaKey;
 import dev.weir.time.Clock;
-
 import java.util.Map;
 
 /// Triggers the limits of this package for the tests of services.

@@ -3,9 +3,9 @@ package dev.weir.broker.metadata;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.weir.common.Endpoint;
 import dev.weir.common.TopicIdPartition;
-import dev.weir.metadata.common.ConfigScope;
-import dev.weir.metadata.common.Endpoint;
+import dev.weir.common.config.ConfigScope;
 import dev.weir.metadata.image.ApplyResult;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.ControllerActivationState;
@@ -25,9 +25,6 @@ import dev.weir.replica.Partition;
 import dev.weir.replica.core.Durability;
 import dev.weir.replica.storage.PartitionRegistry;
 import dev.weir.replica.storage.ReplicaAssignmentChange;
-
-import org.junit.jupiter.api.Test;
-
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -36,6 +33,7 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.UUID;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
 
 /// Tests which replica changes [ReplicaAssignmentApplier] derives from successive metadata images.
 class ReplicaAssignmentApplierTest {

@@ -3,7 +3,7 @@ package dev.weir.broker.metadata;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.weir.metadata.common.Endpoint;
+import dev.weir.common.Endpoint;
 import dev.weir.metadata.controller.BrokerSession;
 import dev.weir.metadata.controller.ControllerGateway;
 import dev.weir.metadata.controller.core.CommandOutcome;
@@ -14,9 +14,6 @@ import dev.weir.metadata.record.BrokerRegistration;
 import dev.weir.metadata.record.FeatureLevelSet;
 import dev.weir.metadata.record.MetadataRecord;
 import dev.weir.metadata.record.ReplicaLimitReported;
-
-import org.junit.jupiter.api.Test;
-
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.List;
@@ -24,6 +21,7 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import org.junit.jupiter.api.Test;
 
 /// Tests when a running node reports to the controller how many replicas it can host.
 class ReplicaLimitReporterTest {

@@ -3,10 +3,7 @@ package dev.weir.broker.peer;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.weir.metadata.common.Endpoint;
-
-import org.junit.jupiter.api.Test;
-
+import dev.weir.common.Endpoint;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -14,6 +11,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import org.junit.jupiter.api.Test;
 
 class PeerTlsMonitorTest {
     private static final Endpoint WORKING = new Endpoint("a", 1);

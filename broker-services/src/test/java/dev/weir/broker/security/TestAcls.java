@@ -1,22 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.security;
 
-import dev.weir.metadata.security.Acl;
-import dev.weir.metadata.security.AclOperation;
-import dev.weir.metadata.security.AclPatternType;
-import dev.weir.metadata.security.AclPermission;
-import dev.weir.metadata.security.AclResourceType;
-
+import dev.weir.common.security.Acl;
+import dev.weir.common.security.AclOperation;
+import dev.weir.common.security.AclPatternType;
+import dev.weir.common.security.AclPermission;
+import dev.weir.common.security.AclResourceType;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.apache.kafka.common.acl.AccessControlEntry;
 import org.apache.kafka.common.acl.AclBinding;
 import org.apache.kafka.common.acl.AclPermissionType;
 import org.apache.kafka.common.resource.PatternType;
 import org.apache.kafka.common.resource.ResourcePattern;
 import org.apache.kafka.common.resource.ResourceType;
-
-import java.util.TreeSet;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /// Creates ACLs from text, for tests.
 public final class TestAcls {

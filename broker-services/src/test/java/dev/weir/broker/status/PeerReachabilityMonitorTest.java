@@ -2,28 +2,25 @@
 package dev.weir.broker.status;
 
 import static dev.weir.testkit.Await.await;
-
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 
 import dev.weir.broker.status.core.NodeDiagnostics.Listener;
 import dev.weir.broker.status.core.NodeDiagnostics.UnreachablePeer;
+import dev.weir.common.Endpoint;
 import dev.weir.mailbox.StreamTimer;
-import dev.weir.metadata.common.Endpoint;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.record.BrokerRegistered;
 import dev.weir.metadata.record.BrokerRegistration;
 import dev.weir.metadata.record.BrokerUnfenced;
 import dev.weir.metadata.record.MetadataRecord;
-
-import org.junit.jupiter.api.Test;
-
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
+import org.junit.jupiter.api.Test;
 
 /// Tests which unreachable client addresses [PeerReachabilityMonitor] reports.
 class PeerReachabilityMonitorTest {

@@ -14,14 +14,13 @@ import dev.weir.broker.security.RequestContext;
 import dev.weir.broker.security.RequestedTopic;
 import dev.weir.broker.security.ResolvedTopic;
 import dev.weir.broker.transaction.core.TransactionResult;
-import dev.weir.metadata.security.QuotaKey;
+import dev.weir.common.security.QuotaKey;
 import dev.weir.record.Compression;
 import dev.weir.record.RecordBatch;
 import dev.weir.replica.core.ProducerIdentity;
 import dev.weir.replica.core.TransactionalProducerIds;
 import dev.weir.time.Clock;
 import dev.weir.time.Scheduler;
-
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;

@@ -2,7 +2,6 @@
 package dev.weir.broker.transaction;
 
 import static dev.weir.common.ResourceOwner.SYSTEM;
-
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.broker.coordinator.CoordinatorThreads;
@@ -19,15 +18,11 @@ import dev.weir.broker.transaction.core.TransactionSettings;
 import dev.weir.broker.transaction.core.TransactionShard;
 import dev.weir.broker.transaction.core.TransactionStatistics;
 import dev.weir.common.ResourceOwner;
+import dev.weir.common.validation.TopicNameValidator;
 import dev.weir.mailbox.NamedThreadFactory;
-import dev.weir.metadata.common.TopicNameValidator;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.record.TopicCreated;
 import dev.weir.replica.storage.PartitionRegistry;
-
-import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
-
 import java.lang.reflect.Proxy;
 import java.util.List;
 import java.util.Optional;
@@ -35,6 +30,8 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.LongFunction;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 
 /// Tests when the transaction coordinator starts, its limit on calls, and the health problems that
 /// it reports.

@@ -2,10 +2,10 @@
 package dev.weir.broker.kafka;
 
 import static dev.weir.testkit.Await.await;
-
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.weir.address.HostPort;
 import dev.weir.api.v1.ConsumeRequest;
 import dev.weir.api.v1.ConsumeResponse;
 import dev.weir.api.v1.ConsumeStart;
@@ -15,9 +15,9 @@ import dev.weir.api.v1.SearchRequest;
 import dev.weir.api.v1.Subscription;
 import dev.weir.broker.TestCluster;
 import dev.weir.broker.api.TestApiClient;
-import dev.weir.broker.config.HostPort;
 import dev.weir.broker.error.ErrorReason;
 import dev.weir.broker.fetch.RecordSearchFilter;
+import dev.weir.broker.kafka.protocol.KafkaApi;
 import dev.weir.broker.resend.RecordResender;
 import dev.weir.client.ConnectionConfig;
 import dev.weir.client.ConsumerConfig;
@@ -27,14 +27,25 @@ import dev.weir.client.ProducerRecord;
 import dev.weir.client.ReaderConfig;
 import dev.weir.client.StartPosition;
 import dev.weir.client.WeirClient;
-import dev.weir.kafka.KafkaApi;
 import dev.weir.testkit.FreePorts;
 import dev.weir.testkit.Latency;
 import dev.weir.testkit.TcpProxy;
-
 import io.grpc.stub.StreamObserver;
 import io.netty.channel.epoll.Epoll;
-
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.AlterClientQuotasOptions;
 import org.apache.kafka.clients.admin.NewTopic;
@@ -63,21 +74,6 @@ import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-
-import java.nio.ByteBuffer;
-import java.nio.file.Path;
-import java.time.Duration;
-import java.util.Collections;
-import java.util.List;
-import java.util.Map;
-import java.util.Set;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Future;
-import java.util.concurrent.Semaphore;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
-import java.util.function.Supplier;
-import java.util.stream.Stream;
 
 /// Tests client quotas with real clients of both protocols. Node 1 leads all partitions. Node 2
 /// forwards gRPC requests and is a Kafka gateway.

@@ -4,8 +4,9 @@ package dev.weir.broker.kafka;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.broker.TestCluster;
-import dev.weir.kafka.KafkaApi;
-
+import dev.weir.broker.kafka.protocol.KafkaApi;
+import java.nio.file.Path;
+import java.time.Duration;
 import org.apache.kafka.common.message.FindCoordinatorRequestData;
 import org.apache.kafka.common.message.FindCoordinatorResponseData;
 import org.apache.kafka.common.message.OffsetFetchRequestData;
@@ -13,9 +14,6 @@ import org.apache.kafka.common.message.OffsetFetchResponseData;
 import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-
-import java.nio.file.Path;
-import java.time.Duration;
 
 /// Tests requests that reach a group coordinator before it has loaded its groups.
 class CoordinatorLoadingTest {

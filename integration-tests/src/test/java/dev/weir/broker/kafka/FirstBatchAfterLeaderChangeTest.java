@@ -2,16 +2,16 @@
 package dev.weir.broker.kafka;
 
 import static dev.weir.testkit.Await.await;
-
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.broker.TestCluster;
 import dev.weir.broker.TestNode;
 import dev.weir.broker.api.TestApiClient;
+import dev.weir.broker.kafka.protocol.KafkaApi;
 import dev.weir.client.NewTopic;
 import dev.weir.client.WeirClient;
-import dev.weir.kafka.KafkaApi;
-
+import java.nio.file.Path;
+import java.util.Map;
 import org.apache.kafka.common.message.InitProducerIdRequestData;
 import org.apache.kafka.common.message.InitProducerIdResponseData;
 import org.apache.kafka.common.message.ProduceResponseData;
@@ -20,9 +20,6 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-
-import java.nio.file.Path;
-import java.util.Map;
 
 /// Tests the first batch of a producer that the new leader of a partition does not know.
 class FirstBatchAfterLeaderChangeTest {

@@ -2,7 +2,6 @@
 package dev.weir.broker.kafka;
 
 import static dev.weir.testkit.Await.await;
-
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.api.v1.AssignedPartition;
@@ -17,14 +16,18 @@ import dev.weir.broker.TestCluster;
 import dev.weir.broker.TestNode;
 import dev.weir.broker.api.TestGroupMember;
 import dev.weir.broker.error.ErrorReason;
+import dev.weir.broker.kafka.protocol.KafkaApi;
 import dev.weir.broker.net.ApiErrorMapper;
 import dev.weir.broker.net.TopicRefs;
 import dev.weir.broker.security.Authorizer;
 import dev.weir.broker.security.Authorizer.Resource;
-import dev.weir.kafka.KafkaApi;
-
 import io.grpc.ManagedChannel;
-
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.consumer.ConsumerPartitionAssignor;
@@ -63,13 +66,6 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
-
-import java.nio.file.Path;
-import java.util.List;
-import java.util.Map;
-import java.util.Set;
-import java.util.UUID;
-import java.util.concurrent.ConcurrentHashMap;
 
 /// Tests that the group APIs of both protocols reveal no topic that the caller may not describe.
 @Tag("long")

@@ -6,16 +6,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.weir.broker.GeneratedDocChecker;
 import dev.weir.broker.SharedCluster;
 import dev.weir.broker.TestNode;
-import dev.weir.kafka.KafkaApi;
-import dev.weir.kafka.KafkaFrameCodec;
-
+import dev.weir.broker.kafka.protocol.KafkaApi;
+import dev.weir.broker.kafka.protocol.KafkaFrameCodec;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
-
-import org.apache.kafka.common.message.ApiVersionsRequestData;
-import org.apache.kafka.common.message.ApiVersionsResponseData;
-import org.junit.jupiter.api.Test;
-
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -23,6 +17,9 @@ import java.net.Socket;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import org.apache.kafka.common.message.ApiVersionsRequestData;
+import org.apache.kafka.common.message.ApiVersionsResponseData;
+import org.junit.jupiter.api.Test;
 
 /// Checks that the table in `docs/guides/kafka.md` lists the APIs and versions in a node's
 /// `ApiVersions` response.

@@ -7,22 +7,20 @@ import dev.weir.api.v1.InitProducerRequest;
 import dev.weir.broker.TestCluster;
 import dev.weir.broker.api.TestApiClient;
 import dev.weir.broker.error.ErrorReason;
+import dev.weir.broker.kafka.protocol.KafkaApi;
 import dev.weir.broker.security.Authorizer;
 import dev.weir.broker.security.Authorizer.Operation;
 import dev.weir.broker.security.Authorizer.Resource;
-import dev.weir.kafka.KafkaApi;
-
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import org.apache.kafka.common.message.InitProducerIdRequestData;
 import org.apache.kafka.common.message.InitProducerIdResponseData;
 import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-
-import java.nio.file.Path;
-import java.util.List;
-import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
 
 /// Tests that both protocols apply Kafka's rule for who gets a producer id (KIP-679).
 @Tag("long")

@@ -2,11 +2,11 @@
 package dev.weir.broker.kafka;
 
 import static dev.weir.broker.TestTransactionalProducer.eventually;
-
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
+import dev.weir.address.HostPort;
 import dev.weir.api.v1.DescribeGroupRequest;
 import dev.weir.api.v1.FetchOffsetsRequest;
 import dev.weir.api.v1.FetchedOffset;
@@ -15,15 +15,21 @@ import dev.weir.api.v1.TransactRequest;
 import dev.weir.api.v1.TransactionServiceGrpc;
 import dev.weir.broker.TestCluster;
 import dev.weir.broker.TestTransactionalProducer;
-import dev.weir.broker.config.HostPort;
 import dev.weir.broker.error.ApiException;
 import dev.weir.broker.error.ErrorReason;
+import dev.weir.broker.kafka.protocol.KafkaApi;
 import dev.weir.broker.net.PeerClient;
-import dev.weir.kafka.KafkaApi;
 import dev.weir.replica.core.ProducerIdentity;
 import dev.weir.testkit.FreePorts;
 import dev.weir.testkit.TcpProxy;
-
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.consumer.CommitFailedException;
 import org.apache.kafka.clients.consumer.ConsumerGroupMetadata;
@@ -58,15 +64,6 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
-
-import java.io.IOException;
-import java.nio.file.Path;
-import java.time.Duration;
-import java.util.HashMap;
-import java.util.List;
-import java.util.Map;
-import java.util.Set;
-import java.util.concurrent.CompletableFuture;
 
 /// Tests the offsets of transactions on three nodes. Kafka clients reach only one of them, which
 /// relays their requests.

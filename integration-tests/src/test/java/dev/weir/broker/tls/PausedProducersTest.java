@@ -2,18 +2,21 @@
 package dev.weir.broker.tls;
 
 import static dev.weir.testkit.Await.await;
-
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.broker.kafka.RawKafkaClient;
 import dev.weir.broker.kafka.RecordRequestFactory;
+import dev.weir.broker.kafka.protocol.KafkaApi;
 import dev.weir.broker.limits.MemoryBudget;
 import dev.weir.client.NewTopic;
 import dev.weir.client.ProducerConfig;
 import dev.weir.client.ProducerRecord;
-import dev.weir.kafka.KafkaApi;
 import dev.weir.record.Compression;
-
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Map;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 import org.apache.kafka.common.message.ApiVersionsRequestData;
 import org.apache.kafka.common.message.ApiVersionsResponseData;
 import org.apache.kafka.common.message.ProduceResponseData;
@@ -21,12 +24,6 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
-
-import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.Map;
-import java.util.concurrent.Executors;
-import java.util.concurrent.Future;
 
 /// Tests that producers with TLS hold little memory under backpressure, and lose nothing. The test
 /// fills the node's budgets itself.

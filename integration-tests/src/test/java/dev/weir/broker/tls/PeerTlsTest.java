@@ -4,7 +4,6 @@ package dev.weir.broker.tls;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-
 import dev.weir.api.internal.v1.ControllerServiceGrpc;
 import dev.weir.api.internal.v1.FeedMetadataRequest;
 import dev.weir.api.internal.v1.FollowerHello;
@@ -34,14 +33,13 @@ import dev.weir.broker.security.AuditLog;
 import dev.weir.broker.security.Principal;
 import dev.weir.broker.security.RequestContext;
 import dev.weir.client.tls.ReloadingTls;
-import dev.weir.metadata.common.Endpoint;
+import dev.weir.common.Endpoint;
 import dev.weir.metadata.controller.core.ControllerCommand;
 import dev.weir.metadata.controller.wire.CommandCodec;
 import dev.weir.metadata.quorum.MetadataQuorum;
 import dev.weir.metadata.quorum.peer.VoterProbe;
 import dev.weir.metadata.v1.VoterStatusRequest;
 import dev.weir.testkit.FreePorts;
-
 import io.grpc.CallOptions;
 import io.grpc.Channel;
 import io.grpc.ClientInterceptors;
@@ -53,18 +51,6 @@ import io.grpc.Status;
 import io.grpc.TlsChannelCredentials;
 import io.grpc.stub.ClientCalls;
 import io.grpc.stub.StreamObserver;
-
-import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
-import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
-import org.apache.ratis.protocol.RaftPeerId;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
-
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -86,8 +72,17 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.IntFunction;
 import java.util.function.Supplier;
-
 import javax.net.ssl.SSLException;
+import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
+import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
+import org.apache.ratis.protocol.RaftPeerId;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /// Tests whom the internal and quorum ports of a node accept, and whom its peers connect to.
 class PeerTlsTest {

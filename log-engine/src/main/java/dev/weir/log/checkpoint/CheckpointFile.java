@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.log.checkpoint;
 
+import dev.weir.common.checksum.ChecksummedFrame;
 import dev.weir.log.LogException;
 import dev.weir.log.disk.Disk;
-
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.Optional;

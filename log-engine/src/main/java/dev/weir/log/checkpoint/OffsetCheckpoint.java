@@ -3,7 +3,6 @@ package dev.weir.log.checkpoint;
 
 import dev.weir.common.TopicIdPartition;
 import dev.weir.log.disk.Disk;
-
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -17,7 +16,7 @@ import java.util.UUID;
 /// A checkpoint file with one offset for each partition of a data directory. Used for high
 /// watermarks and recovery points.
 ///
-/// The payload of its [ChecksummedFrame] is big-endian: the number of partitions (int32), then for
+/// The payload of its `ChecksummedFrame` is big-endian: the number of partitions (int32), then for
 /// each partition, in sorted order, the topic ID (128 bits), the partition (int32) and the offset
 /// (int64).
 ///

@@ -2,7 +2,6 @@
 package dev.weir.log.checkpoint;
 
 import dev.weir.log.disk.Disk;
-
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -28,7 +27,7 @@ import java.util.UUID;
 /// between. The controller may, however, register a process that dies before it receives the
 /// confirmation, so each process persists its incarnation before it registers.
 ///
-/// The payload of the [ChecksummedFrame] of kind `RUNM` is big-endian: the incarnation (128 bits),
+/// The payload of the `ChecksummedFrame` of kind `RUNM` is big-endian: the incarnation (128 bits),
 /// the directory ID (128 bits), the clean flag (int8, 0 or 1), the length of the boot ID (int16),
 /// the boot ID (UTF-8), the number of incarnations started since (int16, -1 if unknown; absent in
 /// files of earlier Weir versions), and each of those incarnations (128 bits).

@@ -2,7 +2,7 @@
 /// Checkpoint and marker files of a data directory, such as high watermarks, recovery points and
 /// the clean-shutdown marker.
 ///
-/// [CheckpointFile] replaces a file atomically and wraps its content in a [ChecksummedFrame], which
+/// [CheckpointFile] replaces a file atomically and wraps its content in a `ChecksummedFrame`, which
 /// has a checksum and a version. [OffsetCheckpoint] and [ShutdownStateMarker] are built on it;
 /// [LogDirectoryIdentity] and [DiskFailureMarker] are text files. Reads return a result type that
 /// distinguishes missing and corrupt files.

@@ -4,7 +4,6 @@ package dev.weir.log.salvage;
 import dev.weir.log.LogException;
 import dev.weir.log.compaction.CompactionCheckpoint;
 import dev.weir.log.producer.ProducerStates;
-import dev.weir.log.producer.TransactionOutcomes;
 import dev.weir.log.segment.PartitionFiles;
 import dev.weir.record.BatchValidationResult;
 import dev.weir.record.BatchValidator;
@@ -13,9 +12,7 @@ import dev.weir.record.RecordBatch;
 import dev.weir.record.RecordBatchBuilder;
 import dev.weir.record.RecordBatchFilter;
 import dev.weir.record.RecordBatchFormat;
-
-import org.jspecify.annotations.Nullable;
-
+import dev.weir.record.TransactionOutcomes;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -24,6 +21,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /// Builds a new log for a partition from the intact records of its replicas, following a
 /// [SalvagePlan]. Runs on the node that the plan names.

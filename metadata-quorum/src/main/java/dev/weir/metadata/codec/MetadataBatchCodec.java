@@ -39,7 +39,7 @@ public final class MetadataBatchCodec {
     }
 
     /// Compresses the records of an encoded batch. Only nodes that support
-    /// [dev.weir.metadata.record.FeatureLevelSet#GROWTH_LEVEL] can decode the result, whose bytes
+    /// [dev.weir.common.FeatureLevels#GROWTH_LEVEL] can decode the result, whose bytes
     /// depend on the version of zlib.
     ///
     /// @param encoded a result of [#encode] of at most [MetadataBatch#MAX_UNCOMPRESSED_BYTES]

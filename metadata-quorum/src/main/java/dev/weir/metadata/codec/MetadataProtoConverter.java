@@ -2,12 +2,11 @@
 package dev.weir.metadata.codec;
 
 import com.google.protobuf.ByteString;
-
 import dev.weir.common.DeletionBoundary;
+import dev.weir.common.Endpoint;
 import dev.weir.common.TopicIdPartition;
+import dev.weir.common.config.ConfigScope;
 import dev.weir.metadata.MalformedMetadataException;
-import dev.weir.metadata.common.ConfigScope;
-import dev.weir.metadata.common.Endpoint;
 import dev.weir.metadata.record.BrokerRegistered;
 import dev.weir.metadata.record.BrokerRegistration;
 import dev.weir.metadata.record.LossAcknowledged;
@@ -17,7 +16,6 @@ import dev.weir.metadata.record.PartitionState;
 import dev.weir.metadata.record.QuorumVoter;
 import dev.weir.metadata.record.RecordsDeleted;
 import dev.weir.metadata.v1.LeaderAndIsr;
-
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Collection;

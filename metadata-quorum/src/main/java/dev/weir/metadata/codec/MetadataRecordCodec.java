@@ -5,7 +5,8 @@ import static dev.weir.metadata.codec.MetadataProtoConverter.bytes;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
-
+import dev.weir.common.security.QuotaEntity;
+import dev.weir.common.security.QuotaKey;
 import dev.weir.metadata.record.BrokerFenced;
 import dev.weir.metadata.record.BrokerMembershipChanged;
 import dev.weir.metadata.record.BrokerRegistered;
@@ -30,8 +31,6 @@ import dev.weir.metadata.record.ReplicasChanged;
 import dev.weir.metadata.record.SecurityRecord;
 import dev.weir.metadata.record.TopicCreated;
 import dev.weir.metadata.record.TopicDeleted;
-import dev.weir.metadata.security.QuotaEntity;
-import dev.weir.metadata.security.QuotaKey;
 import dev.weir.metadata.v1.BlockedUser;
 import dev.weir.metadata.v1.BrokerRef;
 import dev.weir.metadata.v1.DirectoryRef;

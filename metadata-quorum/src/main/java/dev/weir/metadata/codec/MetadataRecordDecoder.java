@@ -1,14 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.codec;
 
+import dev.weir.common.FeatureLevels;
 import static dev.weir.metadata.codec.MetadataProtoConverter.id;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;
 import com.google.protobuf.Parser;
-
 import dev.weir.common.ResourceOwner;
+import dev.weir.common.security.Acl;
+import dev.weir.common.security.QuotaKey;
+import dev.weir.common.security.ScramAlgorithm;
 import dev.weir.metadata.MalformedMetadataException;
 import dev.weir.metadata.UnsupportedFeatureLevelException;
 import dev.weir.metadata.record.BrokerFenced;
@@ -31,15 +34,11 @@ import dev.weir.metadata.record.ReplicasChanged;
 import dev.weir.metadata.record.SecurityRecord;
 import dev.weir.metadata.record.TopicCreated;
 import dev.weir.metadata.record.TopicDeleted;
-import dev.weir.metadata.security.Acl;
-import dev.weir.metadata.security.QuotaKey;
-import dev.weir.metadata.security.ScramAlgorithm;
 import dev.weir.metadata.v1.AclEntry;
 import dev.weir.metadata.v1.BlockedUser;
 import dev.weir.metadata.v1.BrokerRef;
 import dev.weir.metadata.v1.DirectoryRef;
 import dev.weir.metadata.v1.QuotaEntry;
-
 import java.util.Optional;
 
 /// Decodes and validates the protobuf body of a metadata record whose type is known.
@@ -152,9 +151,9 @@ final class MetadataRecordDecoder {
     private static FeatureLevelSet featureLevelSet(ByteString body) {
         var proto = parse(dev.weir.metadata.v1.FeatureLevelSet.parser(), body);
         if (proto.getFeature().equals(FeatureLevelSet.WEIR_VERSION)
-                && proto.getLevel() > FeatureLevelSet.MAX_WEIR_VERSION_LEVEL) {
+                && proto.getLevel() > FeatureLevels.MAX_WEIR_VERSION_LEVEL) {
             throw new UnsupportedFeatureLevelException(
-                    proto.getLevel(), FeatureLevelSet.MAX_WEIR_VERSION_LEVEL);
+                    proto.getLevel(), FeatureLevels.MAX_WEIR_VERSION_LEVEL);
         }
         return new FeatureLevelSet(proto.getFeature(), proto.getLevel());
     }

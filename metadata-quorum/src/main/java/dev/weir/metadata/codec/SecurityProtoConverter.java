@@ -2,15 +2,14 @@
 package dev.weir.metadata.codec;
 
 import com.google.protobuf.ByteString;
-
-import dev.weir.metadata.security.Acl;
-import dev.weir.metadata.security.AclOperation;
-import dev.weir.metadata.security.AclPatternType;
-import dev.weir.metadata.security.AclPermission;
-import dev.weir.metadata.security.AclResourceType;
-import dev.weir.metadata.security.QuotaEntity;
-import dev.weir.metadata.security.ScramAlgorithm;
-import dev.weir.metadata.security.ScramVerifier;
+import dev.weir.common.security.Acl;
+import dev.weir.common.security.AclOperation;
+import dev.weir.common.security.AclPatternType;
+import dev.weir.common.security.AclPermission;
+import dev.weir.common.security.AclResourceType;
+import dev.weir.common.security.QuotaEntity;
+import dev.weir.common.security.ScramAlgorithm;
+import dev.weir.common.security.ScramVerifier;
 import dev.weir.metadata.v1.AclEntry;
 import dev.weir.metadata.v1.QuotaTarget;
 import dev.weir.metadata.v1.Verifier;

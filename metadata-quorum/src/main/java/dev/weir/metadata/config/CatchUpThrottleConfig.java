@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.config;
 
-import dev.weir.metadata.common.ConfigScope;
+import dev.weir.common.config.ConfigKey;
+import dev.weir.common.config.ConfigKeys;
+import dev.weir.common.config.ConfigScope;
 import dev.weir.metadata.image.ConfigsImage;
-
 import java.util.Optional;
 
 /// Reads the replication throttles for replicas outside the ISR from the cluster metadata. All

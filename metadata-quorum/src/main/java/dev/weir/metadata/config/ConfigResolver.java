@@ -2,11 +2,12 @@
 package dev.weir.metadata.config;
 
 import dev.weir.common.StableConstants;
-import dev.weir.metadata.common.ConfigScope;
-import dev.weir.metadata.common.TopicNameValidator;
+import dev.weir.common.config.ConfigKey;
+import dev.weir.common.config.ConfigKeys;
+import dev.weir.common.config.ConfigScope;
+import dev.weir.common.validation.TopicNameValidator;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.ConfigsImage;
-
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
@@ -119,7 +120,7 @@ public record ConfigResolver(ClusterImage image, int nodeId, Map<String, String>
                 : new ResolvedValue(safest, Source.BROKER);
     }
 
-    /// Returns a group's own value of one of the [GroupConfigKeys], or else the default.
+    /// Returns a group's own value of one of the `GroupConfigKeys`, or else the default.
     public ResolvedValue forGroup(ConfigKey key, String group) {
         return explicitValue(new ConfigScope.Group(group), key, Source.GROUP)
                 .orElseGet(() -> new ResolvedValue(key.defaultText(), Source.DEFAULT));

@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.config;
 
-import dev.weir.metadata.common.ConfigScope;
+import dev.weir.common.config.ConfigKey;
+import dev.weir.common.config.ConfigKeys;
+import dev.weir.common.config.ConfigScope;
+import dev.weir.common.config.GroupConfigKeys;
 import dev.weir.metadata.image.ConfigsImage;
-
 import java.util.Optional;
 import java.util.SortedMap;
 

@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.config;
 
-import dev.weir.metadata.common.ConfigScope;
+import dev.weir.common.config.ConfigKey;
+import dev.weir.common.config.ConfigKeys;
+import dev.weir.common.config.ConfigScope;
 import dev.weir.metadata.image.ConfigsImage;
 
 /// Reads the settings for planning reassignments from the cluster metadata. The results are the

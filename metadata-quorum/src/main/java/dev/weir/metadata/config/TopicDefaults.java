@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.config;
 
-import dev.weir.metadata.common.ConfigScope;
+import dev.weir.common.config.ConfigKey;
+import dev.weir.common.config.ConfigKeys;
+import dev.weir.common.config.ConfigScope;
 import dev.weir.metadata.image.BrokerState;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.RecoveryAcknowledgement;
-
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;

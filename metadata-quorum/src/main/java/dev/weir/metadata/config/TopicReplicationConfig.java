@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.config;
 
-import dev.weir.metadata.common.ConfigScope;
+import dev.weir.common.config.ConfigKeys;
+import dev.weir.common.config.ConfigScope;
 import dev.weir.metadata.image.BrokersImage;
 import dev.weir.metadata.image.ConfigsImage;
-
 import java.util.UUID;
 
 /// Resolves the replication settings of topics. The result is the same on every node.

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/// Defines, validates and resolves dynamic configuration. `ConfigKeys` and `GroupConfigKeys` list
-/// the keys, and `ConfigResolver` determines the value in effect for a topic, broker or group.
+/// Reads the dynamic configuration from the cluster metadata. [ConfigResolver] determines the value
+/// in effect for a topic, broker or group. The keys are defined in `dev.weir.common.config`.
 ///
 /// This package holds no state. It depends on metadata records and images, and is used by the
 /// controller and the brokers.

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.controller;
 
-import dev.weir.metadata.common.Endpoint;
+import dev.weir.common.Endpoint;
 
 /// Checks whether a broker's endpoint refuses connections, which lets the controller detect a dead
 /// process before its session times out.

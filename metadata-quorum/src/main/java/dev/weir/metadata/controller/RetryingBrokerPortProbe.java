@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.controller;
 
-import dev.weir.metadata.common.Endpoint;
+import dev.weir.common.Endpoint;
 
 /// A [BrokerPortProbe] that retries for about a second until the connection is refused.
 ///

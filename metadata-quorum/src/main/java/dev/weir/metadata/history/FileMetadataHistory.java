@@ -2,18 +2,15 @@
 package dev.weir.metadata.history;
 
 import dev.weir.diskspace.DiskShortage;
+import dev.weir.file.PrivateDirectories;
 import dev.weir.metadata.QuorumException;
 import dev.weir.metadata.codec.MetadataBatchCodec;
 import dev.weir.metadata.identity.AtomicFile;
-import dev.weir.metadata.identity.PrivateDirectories;
 import dev.weir.metadata.image.ApplyResult;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.MetadataHistoryEntry;
 import dev.weir.metadata.record.MetadataBatch;
 import dev.weir.time.Clock;
-
-import org.jspecify.annotations.Nullable;
-
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -24,6 +21,7 @@ import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /// Stores the history of the cluster metadata on disk as a sequence of segments, each holding a
 /// metadata image and the batches applied after it.

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.image;
 
+import dev.weir.common.FeatureLevels;
 import dev.weir.common.TimelinePosition;
 import dev.weir.common.TimelineRelation;
 import dev.weir.metadata.image.ApplyResult.Applied;
@@ -99,7 +100,7 @@ public record ClusterImage(
     /// controller may write.
     public int featureLevel() {
         return features.getOrDefault(
-                FeatureLevelSet.WEIR_VERSION, FeatureLevelSet.MIN_WEIR_VERSION_LEVEL);
+                FeatureLevelSet.WEIR_VERSION, FeatureLevels.MIN_WEIR_VERSION_LEVEL);
     }
 
     /// Returns the position of this image, or empty below feature level 7.

@@ -1,14 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.image;
 
-import dev.weir.metadata.common.ConfigScope;
-
-import org.pcollections.PSortedMap;
-import org.pcollections.TreePMap;
-
+import dev.weir.common.config.ConfigScope;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
+import org.pcollections.PSortedMap;
+import org.pcollections.TreePMap;
 
 /// The part of a [ClusterImage] that holds the dynamic configuration. It contains only explicitly
 /// set values, not defaults. Immutable.

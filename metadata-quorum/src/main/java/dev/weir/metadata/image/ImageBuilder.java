@@ -2,7 +2,7 @@
 package dev.weir.metadata.image;
 
 import dev.weir.common.TopicIdPartition;
-import dev.weir.metadata.common.ConfigScope;
+import dev.weir.common.config.ConfigScope;
 import dev.weir.metadata.record.BrokerFenced;
 import dev.weir.metadata.record.BrokerMembership;
 import dev.weir.metadata.record.BrokerMembershipChanged;
@@ -30,12 +30,6 @@ import dev.weir.metadata.record.ReplicasChanged;
 import dev.weir.metadata.record.SecurityRecord;
 import dev.weir.metadata.record.TopicCreated;
 import dev.weir.metadata.record.TopicDeleted;
-
-import org.pcollections.PSortedMap;
-import org.pcollections.TreePMap;
-import org.pcollections.TreePSet;
-import org.pcollections.TreePVector;
-
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -44,6 +38,10 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.UUID;
 import java.util.function.UnaryOperator;
+import org.pcollections.PSortedMap;
+import org.pcollections.TreePMap;
+import org.pcollections.TreePSet;
+import org.pcollections.TreePVector;
 
 /// Replays metadata records on a [ClusterImage] to build the next image, and tracks what they
 /// changed.

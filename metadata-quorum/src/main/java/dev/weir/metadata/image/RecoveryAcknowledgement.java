@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.image;
 
-import dev.weir.metadata.common.ConfigScope;
+import dev.weir.common.config.ConfigScope;
 import dev.weir.metadata.record.ConfigSet;
-
 import java.util.OptionalLong;
 
 /// Stores which run of `weir recover-quorum` an operator has last acknowledged. A recovery counts

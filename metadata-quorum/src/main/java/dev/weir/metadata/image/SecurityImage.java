@@ -1,6 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.image;
 
+import dev.weir.common.security.Acl;
+import dev.weir.common.security.QuotaEntity;
+import dev.weir.common.security.QuotaKey;
+import dev.weir.common.security.ScramAlgorithm;
+import dev.weir.common.security.ScramVerifier;
 import dev.weir.metadata.record.SecurityRecord;
 import dev.weir.metadata.record.SecurityRecord.AclCreated;
 import dev.weir.metadata.record.SecurityRecord.AclDeleted;
@@ -10,21 +15,14 @@ import dev.weir.metadata.record.SecurityRecord.QuotaRemoved;
 import dev.weir.metadata.record.SecurityRecord.QuotaSet;
 import dev.weir.metadata.record.SecurityRecord.UserBlocked;
 import dev.weir.metadata.record.SecurityRecord.UserUnblocked;
-import dev.weir.metadata.security.Acl;
-import dev.weir.metadata.security.QuotaEntity;
-import dev.weir.metadata.security.QuotaKey;
-import dev.weir.metadata.security.ScramAlgorithm;
-import dev.weir.metadata.security.ScramVerifier;
-
-import org.pcollections.PSortedMap;
-import org.pcollections.PSortedSet;
-import org.pcollections.TreePMap;
-import org.pcollections.TreePSet;
-
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
+import org.pcollections.PSortedMap;
+import org.pcollections.PSortedSet;
+import org.pcollections.TreePMap;
+import org.pcollections.TreePSet;
 
 /// The part of a [ClusterImage] that holds users, ACLs and quotas. Immutable.
 ///

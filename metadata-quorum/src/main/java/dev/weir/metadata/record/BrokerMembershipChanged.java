@@ -1,12 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.record;
 
-import dev.weir.metadata.common.ArgumentChecks;
-
+import dev.weir.common.validation.ArgumentChecks;
 import java.util.UUID;
 
 /// A metadata record that sets the [BrokerMembership] of a node id. The membership outlives the
-/// broker's registration. Requires [FeatureLevelSet#REASSIGNMENT_LEVEL].
+/// broker's registration. Requires [dev.weir.common.FeatureLevels#REASSIGNMENT_LEVEL].
 ///
 /// @param directoryId the broker's main log directory, which distinguishes a decommissioned node
 ///   from a new node with the same id

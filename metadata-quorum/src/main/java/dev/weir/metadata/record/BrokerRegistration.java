@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.record;
 
-import dev.weir.metadata.common.ArgumentChecks;
-import dev.weir.metadata.common.Endpoint;
-
+import dev.weir.common.Endpoint;
+import dev.weir.common.validation.ArgumentChecks;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
@@ -23,7 +22,7 @@ import java.util.UUID;
 /// @param weirVersionMin the lowest supported level of `weir.version`, inclusive
 /// @param weirVersionMax the highest supported level of `weir.version`, inclusive
 /// @param maxReplicas the number of replicas that fit the process's heap; empty if it registered
-///   below [FeatureLevelSet#GROWTH_LEVEL], until a [ReplicaLimitReported]
+///   below [dev.weir.common.FeatureLevels#GROWTH_LEVEL], until a [ReplicaLimitReported]
 public record BrokerRegistration(
         int nodeId,
         UUID incarnation,

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.record;
 
-import dev.weir.metadata.common.ArgumentChecks;
+import dev.weir.common.validation.ArgumentChecks;
 
 /// A metadata record that marks a broker as being in controlled shutdown. Until it registers again,
 /// the broker gives up its leaderships where possible and cannot join an ISR.

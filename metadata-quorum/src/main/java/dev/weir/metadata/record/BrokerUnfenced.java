@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.record;
 
-import dev.weir.metadata.common.ArgumentChecks;
+import dev.weir.common.validation.ArgumentChecks;
 
 /// A metadata record that unfences a broker whose heartbeat stream is open, so that it can lead
 /// partitions and join ISRs.

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.record;
 
-import dev.weir.metadata.common.ArgumentChecks;
-import dev.weir.metadata.common.ConfigScope;
+import dev.weir.common.config.ConfigScope;
+import dev.weir.common.validation.ArgumentChecks;
 
 /// A metadata record that sets a dynamic configuration value for a scope, such as a topic or the
 /// cluster.

@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.record;
 
-import dev.weir.metadata.common.ArgumentChecks;
-
+import dev.weir.common.validation.ArgumentChecks;
 import java.util.UUID;
 
 /// A metadata record that marks a broker's log directory as failed, because it had an I/O error or

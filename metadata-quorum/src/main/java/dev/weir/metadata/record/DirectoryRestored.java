@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.record;
 
-import dev.weir.metadata.common.ArgumentChecks;
-
+import dev.weir.common.validation.ArgumentChecks;
 import java.util.UUID;
 
 /// A metadata record that returns a broker's failed log directory to service, after an operator has

@@ -1,13 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.record;
 
-import dev.weir.metadata.common.ArgumentChecks;
-
+import dev.weir.common.validation.ArgumentChecks;
 import java.util.UUID;
 
 /// A metadata record that stores that an operator has accepted a partition's possible loss of
 /// records. It changes neither the leader epoch nor the partition epoch. Requires
-/// [FeatureLevelSet#RECOVERY_LEVEL].
+/// [dev.weir.common.FeatureLevels#RECOVERY_LEVEL].
 ///
 /// @param uncleanEpoch the partition's current [PartitionState#uncleanEpoch]; at least 1
 public record LossAcknowledged(UUID topicId, int partition, int uncleanEpoch)

@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.record;
 
-import dev.weir.metadata.common.ArgumentChecks;
-import dev.weir.metadata.common.Endpoint;
-
+import dev.weir.common.Endpoint;
+import dev.weir.common.validation.ArgumentChecks;
 import java.util.UUID;
 
 /// The identity and address of a voter in the metadata quorum.

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.record;
 
-import dev.weir.metadata.common.ArgumentChecks;
+import dev.weir.common.validation.ArgumentChecks;
 
 /// A metadata record that adds to a broker's registration the number of replicas that it can host.
 /// It is needed after an upgrade, because a broker that started below
-/// [FeatureLevelSet#GROWTH_LEVEL] has registered without that number. The broker keeps its session
+/// [dev.weir.common.FeatureLevels#GROWTH_LEVEL] has registered without that number. The broker keeps its session
 /// and its leaderships.
 ///
 /// @param maxReplicas the number of replicas that fit the process's heap; at least 1

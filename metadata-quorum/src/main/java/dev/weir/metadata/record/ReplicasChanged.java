@@ -1,12 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.record;
 
-import dev.weir.metadata.common.ArgumentChecks;
-
+import dev.weir.common.validation.ArgumentChecks;
 import java.util.UUID;
 
 /// A metadata record that sets, advances or completes the reassignment of a partition. Requires
-/// [FeatureLevelSet#REASSIGNMENT_LEVEL].
+/// [dev.weir.common.FeatureLevels#REASSIGNMENT_LEVEL].
 ///
 /// Like [PartitionChanged], it holds the complete new state, whose partition epoch must be exactly
 /// one more than the current one. The replicas, the ISR and the leader therefore change atomically.

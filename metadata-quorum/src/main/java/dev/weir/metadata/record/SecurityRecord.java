@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.record;
 
-import dev.weir.metadata.security.Acl;
-import dev.weir.metadata.security.QuotaEntity;
-import dev.weir.metadata.security.QuotaKey;
-import dev.weir.metadata.security.ScramAlgorithm;
-import dev.weir.metadata.security.ScramVerifier;
+import dev.weir.common.security.Acl;
+import dev.weir.common.security.QuotaEntity;
+import dev.weir.common.security.QuotaKey;
+import dev.weir.common.security.ScramAlgorithm;
+import dev.weir.common.security.ScramVerifier;
 
 /// A metadata record that changes a user, an ACL or a quota. Requires feature level
-/// [FeatureLevelSet#SECURITY_LEVEL].
+/// [dev.weir.common.FeatureLevels#SECURITY_LEVEL].
 public sealed interface SecurityRecord extends MetadataRecord {
     /// The kinds of entries that these records change.
     enum Subject {
@@ -34,7 +34,7 @@ public sealed interface SecurityRecord extends MetadataRecord {
     /// Removes an existing verifier. The user ceases to exist with its last verifier.
     record CredentialRemoved(String user, ScramAlgorithm algorithm) implements SecurityRecord {}
 
-    /// Blocks a user that is not blocked yet. Requires [FeatureLevelSet#CLIENT_ISOLATION_LEVEL].
+    /// Blocks a user that is not blocked yet. Requires [dev.weir.common.FeatureLevels#CLIENT_ISOLATION_LEVEL].
     record UserBlocked(String user) implements SecurityRecord {}
 
     /// Removes an existing block.

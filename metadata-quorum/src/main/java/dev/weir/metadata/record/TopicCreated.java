@@ -2,8 +2,7 @@
 package dev.weir.metadata.record;
 
 import dev.weir.common.ResourceOwner;
-import dev.weir.metadata.common.TopicNameValidator;
-
+import dev.weir.common.validation.TopicNameValidator;
 import java.util.UUID;
 
 /// A metadata record that creates a topic. [PartitionCreated] records for its partitions follow in
@@ -11,7 +10,7 @@ import java.util.UUID;
 ///
 /// @param topicId a random id that is never reused
 /// @param owner pays for the topic's replicas; [ResourceOwner#UNKNOWN] below
-///   [FeatureLevelSet#CLIENT_ISOLATION_LEVEL]
+///   [dev.weir.common.FeatureLevels#CLIENT_ISOLATION_LEVEL]
 public record TopicCreated(UUID topicId, String name, ResourceOwner owner)
         implements MetadataRecord {
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.codec;
 
+import dev.weir.common.FeatureLevels;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.weir.metadata.UnsupportedFeatureLevelException;
@@ -13,7 +14,7 @@ import org.junit.jupiter.api.Test;
 class UnsupportedFeatureLevelTest {
     @Test
     void batchReportsTheLevelInsteadOfTheUnknownRecordsThatFollowIt() {
-        int level = FeatureLevelSet.MAX_WEIR_VERSION_LEVEL + 1;
+        int level = FeatureLevels.MAX_WEIR_VERSION_LEVEL + 1;
         var raise =
                 MetadataRecordCodec.encode(
                         new FeatureLevelSet(FeatureLevelSet.WEIR_VERSION, level));

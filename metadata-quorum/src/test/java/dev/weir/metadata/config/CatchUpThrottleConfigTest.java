@@ -3,13 +3,11 @@ package dev.weir.metadata.config;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.weir.metadata.common.ConfigScope;
+import dev.weir.common.config.ConfigScope;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.record.ConfigSet;
-
-import org.junit.jupiter.api.Test;
-
 import java.util.List;
+import org.junit.jupiter.api.Test;
 
 /// Tests the precedence of the keys that limit catch-up replication.
 class CatchUpThrottleConfigTest {

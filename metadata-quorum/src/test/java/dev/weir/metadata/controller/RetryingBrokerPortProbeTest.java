@@ -3,11 +3,9 @@ package dev.weir.metadata.controller;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.weir.metadata.common.Endpoint;
-
-import org.junit.jupiter.api.Test;
-
+import dev.weir.common.Endpoint;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Test;
 
 /// Tests that [RetryingBrokerPortProbe] repeats its probe while the broker's port still accepts
 /// connections.

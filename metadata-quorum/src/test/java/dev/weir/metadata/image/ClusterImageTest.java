@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.weir.common.DeletionBoundary;
 import dev.weir.common.TimelineHistory;
 import dev.weir.common.TopicIdPartition;
-import dev.weir.metadata.common.ConfigScope;
+import dev.weir.common.config.ConfigScope;
 import dev.weir.metadata.image.ApplyResult.Applied;
 import dev.weir.metadata.image.ApplyResult.SkipReason;
 import dev.weir.metadata.image.ApplyResult.Skipped;
@@ -25,11 +25,9 @@ import dev.weir.metadata.record.ProducerIdsAllocated;
 import dev.weir.metadata.record.RecordsDeleted;
 import dev.weir.metadata.record.TopicCreated;
 import dev.weir.metadata.record.TopicDeleted;
-
-import org.junit.jupiter.api.Test;
-
 import java.util.List;
 import java.util.UUID;
+import org.junit.jupiter.api.Test;
 
 /// Tests applying batches to a [ClusterImage]: the activation fence, records that contradict the
 /// image, and the resulting deltas.

@@ -2,9 +2,18 @@
 package dev.weir.metadata.image;
 
 import dev.weir.common.DeletionBoundary;
+import dev.weir.common.Endpoint;
 import dev.weir.common.ResourceOwner;
-import dev.weir.metadata.common.ConfigScope;
-import dev.weir.metadata.common.Endpoint;
+import dev.weir.common.config.ConfigScope;
+import dev.weir.common.security.Acl;
+import dev.weir.common.security.AclOperation;
+import dev.weir.common.security.AclPatternType;
+import dev.weir.common.security.AclPermission;
+import dev.weir.common.security.AclResourceType;
+import dev.weir.common.security.QuotaEntity;
+import dev.weir.common.security.QuotaKey;
+import dev.weir.common.security.ScramAlgorithm;
+import dev.weir.common.security.ScramVerifier;
 import dev.weir.metadata.image.ApplyResult.Applied;
 import dev.weir.metadata.record.BrokerFenced;
 import dev.weir.metadata.record.BrokerMembership;
@@ -29,16 +38,6 @@ import dev.weir.metadata.record.ReplicasChanged;
 import dev.weir.metadata.record.SecurityRecord;
 import dev.weir.metadata.record.TopicCreated;
 import dev.weir.metadata.record.TopicDeleted;
-import dev.weir.metadata.security.Acl;
-import dev.weir.metadata.security.AclOperation;
-import dev.weir.metadata.security.AclPatternType;
-import dev.weir.metadata.security.AclPermission;
-import dev.weir.metadata.security.AclResourceType;
-import dev.weir.metadata.security.QuotaEntity;
-import dev.weir.metadata.security.QuotaKey;
-import dev.weir.metadata.security.ScramAlgorithm;
-import dev.weir.metadata.security.ScramVerifier;
-
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;

@@ -1,19 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.quorum;
 
+import dev.weir.common.FeatureLevels;
 import static dev.weir.testkit.Await.await;
 
-import dev.weir.metadata.common.Endpoint;
-import dev.weir.metadata.config.ConfigKeys;
+import dev.weir.common.Endpoint;
+import dev.weir.common.config.ConfigKeys;
 import dev.weir.metadata.controller.BrokerSession;
 import dev.weir.metadata.controller.core.CommandOutcome;
 import dev.weir.metadata.controller.core.CommandOutcome.Committed;
 import dev.weir.metadata.controller.core.CommandResult;
 import dev.weir.metadata.controller.core.ControllerCommand;
 import dev.weir.metadata.controller.core.Heartbeat;
-import dev.weir.metadata.record.FeatureLevelSet;
 import dev.weir.testkit.Await;
-
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -87,7 +86,7 @@ final class QuorumTestNode implements AutoCloseable {
                                 Optional.empty(),
                                 List.of(quorum.identity().directoryId()),
                                 1,
-                                FeatureLevelSet.MAX_WEIR_VERSION_LEVEL,
+                                FeatureLevels.MAX_WEIR_VERSION_LEVEL,
                                 true,
                                 List.of(),
                                 List.of(),

@@ -2,18 +2,17 @@
 package dev.weir.metadata.record;
 
 import dev.weir.common.DeletionBoundary;
-import dev.weir.metadata.common.ConfigScope;
-import dev.weir.metadata.common.Endpoint;
-import dev.weir.metadata.security.Acl;
-import dev.weir.metadata.security.AclOperation;
-import dev.weir.metadata.security.AclPatternType;
-import dev.weir.metadata.security.AclPermission;
-import dev.weir.metadata.security.AclResourceType;
-import dev.weir.metadata.security.QuotaEntity;
-import dev.weir.metadata.security.QuotaKey;
-import dev.weir.metadata.security.ScramAlgorithm;
-import dev.weir.metadata.security.ScramVerifier;
-
+import dev.weir.common.Endpoint;
+import dev.weir.common.config.ConfigScope;
+import dev.weir.common.security.Acl;
+import dev.weir.common.security.AclOperation;
+import dev.weir.common.security.AclPatternType;
+import dev.weir.common.security.AclPermission;
+import dev.weir.common.security.AclResourceType;
+import dev.weir.common.security.QuotaEntity;
+import dev.weir.common.security.QuotaKey;
+import dev.weir.common.security.ScramAlgorithm;
+import dev.weir.common.security.ScramVerifier;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;

@@ -8,11 +8,10 @@ import dev.weir.broker.error.ApiError;
 import dev.weir.broker.error.ApiException;
 import dev.weir.broker.error.ErrorReason;
 import dev.weir.broker.error.MessageSanitizer;
-import dev.weir.metadata.config.ConfigKeys;
+import dev.weir.common.config.ConfigKeys;
+import dev.weir.common.config.ConfigUnit;
+import dev.weir.common.config.GroupConfigKeys;
 import dev.weir.metadata.config.ConfigResolver;
-import dev.weir.metadata.config.ConfigUnit;
-import dev.weir.metadata.config.GroupConfigKeys;
-
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;

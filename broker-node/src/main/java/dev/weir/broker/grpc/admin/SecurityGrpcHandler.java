@@ -39,8 +39,7 @@ import dev.weir.broker.admin.UserBlockService;
 import dev.weir.broker.admin.UserService;
 import dev.weir.broker.grpc.UnaryCallExecutor;
 import dev.weir.broker.security.RequestContext;
-import dev.weir.metadata.config.Secret;
-
+import dev.weir.common.config.Secret;
 import io.grpc.Context;
 import io.grpc.Contexts;
 import io.grpc.Grpc;
@@ -51,7 +50,6 @@ import io.grpc.ServerInterceptor;
 import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.stub.StreamObserver;
-
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.List;

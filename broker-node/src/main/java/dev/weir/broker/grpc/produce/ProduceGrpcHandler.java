@@ -19,12 +19,10 @@ import dev.weir.broker.limits.OverloadErrors;
 import dev.weir.broker.net.ApiErrorMapper;
 import dev.weir.broker.produce.ProducerIdService;
 import dev.weir.broker.security.RequestContext;
-import dev.weir.metadata.security.QuotaKey;
+import dev.weir.common.security.QuotaKey;
 import dev.weir.time.Clock;
-
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
-
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;

@@ -3,7 +3,6 @@ package dev.weir.broker.grpc.produce;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.rpc.Status;
-
 import dev.weir.api.v1.Acks;
 import dev.weir.api.v1.ProduceRequest;
 import dev.weir.api.v1.ProduceResponse;
@@ -26,13 +25,11 @@ import dev.weir.broker.routing.PartitionCountNotifier;
 import dev.weir.broker.routing.wire.PartitionCountProtos;
 import dev.weir.broker.security.RequestContext;
 import dev.weir.broker.security.ResolvedTopic;
+import dev.weir.common.security.QuotaKey;
 import dev.weir.mailbox.SerialExecutor;
-import dev.weir.metadata.security.QuotaKey;
 import dev.weir.time.Clock;
-
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
-
 import java.util.List;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;

@@ -4,9 +4,14 @@ package dev.weir.broker.kafka.admin;
 import dev.weir.broker.admin.AclService;
 import dev.weir.broker.kafka.KafkaCall;
 import dev.weir.broker.kafka.KafkaHandlerRegistry;
-import dev.weir.kafka.KafkaApi;
-import dev.weir.metadata.security.Acl;
-
+import dev.weir.broker.kafka.protocol.KafkaApi;
+import dev.weir.common.security.Acl;
+import java.util.Collections;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import org.apache.kafka.common.message.CreateAclsRequestData;
 import org.apache.kafka.common.message.CreateAclsResponseData;
 import org.apache.kafka.common.message.CreateAclsResponseData.AclCreationResult;
@@ -16,13 +21,6 @@ import org.apache.kafka.common.message.DeleteAclsResponseData.DeleteAclsFilterRe
 import org.apache.kafka.common.message.DescribeAclsRequestData;
 import org.apache.kafka.common.message.DescribeAclsResponseData;
 import org.apache.kafka.common.message.DescribeAclsResponseData.DescribeAclsResource;
-
-import java.util.Collections;
-import java.util.LinkedHashMap;
-import java.util.List;
-import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionStage;
 
 /// Handles `DescribeAcls`, `CreateAcls` and `DeleteAcls` (KIP-140). Each ACL or filter of a change
 /// succeeds or fails independently.

@@ -7,9 +7,8 @@ import dev.weir.broker.catalog.ReplicaDiskUsageService;
 import dev.weir.broker.kafka.KafkaCall;
 import dev.weir.broker.kafka.KafkaClusterView;
 import dev.weir.broker.kafka.KafkaHandlerRegistry;
+import dev.weir.broker.kafka.protocol.KafkaApi;
 import dev.weir.broker.reassignment.ReassignmentService;
-import dev.weir.kafka.KafkaApi;
-
 import org.apache.kafka.common.message.AlterConfigsRequestData;
 import org.apache.kafka.common.message.AlterPartitionReassignmentsRequestData;
 import org.apache.kafka.common.message.CreatePartitionsRequestData;

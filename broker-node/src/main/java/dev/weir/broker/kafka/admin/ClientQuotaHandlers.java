@@ -6,19 +6,10 @@ import dev.weir.broker.error.ApiException;
 import dev.weir.broker.error.MessageSanitizer;
 import dev.weir.broker.kafka.KafkaCall;
 import dev.weir.broker.kafka.KafkaHandlerRegistry;
-import dev.weir.kafka.KafkaApi;
-import dev.weir.metadata.security.QuotaChange;
-import dev.weir.metadata.security.QuotaEntity;
-import dev.weir.metadata.security.QuotaKey;
-
-import org.apache.kafka.common.message.AlterClientQuotasRequestData;
-import org.apache.kafka.common.message.AlterClientQuotasResponseData;
-import org.apache.kafka.common.message.DescribeClientQuotasRequestData;
-import org.apache.kafka.common.message.DescribeClientQuotasRequestData.ComponentData;
-import org.apache.kafka.common.message.DescribeClientQuotasResponseData;
-import org.apache.kafka.common.protocol.Errors;
-import org.jspecify.annotations.Nullable;
-
+import dev.weir.broker.kafka.protocol.KafkaApi;
+import dev.weir.common.security.QuotaChange;
+import dev.weir.common.security.QuotaEntity;
+import dev.weir.common.security.QuotaKey;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -29,6 +20,13 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Predicate;
+import org.apache.kafka.common.message.AlterClientQuotasRequestData;
+import org.apache.kafka.common.message.AlterClientQuotasResponseData;
+import org.apache.kafka.common.message.DescribeClientQuotasRequestData;
+import org.apache.kafka.common.message.DescribeClientQuotasRequestData.ComponentData;
+import org.apache.kafka.common.message.DescribeClientQuotasResponseData;
+import org.apache.kafka.common.protocol.Errors;
+import org.jspecify.annotations.Nullable;
 
 /// Handles `DescribeClientQuotas` and `AlterClientQuotas` (KIP-546).
 record ClientQuotaHandlers(QuotaService quotas) {

@@ -7,11 +7,10 @@ import dev.weir.broker.admin.EffectiveConfigValue;
 import dev.weir.broker.catalog.MetadataView;
 import dev.weir.broker.group.classic.core.ClassicGroupSettings;
 import dev.weir.broker.group.core.GroupCoordinatorSettings;
-import dev.weir.metadata.config.ConfigKey;
-import dev.weir.metadata.config.ConfigKeys;
+import dev.weir.common.config.ConfigKey;
+import dev.weir.common.config.ConfigKeys;
+import dev.weir.common.config.GroupConfigKeys;
 import dev.weir.metadata.config.ConfigResolver.Source;
-import dev.weir.metadata.config.GroupConfigKeys;
-
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

@@ -1,13 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka.admin;
 
-import dev.weir.metadata.security.Acl;
-import dev.weir.metadata.security.AclFilter;
-import dev.weir.metadata.security.AclOperation;
-import dev.weir.metadata.security.AclPatternType;
-import dev.weir.metadata.security.AclPermission;
-import dev.weir.metadata.security.AclResourceType;
-
+import dev.weir.common.security.Acl;
+import dev.weir.common.security.AclFilter;
+import dev.weir.common.security.AclOperation;
+import dev.weir.common.security.AclPatternType;
+import dev.weir.common.security.AclPermission;
+import dev.weir.common.security.AclResourceType;
+import java.util.Optional;
+import java.util.stream.Stream;
 import org.apache.kafka.common.acl.AclPermissionType;
 import org.apache.kafka.common.message.CreateAclsRequestData.AclCreation;
 import org.apache.kafka.common.message.DeleteAclsRequestData.DeleteAclsFilter;
@@ -17,9 +18,6 @@ import org.apache.kafka.common.message.DescribeAclsResponseData.AclDescription;
 import org.apache.kafka.common.message.DescribeAclsResponseData.DescribeAclsResource;
 import org.apache.kafka.common.resource.PatternType;
 import org.apache.kafka.common.resource.ResourceType;
-
-import java.util.Optional;
-import java.util.stream.Stream;
 
 /// Converts ACLs and their filters from and to Kafka's messages. The constants of both sides have
 /// the same names. A conversion from Kafka throws `INVALID_REQUEST` for a code that is not allowed.

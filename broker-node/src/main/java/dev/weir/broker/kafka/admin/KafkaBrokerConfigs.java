@@ -9,9 +9,8 @@ import static dev.weir.broker.kafka.admin.KafkaConfigType.STRING;
 
 import dev.weir.broker.admin.EffectiveConfigValue;
 import dev.weir.broker.config.BrokerConfigKey;
-import dev.weir.metadata.config.ConfigKeys;
+import dev.weir.common.config.ConfigKeys;
 import dev.weir.metadata.config.ConfigResolver.Source;
-
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;

@@ -1,10 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka.admin;
 
-import dev.weir.metadata.config.ConfigKey;
-import dev.weir.metadata.config.ConfigKeys;
-import dev.weir.metadata.config.GroupConfigKeys;
-
+import dev.weir.common.config.ConfigKey;
+import dev.weir.common.config.ConfigKeys;
+import dev.weir.common.config.GroupConfigKeys;
 import java.math.BigDecimal;
 import java.util.List;
 import java.util.Locale;

@@ -4,11 +4,15 @@ package dev.weir.broker.kafka.gateway;
 import dev.weir.broker.gateway.GatewayService;
 import dev.weir.broker.kafka.KafkaApiHandler;
 import dev.weir.broker.kafka.KafkaHandlerRegistry;
+import dev.weir.broker.kafka.protocol.KafkaApi;
 import dev.weir.broker.routing.LeaderRequest.Retry;
 import dev.weir.broker.security.Authorizer.Operation;
 import dev.weir.broker.security.RequestedTopic;
-import dev.weir.kafka.KafkaApi;
-
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import java.util.function.Supplier;
 import org.apache.kafka.common.message.AddOffsetsToTxnRequestData;
 import org.apache.kafka.common.message.AddOffsetsToTxnResponseData;
 import org.apache.kafka.common.message.AddPartitionsToTxnRequestData;
@@ -52,12 +56,6 @@ import org.apache.kafka.common.message.SyncGroupResponseData;
 import org.apache.kafka.common.message.TxnOffsetCommitRequestData;
 import org.apache.kafka.common.message.TxnOffsetCommitResponseData;
 import org.apache.kafka.common.protocol.ApiMessage;
-
-import java.util.ArrayList;
-import java.util.List;
-import java.util.concurrent.CompletableFuture;
-import java.util.function.Function;
-import java.util.function.Supplier;
 
 /// Defines, for each Kafka API that must reach a partition leader or a coordinator, how a request
 /// is split and retried and how the responses are merged. A node uses these definitions in gateway

@@ -6,18 +6,15 @@ import dev.weir.broker.gateway.GatewaySession;
 import dev.weir.broker.kafka.ContextField;
 import dev.weir.broker.kafka.KafkaApiHandler;
 import dev.weir.broker.kafka.KafkaCall;
+import dev.weir.broker.kafka.protocol.KafkaApi;
+import dev.weir.broker.kafka.protocol.KafkaFrameCodec;
 import dev.weir.broker.routing.LeaderRequest.Retry;
 import dev.weir.broker.security.RequestContext;
-import dev.weir.kafka.KafkaApi;
-import dev.weir.kafka.KafkaFrameCodec;
-
 import io.netty.buffer.ByteBufAllocator;
-
-import org.apache.kafka.common.protocol.ApiMessage;
-
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
+import org.apache.kafka.common.protocol.ApiMessage;
 
 /// Delivers the parts of a Kafka request that has been split by leader or coordinator. The part for
 /// this node goes to the regular handler, and those for other nodes go through the connection's

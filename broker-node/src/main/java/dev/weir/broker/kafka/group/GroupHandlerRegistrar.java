@@ -4,9 +4,8 @@ package dev.weir.broker.kafka.group;
 import dev.weir.broker.group.GroupService;
 import dev.weir.broker.kafka.KafkaClusterView;
 import dev.weir.broker.kafka.KafkaHandlerRegistry;
+import dev.weir.broker.kafka.protocol.KafkaApi;
 import dev.weir.broker.transaction.TransactionService;
-import dev.weir.kafka.KafkaApi;
-
 import org.apache.kafka.common.message.ConsumerGroupDescribeRequestData;
 import org.apache.kafka.common.message.ConsumerGroupHeartbeatRequestData;
 import org.apache.kafka.common.message.DeleteGroupsRequestData;

@@ -10,13 +10,8 @@ import dev.weir.broker.error.Failures;
 import dev.weir.broker.kafka.KafkaCall;
 import dev.weir.broker.metadata.CommandCombiner;
 import dev.weir.broker.security.RequestContext;
-import dev.weir.metadata.common.TopicNameValidator;
+import dev.weir.common.validation.TopicNameValidator;
 import dev.weir.time.Clock;
-
-import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
-
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -25,6 +20,9 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /// Creates the missing topics that a `Metadata` request names, if automatic topic creation is
 /// enabled.

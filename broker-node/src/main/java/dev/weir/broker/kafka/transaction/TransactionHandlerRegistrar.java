@@ -3,9 +3,8 @@ package dev.weir.broker.kafka.transaction;
 
 import dev.weir.broker.kafka.KafkaClusterView;
 import dev.weir.broker.kafka.KafkaHandlerRegistry;
+import dev.weir.broker.kafka.protocol.KafkaApi;
 import dev.weir.broker.transaction.TransactionService;
-import dev.weir.kafka.KafkaApi;
-
 import org.apache.kafka.common.message.AddOffsetsToTxnRequestData;
 import org.apache.kafka.common.message.AddPartitionsToTxnRequestData;
 import org.apache.kafka.common.message.DescribeTransactionsRequestData;

@@ -7,7 +7,7 @@ import dev.weir.api.v1.Membership;
 import dev.weir.broker.catalog.TestMetadataReads;
 import dev.weir.broker.security.Authorizer;
 import dev.weir.broker.security.TestCallers;
-import dev.weir.metadata.common.Endpoint;
+import dev.weir.common.Endpoint;
 import dev.weir.metadata.image.ApplyResult;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.record.BrokerMembership;
@@ -21,13 +21,11 @@ import dev.weir.metadata.record.PartitionState;
 import dev.weir.metadata.record.ReplicasChanged;
 import dev.weir.metadata.record.TopicCreated;
 import dev.weir.metadata.watch.ImageWatchEvent;
-
-import org.junit.jupiter.api.Test;
-
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.UUID;
+import org.junit.jupiter.api.Test;
 
 /// Tests the changes that metadata watches send for reassignments and membership changes.
 class MetadataImageMessagesTest {

@@ -2,7 +2,8 @@
 package dev.weir.broker.explain.core;
 
 import dev.weir.broker.security.core.Visibility;
-import dev.weir.metadata.common.ConfigScope;
+import dev.weir.common.config.ConfigScope;
+import dev.weir.common.text.DisplayText;
 import dev.weir.metadata.config.TopicDefaults;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.MetadataHistoryEntry;
@@ -35,7 +36,6 @@ import dev.weir.metadata.record.ReplicasChanged;
 import dev.weir.metadata.record.SecurityRecord;
 import dev.weir.metadata.record.TopicCreated;
 import dev.weir.metadata.record.TopicDeleted;
-
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -203,7 +203,7 @@ public record ChangeDescription(
         var text =
                 actor
                         + " acknowledged the possible loss of records in "
-                        + FindingText.abbreviatedList(subjects);
+                        + DisplayText.abbreviatedList(subjects);
         return new ChangeDescription(text, "", List.of(), List.of());
     }
 
@@ -228,7 +228,7 @@ public record ChangeDescription(
                 actor
                         + " removed "
                         + (isDecommissioned ? "the decommissioned " : "")
-                        + FindingText.nodes(removed);
+                        + DisplayText.nodes(removed);
         return Optional.of(new ChangeDescription(text, "", List.of(), List.copyOf(removed)));
     }
 
@@ -266,7 +266,7 @@ public record ChangeDescription(
         return switch (author.kind()) {
             case SUPER_USER -> "Super user " + name;
             // A user may be named "Super user admin" or "The cluster".
-            case USER -> FindingText.shellQuote(name);
+            case USER -> DisplayText.shellQuote(name);
             case NODE, UNKNOWN -> name;
         };
     }
@@ -277,7 +277,7 @@ public record ChangeDescription(
                         ? 0
                         : topic.partitions().getFirst().replicationFactor();
         return ", "
-                + FindingText.partitions(topic.partitions().size())
+                + DisplayText.partitions(topic.partitions().size())
                 + ", "
                 + replicas
                 + (replicas == 1 ? " replica" : " replicas");
@@ -309,7 +309,7 @@ public record ChangeDescription(
                                                 + " expanded "
                                                 + topic.name()
                                                 + " to "
-                                                + FindingText.partitions(topic.partitions().size())
+                                                + DisplayText.partitions(topic.partitions().size())
                                                 + before.map(
                                                                 previous ->
                                                                         " (was "
@@ -356,7 +356,7 @@ public record ChangeDescription(
         return switch (scope) {
             case ConfigScope.Cluster() -> " of the cluster";
             case ConfigScope.Broker(int node) -> " of node " + node;
-            case ConfigScope.Group(var name) -> " of group " + FindingText.shellQuote(name);
+            case ConfigScope.Group(var name) -> " of group " + DisplayText.shellQuote(name);
             case ConfigScope.Topic(var id) ->
                     name(id, change)
                             .map(
@@ -380,7 +380,7 @@ public record ChangeDescription(
     private static String value(String key, String value) {
         try {
             return key.endsWith(".ms") && Long.parseLong(value) > 0
-                    ? FindingText.duration(Long.parseLong(value))
+                    ? DisplayText.duration(Long.parseLong(value))
                     : value;
         } catch (NumberFormatException e) {
             return value;

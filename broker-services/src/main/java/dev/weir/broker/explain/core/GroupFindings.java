@@ -3,7 +3,7 @@ package dev.weir.broker.explain.core;
 
 import dev.weir.broker.explain.core.Finding.Measure;
 import dev.weir.broker.group.core.PendingOffset;
-
+import dev.weir.common.text.DisplayText;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -91,11 +91,11 @@ public final class GroupFindings {
                 FindingCode.GROUP_HEALTHY,
                 List.of(),
                 (members == 1 ? "1 member owns " : members + " members own ")
-                        + FindingText.partitions(facts.group().owners().size())
+                        + DisplayText.partitions(facts.group().owners().size())
                         + (uncommitted.isEmpty()
                                 ? ", and the group has no lag"
                                 : "; the lag is unknown in "
-                                        + FindingText.partitions(uncommitted.size())
+                                        + DisplayText.partitions(uncommitted.size())
                                         + " without a committed offset")
                         + (hasHidden ? " (hidden topics were not checked)" : ""));
     }
@@ -126,9 +126,9 @@ public final class GroupFindings {
                                 "an open transaction of producer "
                                         + producerId
                                         + " has had offsets for "
-                                        + FindingText.abbreviatedList(List.copyOf(all.keySet()))
+                                        + DisplayText.abbreviatedList(List.copyOf(all.keySet()))
                                         + " for "
-                                        + FindingText.duration(ageMs)
+                                        + DisplayText.duration(ageMs)
                                         + "; until it ends, they are not committed and no other"
                                         + " consumer can start there")
                         .withAdvice(
@@ -147,9 +147,9 @@ public final class GroupFindings {
                         List.of(),
                         "the group has no members, so it is not consuming; its last member left or"
                                 + " its last commit was made "
-                                + FindingText.duration(idleMs)
+                                + DisplayText.duration(idleMs)
                                 + " ago; its offsets expire in "
-                                + FindingText.duration(remainingMs)
+                                + DisplayText.duration(remainingMs)
                                 + " under "
                                 + facts.offsetsRetention().text())
                 .withAdvice("start a consumer; it will resume at the committed offsets")

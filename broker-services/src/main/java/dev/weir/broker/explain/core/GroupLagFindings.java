@@ -4,14 +4,13 @@ package dev.weir.broker.explain.core;
 import dev.weir.broker.explain.core.Finding.Measure;
 import dev.weir.broker.group.core.CommittedOffset;
 import dev.weir.common.TopicIdPartition;
+import dev.weir.common.text.DisplayText;
 import dev.weir.metadata.image.TopicImage;
-
-import org.jspecify.annotations.Nullable;
-
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /// Diagnoses a consumer group's lag: finds partitions that are lagging, have no consumer, are
 /// unavailable, or lost records before the group consumed them.
@@ -119,9 +118,9 @@ final class GroupLagFindings {
                                 FindingCode.GROUP_WAITS_FOR_TRANSACTION,
                                 List.of(),
                                 "the group has read up to an open transaction, which holds back "
-                                        + FindingText.records(totalLag(blocked))
+                                        + DisplayText.records(totalLag(blocked))
                                         + " in "
-                                        + FindingText.abbreviatedList(
+                                        + DisplayText.abbreviatedList(
                                                 blocked.stream()
                                                         .map(PartitionLag::nameWithLag)
                                                         .toList()))
@@ -153,7 +152,7 @@ final class GroupLagFindings {
                         FindingCode.GROUP_PARTITIONS_UNAVAILABLE,
                         List.of(),
                         "the end offset of "
-                                + FindingText.abbreviatedList(
+                                + DisplayText.abbreviatedList(
                                         withoutBounds.stream().map(PartitionLag::name).toList())
                                 + " is unknown: there is no leader, or the leader has not"
                                 + " established its high watermark yet")
@@ -168,7 +167,7 @@ final class GroupLagFindings {
                         FindingCode.GROUP_RECORDS_REMOVED,
                         List.of(),
                         "records were removed before the group read them: "
-                                + FindingText.abbreviatedList(
+                                + DisplayText.abbreviatedList(
                                         outOfRange.stream()
                                                 .map(p -> p.name + " (up to " + p.removed + ")")
                                                 .toList()))
@@ -228,22 +227,22 @@ final class GroupLagFindings {
                         commitAgeMs < STALL_THRESHOLD_MS
                                 ? ""
                                 : "weir group describe "
-                                        + FindingText.shellQuote(facts.group().name()));
+                                        + DisplayText.shellQuote(facts.group().name()));
     }
 
     private static String lastCommit(long commitAgeMs) {
         return commitAgeMs < STALL_THRESHOLD_MS
                 ? "; members are committing offsets"
-                : "; the last commit was up to " + FindingText.duration(commitAgeMs) + " ago";
+                : "; the last commit was up to " + DisplayText.duration(commitAgeMs) + " ago";
     }
 
     private static String describeLag(List<PartitionLag> entries) {
         entries.sort(BY_LAG_DESCENDING);
         long sum = totalLag(entries);
         return "the group has a lag of "
-                + FindingText.records(sum)
+                + DisplayText.records(sum)
                 + " in "
-                + FindingText.abbreviatedList(
+                + DisplayText.abbreviatedList(
                         entries.stream().map(PartitionLag::nameWithLag).toList());
     }
 

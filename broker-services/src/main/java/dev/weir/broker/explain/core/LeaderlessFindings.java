@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.explain.core;
 
+import dev.weir.common.text.DisplayText;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -46,7 +47,7 @@ public final class LeaderlessFindings {
                             sorted(complete),
                             "the partition has no leader, so it cannot be written or read: every"
                                     + " replica that had all acknowledged records ("
-                                    + FindingText.nodes(sorted(complete))
+                                    + DisplayText.nodes(sorted(complete))
                                     + ") is running, but its log is not open")
                     .withAdvice("check the node's log for the cause; " + salvageAdvice);
         }
@@ -55,11 +56,11 @@ public final class LeaderlessFindings {
                             FindingCode.NO_LEADER_ONE_NEEDED,
                             sorted(complete),
                             "the partition has no leader, so it cannot be written or read: only "
-                                    + FindingText.anyOf(complete)
+                                    + DisplayText.anyOf(complete)
                                     + " has all acknowledged records and is eligible to lead")
                     .withAdvice(
                             "bring "
-                                    + FindingText.anyOf(down)
+                                    + DisplayText.anyOf(down)
                                     + " back"
                                     + (down.size() == 1 ? "" : " (one is enough)")
                                     + (down.size() == complete.size()
@@ -73,7 +74,7 @@ public final class LeaderlessFindings {
                             FindingCode.NO_LEADER_ALL_NEEDED,
                             sorted(state.recovering()),
                             "the partition has no leader, so it cannot be written or read: "
-                                    + FindingText.nodes(state.recovering())
+                                    + DisplayText.nodes(state.recovering())
                                     + " may lack acknowledged records, and the replica with the"
                                     + " longest remaining log will be elected")
                     .withAdvice(
@@ -83,7 +84,7 @@ public final class LeaderlessFindings {
                                             + " cause; "
                                             + salvageAdvice
                                     : "bring "
-                                            + FindingText.nodes(state.recovering())
+                                            + DisplayText.nodes(state.recovering())
                                             + " back"
                                             + (state.recovering().size() == 1
                                                     ? ""
@@ -109,12 +110,12 @@ public final class LeaderlessFindings {
                         sorted(down),
                         "the partition has no leader, so it cannot be written or read: a crash left"
                                 + " invalid data at the end of the log on "
-                                + FindingText.nodes(torn)
+                                + DisplayText.nodes(torn)
                                 + ", and only another replica can show whether that was an"
                                 + " acknowledged record")
                 .withAdvice(
                         "bring "
-                                + FindingText.anyOf(down)
+                                + DisplayText.anyOf(down)
                                 + " back"
                                 + lastResortAdvice(uncleanCommand));
     }

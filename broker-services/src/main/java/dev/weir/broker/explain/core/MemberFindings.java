@@ -6,8 +6,8 @@ import dev.weir.broker.group.core.GroupSnapshot.Member;
 import dev.weir.broker.group.core.MemberState;
 import dev.weir.broker.group.core.SubscriptionResolver;
 import dev.weir.broker.group.core.VisibleGroup;
+import dev.weir.common.text.DisplayText;
 import dev.weir.metadata.image.TopicImage;
-
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -38,7 +38,7 @@ final class MemberFindings {
                                         names(disconnected)
                                                 + (disconnected.size() == 1 ? " has" : " have")
                                                 + " no connection; "
-                                                + FindingText.partitions(partitions)
+                                                + DisplayText.partitions(partitions)
                                                 + (partitions == 1 ? " is" : " are")
                                                 + " reserved for "
                                                 + describeRemainingTime(facts, disconnected)
@@ -85,7 +85,7 @@ final class MemberFindings {
                         Finding.of(
                                         FindingCode.GROUP_PARTITIONS_REVOKING,
                                         List.of(),
-                                        FindingText.abbreviatedList(revokedPartitions)
+                                        DisplayText.abbreviatedList(revokedPartitions)
                                                 + (revokedPartitions.size() == 1 ? " is" : " are")
                                                 + " being reassigned and will not be consumed until"
                                                 + " "
@@ -123,7 +123,7 @@ final class MemberFindings {
                                 FindingCode.GROUP_TOPICS_MISSING,
                                 List.of(),
                                 "no topic matches "
-                                        + FindingText.abbreviatedList(
+                                        + DisplayText.abbreviatedList(
                                                 missing.stream().map(t -> "\"" + t + "\"").toList())
                                         + ", to which "
                                         + names(subscribers)
@@ -158,7 +158,7 @@ final class MemberFindings {
                                         + " no partitions: "
                                         + facts.group().members().size()
                                         + " members share "
-                                        + FindingText.partitions(facts.group().subscribed().size())
+                                        + DisplayText.partitions(facts.group().subscribed().size())
                                         + ", and each partition has only one consumer")
                         .withAdvice(
                                 "no action is needed, because idle members take over when another"
@@ -172,7 +172,7 @@ final class MemberFindings {
 
     private static String names(List<Member> members) {
         return (members.size() == 1 ? "member " : "members ")
-                + FindingText.abbreviatedList(
+                + DisplayText.abbreviatedList(
                         members.stream().map(member -> name(member.state())).toList());
     }
 
@@ -190,7 +190,7 @@ final class MemberFindings {
 
     private static String describeRemainingTime(GroupFacts facts, List<Member> members) {
         return (members.size() == 1 ? "" : "at most ")
-                + FindingText.duration(maxRemainingMs(facts, members));
+                + DisplayText.duration(maxRemainingMs(facts, members));
     }
 
     private static long maxRemainingMs(GroupFacts facts, List<Member> members) {

@@ -2,10 +2,10 @@
 package dev.weir.broker.explain.core;
 
 import dev.weir.broker.explain.core.Finding.Measure;
+import dev.weir.common.text.DisplayText;
 import dev.weir.replica.core.BlockingTransaction;
 import dev.weir.replica.core.ReplicaDiagnostics;
 import dev.weir.replica.core.TransactionalProducerIds;
-
 import java.util.List;
 import java.util.Optional;
 
@@ -49,7 +49,7 @@ final class OpenTransactionFindings {
                                                 .formatted(
                                                         report.lastStableOffset(),
                                                         owner(transaction),
-                                                        FindingText.duration(transaction.openMs()))
+                                                        DisplayText.duration(transaction.openMs()))
                                         + outlook(transaction))
                         .withMeasure(Measure.OFFSET, report.lastStableOffset())
                         .withMeasure(
@@ -70,7 +70,7 @@ final class OpenTransactionFindings {
                 .withCommand(
                         id.isEmpty()
                                 ? "weir transaction list"
-                                : "weir transaction describe " + FindingText.shellQuote(id));
+                                : "weir transaction describe " + DisplayText.shellQuote(id));
     }
 
     private static String owner(BlockingTransaction transaction) {
@@ -86,7 +86,7 @@ final class OpenTransactionFindings {
         }
         long remainingMs = transaction.timeoutMs().getAsInt() - transaction.openMs();
         return remainingMs > 0
-                ? " and times out in " + FindingText.duration(remainingMs)
+                ? " and times out in " + DisplayText.duration(remainingMs)
                 : " and has timed out; its coordinator has not aborted it yet";
     }
 }

@@ -2,13 +2,13 @@
 package dev.weir.broker.explain.core;
 
 import dev.weir.common.TopicIdPartition;
-import dev.weir.metadata.common.TopicNameValidator;
+import dev.weir.common.text.DisplayText;
+import dev.weir.common.validation.TopicNameValidator;
 import dev.weir.metadata.image.MetadataHistoryEntry;
 import dev.weir.metadata.record.MetadataRecord;
 import dev.weir.metadata.record.PartitionChanged;
 import dev.weir.metadata.record.PartitionState;
 import dev.weir.metadata.record.ReplicasChanged;
-
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -109,19 +109,19 @@ final class PartitionChangeSummary {
         }
         if (!leaderChanged.isEmpty()) {
             return Optional.of(
-                    FindingText.capitalize(FindingText.nodes(leaders))
+                    DisplayText.capitalize(DisplayText.nodes(leaders))
                             + (leaders.size() == 1 ? " now leads " : " now lead ")
                             + partitions(leaderChanged));
         }
         if (!isrShrunk.isEmpty()) {
             return Optional.of(
-                    FindingText.capitalize(FindingText.nodes(removedReplicas))
+                    DisplayText.capitalize(DisplayText.nodes(removedReplicas))
                             + " left the ISR of "
                             + partitions(isrShrunk));
         }
         if (!isrExpanded.isEmpty()) {
             return Optional.of(
-                    FindingText.capitalize(FindingText.nodes(addedReplicas))
+                    DisplayText.capitalize(DisplayText.nodes(addedReplicas))
                             + " joined the ISR of "
                             + partitions(isrExpanded));
         }
@@ -131,6 +131,6 @@ final class PartitionChangeSummary {
     private static String partitions(List<String> names) {
         return names.size() <= 2
                 ? String.join(" and ", names)
-                : FindingText.partitions((int) names.stream().distinct().count());
+                : DisplayText.partitions((int) names.stream().distinct().count());
     }
 }

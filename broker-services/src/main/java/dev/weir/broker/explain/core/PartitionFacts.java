@@ -1,13 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.explain.core;
 
-import dev.weir.metadata.config.ConfigKey;
-import dev.weir.metadata.config.ConfigKeys;
+import dev.weir.common.config.ConfigKey;
+import dev.weir.common.config.ConfigKeys;
 import dev.weir.metadata.config.ConfigResolver;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.TopicImage;
 import dev.weir.metadata.record.PartitionState;
-
 import java.util.List;
 
 /// A snapshot of a partition's metadata and its leader's state, from which [PartitionFindings]

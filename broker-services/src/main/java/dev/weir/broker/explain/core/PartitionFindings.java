@@ -2,13 +2,13 @@
 package dev.weir.broker.explain.core;
 
 import dev.weir.broker.explain.core.Finding.Measure;
-import dev.weir.metadata.config.ConfigKeys;
+import dev.weir.common.config.ConfigKeys;
+import dev.weir.common.text.DisplayText;
 import dev.weir.replica.core.Durability;
 import dev.weir.replica.core.FlushActivity;
 import dev.weir.replica.core.ReplicaDiagnostics;
 import dev.weir.replica.core.ReplicaProgress;
 import dev.weir.replica.core.ReplicaRole;
-
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -114,7 +114,7 @@ public final class PartitionFindings {
         return Finding.of(
                 FindingCode.HEALTHY,
                 List.of(),
-                FindingText.nodes(List.of(state.leader().orElseThrow()))
+                DisplayText.nodes(List.of(state.leader().orElseThrow()))
                         + " is the leader"
                         + replicas
                         + ", and commits are not delayed");
@@ -160,9 +160,9 @@ public final class PartitionFindings {
                         "a disk of the leader, node %d, is a bottleneck: in the last %s, %s slow flushes took %s on average"
                                 .formatted(
                                         leader,
-                                        FindingText.roundedDuration(FlushActivity.WINDOW_MS),
-                                        FindingText.count(flushes.slowCount()),
-                                        FindingText.duration(flushes.slowMeanMs())))
+                                        DisplayText.roundedDuration(FlushActivity.WINDOW_MS),
+                                        DisplayText.count(flushes.slowCount()),
+                                        DisplayText.duration(flushes.slowMeanMs())))
                 .withMeasure(Measure.DURATION_MS, flushes.slowMeanMs())
                 .withAdvice(
                         "compare the output of 'iostat -x' on that node with the volume's IOPS and"
@@ -258,7 +258,7 @@ public final class PartitionFindings {
                                 + leader
                                 + " is a new leader and cannot report the latest offset until it"
                                 + " has committed "
-                                + FindingText.records(epochStart - report.highWatermark())
+                                + DisplayText.records(epochStart - report.highWatermark())
                                 + " from earlier leader epochs")
                 .withMeasure(Measure.OFFSET, epochStart)
                 .withMeasure(Measure.RECORDS, epochStart - report.highWatermark());
@@ -285,7 +285,7 @@ public final class PartitionFindings {
                                         + needed)
                         .withSettings(List.of(minimum))
                         .withMeasure(Measure.REPLICAS_NEEDED, needed);
-        var advice = "bring " + FindingText.someOf(needed - inSync, facts.outOfSync()) + " back";
+        var advice = "bring " + DisplayText.someOf(needed - inSync, facts.outOfSync()) + " back";
         if (needed < replicas || replicas < 3) {
             return finding.withAdvice(advice);
         }
@@ -341,7 +341,7 @@ public final class PartitionFindings {
                                         + " for the disk of the leader, node "
                                         + leader
                                         + ", where a flush has been running for "
-                                        + FindingText.duration(delayMs))
+                                        + DisplayText.duration(delayMs))
                         .withAdvice("check that disk");
         return facts.state().isr().size() == 1
                 ? finding
@@ -372,7 +372,7 @@ public final class PartitionFindings {
                                 + ", "
                                 + cause
                                 + "; the delay is "
-                                + FindingText.duration(delayMs))
+                                + DisplayText.duration(delayMs))
                 .withAdvice(
                         "check the load, disk and network of node "
                                 + node
@@ -382,7 +382,7 @@ public final class PartitionFindings {
 
     private static String describeUncommitted(ReplicaDiagnostics report) {
         long count = report.logEndOffset() - report.highWatermark();
-        return FindingText.records(count)
+        return DisplayText.records(count)
                 + (count == 1 ? " is" : " are")
                 + " appended but not committed, waiting";
     }

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.explain.core;
 
+import dev.weir.common.FeatureLevels;
 import dev.weir.metadata.image.ClusterImage;
-import dev.weir.metadata.record.FeatureLevelSet;
 
 import java.util.List;
 import java.util.Optional;
@@ -42,7 +42,7 @@ public final class PartitionLossFinding {
     /// @param options appended to the command
     public static String acknowledgeAdvice(ClusterImage image, String options) {
         var upgrade =
-                image.featureLevel() < FeatureLevelSet.RECOVERY_LEVEL
+                image.featureLevel() < FeatureLevels.RECOVERY_LEVEL
                         ? "finalize the upgrade and "
                         : "";
         return "then " + upgrade + "run 'weir cluster acknowledge-loss" + options + "'";

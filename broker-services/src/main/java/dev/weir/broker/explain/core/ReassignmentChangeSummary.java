@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.explain.core;
 
+import dev.weir.common.text.DisplayText;
 import dev.weir.metadata.image.MetadataHistoryEntry;
 import dev.weir.metadata.image.TopicImage;
 import dev.weir.metadata.record.PartitionState;
 import dev.weir.metadata.record.ReplicasChanged;
-
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -74,9 +74,9 @@ final class ReassignmentChangeSummary {
                 new ChangeDescription(
                         "The reassignment of "
                                 + (finishedTopics.size() == 1 ? "topic " : "topics ")
-                                + FindingText.abbreviatedList(finishedTopics)
+                                + DisplayText.abbreviatedList(finishedTopics)
                                 + " finished",
-                        leaders.map(each -> FindingText.sentence(each.text())).orElse(""),
+                        leaders.map(each -> DisplayText.sentence(each.text())).orElse(""),
                         finishedTopics,
                         nodes(completed)));
     }
@@ -100,7 +100,7 @@ final class ReassignmentChangeSummary {
         var partitions =
                 changes.size() == 1
                         ? changes.getFirst().name()
-                        : FindingText.partitions(changes.size())
+                        : DisplayText.partitions(changes.size())
                                 + " of "
                                 + (topics.size() == 1
                                         ? topics.getFirst()
@@ -127,7 +127,7 @@ final class ReassignmentChangeSummary {
                         .map(change -> change.name() + " " + change.replicasText())
                         .toList();
         return new ChangeDescription(
-                text, FindingText.abbreviatedList(examples) + ".", topics, nodes(changes));
+                text, DisplayText.abbreviatedList(examples) + ".", topics, nodes(changes));
     }
 
     private static List<String> topics(List<Change> changes) {

@@ -2,9 +2,9 @@
 package dev.weir.broker.explain.core;
 
 import dev.weir.common.TopicIdPartition;
+import dev.weir.common.text.DisplayText;
 import dev.weir.metadata.controller.core.ReassignmentStage;
 import dev.weir.metadata.image.ClusterImage;
-
 import java.util.List;
 import java.util.Optional;
 
@@ -95,7 +95,7 @@ public final class ReassignmentFindings {
                         .filter(node -> !state.isr().contains(node) || !isRunning(image, node))
                         .sorted()
                         .toList();
-        var names = missing.isEmpty() ? "a target node" : FindingText.nodes(missing);
+        var names = missing.isEmpty() ? "a target node" : DisplayText.nodes(missing);
         return new Blocker(
                 missing,
                 "too few target replicas are in sync without " + names,
@@ -119,7 +119,7 @@ public final class ReassignmentFindings {
                         .toList();
         var summary =
                 "the partition is being reassigned to "
-                        + FindingText.nodes(
+                        + DisplayText.nodes(
                                 receiving.isEmpty() ? state.targetReplicas() : receiving)
                         + progress(facts, receiving);
         var blocker = blocker(facts.image(), id, facts.isLeaderCorrupt());
@@ -134,9 +134,9 @@ public final class ReassignmentFindings {
         var condition =
                 switch (ReassignmentStage.of(facts.image(), id)) {
                     case ReassignmentStage.Queued(var nodes) ->
-                            "other partitions to finish copying to " + FindingText.nodes(nodes);
+                            "other partitions to finish copying to " + DisplayText.nodes(nodes);
                     case ReassignmentStage.CatchingUp(var nodes) ->
-                            FindingText.nodes(nodes) + " to catch up";
+                            DisplayText.nodes(nodes) + " to catch up";
                     case ReassignmentStage.Verifying(int node) ->
                             "node " + node + " to verify its records";
                     default -> "the controller to complete it";
@@ -167,9 +167,9 @@ public final class ReassignmentFindings {
             }
         }
         return ", about "
-                + FindingText.bytes(Math.round(copies * leader.sizeBytes()))
+                + DisplayText.bytes(Math.round(copies * leader.sizeBytes()))
                 + " of "
-                + FindingText.bytes(leader.sizeBytes() * receiving.size())
+                + DisplayText.bytes(leader.sizeBytes() * receiving.size())
                 + " copied";
     }
 }

@@ -2,11 +2,11 @@
 package dev.weir.broker.explain.core;
 
 import dev.weir.broker.explain.core.Finding.Measure;
-import dev.weir.metadata.config.ConfigKeys;
+import dev.weir.common.config.ConfigKeys;
+import dev.weir.common.text.DisplayText;
 import dev.weir.replica.core.OffsetInspection;
 import dev.weir.replica.core.ReplicaDiagnostics;
 import dev.weir.replica.core.ReplicaProgress;
-
 import java.util.ArrayList;
 import java.util.List;
 
@@ -86,7 +86,7 @@ public final class RecordFindings {
                 List.of(),
                 offsetText
                         + " is committed and visible to consumers; it was written in a batch of "
-                        + FindingText.records(batch.recordCount())
+                        + DisplayText.records(batch.recordCount())
                         + " in leader epoch "
                         + batch.leaderEpoch());
     }
@@ -154,7 +154,7 @@ public final class RecordFindings {
         }
         return awaitedNodes.isEmpty()
                 ? "it is about to be committed"
-                : "it is waiting for " + FindingText.nodes(awaitedNodes);
+                : "it is waiting for " + DisplayText.nodes(awaitedNodes);
     }
 
     private static boolean isCompacted(PartitionFacts facts) {

@@ -2,9 +2,9 @@
 package dev.weir.broker.explain.core;
 
 import dev.weir.broker.explain.core.Finding.Measure;
+import dev.weir.common.text.DisplayText;
 import dev.weir.replica.core.ReplicaDiagnostics;
 import dev.weir.replica.core.ReplicaProgress;
-
 import java.util.List;
 import java.util.Optional;
 
@@ -187,11 +187,11 @@ final class ReplicaFindings {
                         FindingCode.REPLICA_CATCHING_UP,
                         node,
                         "is catching up: it lacks "
-                                + FindingText.records(missing)
+                                + DisplayText.records(missing)
                                 + ", starting at offset "
                                 + end.getAsLong()
                                 + ", and is "
-                                + FindingText.duration(replica.lagMs())
+                                + DisplayText.duration(replica.lagMs())
                                 + " behind")
                 .withMeasure(Measure.RECORDS, missing)
                 .withMeasure(Measure.OFFSET, end.getAsLong())
@@ -232,7 +232,7 @@ final class ReplicaFindings {
         }
         return finding.withAdvice(
                         "to keep these records and lose those written since, stop "
-                                + FindingText.nodes(facts.state().isr())
+                                + DisplayText.nodes(facts.state().isr())
                                 + ", run an unclean election, and restart the stopped nodes; to"
                                 + " quarantine these records, run the election while the current"
                                 + " leader is up")

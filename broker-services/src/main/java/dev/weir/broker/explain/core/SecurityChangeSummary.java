@@ -1,6 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.explain.core;
 
+import dev.weir.common.security.Acl;
+import dev.weir.common.security.AclPatternType;
+import dev.weir.common.security.AclResourceType;
+import dev.weir.common.security.QuotaEntity;
+import dev.weir.common.security.QuotaKey;
 import dev.weir.metadata.image.MetadataHistoryEntry;
 import dev.weir.metadata.image.SecurityImage;
 import dev.weir.metadata.record.SecurityRecord;
@@ -10,12 +15,6 @@ import dev.weir.metadata.record.SecurityRecord.CredentialRemoved;
 import dev.weir.metadata.record.SecurityRecord.CredentialSet;
 import dev.weir.metadata.record.SecurityRecord.QuotaRemoved;
 import dev.weir.metadata.record.SecurityRecord.QuotaSet;
-import dev.weir.metadata.security.Acl;
-import dev.weir.metadata.security.AclPatternType;
-import dev.weir.metadata.security.AclResourceType;
-import dev.weir.metadata.security.QuotaEntity;
-import dev.weir.metadata.security.QuotaKey;
-
 import java.util.List;
 import java.util.Locale;
 import java.util.stream.Collectors;

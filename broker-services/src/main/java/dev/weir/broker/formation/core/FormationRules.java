@@ -3,9 +3,8 @@ package dev.weir.broker.formation.core;
 
 import dev.weir.broker.formation.core.FormationState.Formed;
 import dev.weir.broker.formation.core.FormationState.Unformed;
-import dev.weir.metadata.common.Endpoint;
+import dev.weir.common.Endpoint;
 import dev.weir.metadata.record.QuorumVoter;
-
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;

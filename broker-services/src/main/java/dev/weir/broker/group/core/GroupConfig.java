@@ -1,11 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.group.core;
 
-import dev.weir.metadata.common.ConfigScope;
-import dev.weir.metadata.config.ConfigKey;
-import dev.weir.metadata.config.GroupConfigKeys;
+import dev.weir.common.config.ConfigKey;
+import dev.weir.common.config.ConfigScope;
+import dev.weir.common.config.GroupConfigKeys;
 import dev.weir.metadata.image.ConfigsImage;
-
 import java.util.Map;
 
 /// The effective session timeout, heartbeat interval and assignment interval of one group, in

@@ -2,12 +2,11 @@
 package dev.weir.broker.group.core;
 
 import dev.weir.broker.group.classic.core.ClassicGroupSettings;
-import dev.weir.metadata.config.ConfigKeys;
+import dev.weir.common.config.ConfigKeys;
+import dev.weir.common.config.GroupConfigKeys;
 import dev.weir.metadata.config.ConfigResolver;
-import dev.weir.metadata.config.GroupConfigKeys;
 import dev.weir.metadata.config.TopicDefaults;
 import dev.weir.metadata.image.ClusterImage;
-
 import java.util.Map;
 
 /// A node's timeouts and limits for consumer groups.

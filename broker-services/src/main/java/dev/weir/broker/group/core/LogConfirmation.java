@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.group.core;
 
+import dev.weir.common.FeatureLevels;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.image.ClusterImage;
-import dev.weir.metadata.record.FeatureLevelSet;
 import dev.weir.metadata.record.PartitionState;
 
 /// Tracks whether a group coordinator can be sure that its partition of `__consumer_offsets` has
@@ -34,7 +34,7 @@ final class LogConfirmation {
         var state = image.topics().partition(partition).orElse(null);
         if (state != null && state.leaderEpoch() == leaderEpoch) {
             boolean hasCommittedSinceReopening =
-                    image.featureLevel() >= FeatureLevelSet.RECOVERY_LEVEL
+                    image.featureLevel() >= FeatureLevels.RECOVERY_LEVEL
                             && lastReplayedEpoch >= state.reopenedEpoch();
             isConfirmed = isConfirmed || hasCommittedSinceReopening || !isAloneWithElr(state);
         }

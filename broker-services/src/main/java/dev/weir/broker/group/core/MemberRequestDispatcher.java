@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.group.core;
 
+import dev.weir.common.FeatureLevels;
 import dev.weir.broker.coordinator.core.CoordinatorTimestamp;
 import dev.weir.broker.group.classic.core.ClassicGroup;
 import dev.weir.broker.group.classic.core.ClassicGroupError;
@@ -8,7 +9,6 @@ import dev.weir.broker.group.classic.core.ClassicRequest;
 import dev.weir.broker.group.classic.core.ClassicRequest.MemberIdentity;
 import dev.weir.broker.group.classic.core.ClassicResponse;
 import dev.weir.metadata.image.ClusterImage;
-import dev.weir.metadata.record.FeatureLevelSet;
 
 import java.util.HashSet;
 import java.util.Optional;
@@ -75,7 +75,7 @@ record MemberRequestDispatcher(
 
     /// An earlier version would assign the partitions of the classic members a second time.
     private boolean supportsMixedGroups() {
-        return image.featureLevel() >= FeatureLevelSet.KAFKA_COMPATIBILITY_LEVEL;
+        return image.featureLevel() >= FeatureLevels.KAFKA_COMPATIBILITY_LEVEL;
     }
 
     /// Handles a request of the classic protocol.

@@ -2,10 +2,9 @@
 package dev.weir.broker.group.core;
 
 import dev.weir.broker.limits.core.BoundedRegex;
-import dev.weir.metadata.common.TopicNameValidator;
+import dev.weir.common.validation.TopicNameValidator;
 import dev.weir.metadata.image.TopicImage;
 import dev.weir.metadata.image.TopicsImage;
-
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.group.core;
 
+import dev.weir.common.FeatureLevels;
 import dev.weir.broker.group.classic.core.ClassicGroup;
 import dev.weir.broker.group.classic.core.ClassicGroupError;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.image.ClusterImage;
-import dev.weir.metadata.record.FeatureLevelSet;
 
 import java.util.ArrayList;
 import java.util.Collection;
@@ -157,7 +157,7 @@ record TransactionalOffsets(
     private boolean isFull(TopicIdPartition partition, long producerId) {
         // An earlier version would read only the first pending offset of a record.
         int limit =
-                image.featureLevel() >= FeatureLevelSet.KAFKA_COMPATIBILITY_LEVEL
+                image.featureLevel() >= FeatureLevels.KAFKA_COMPATIBILITY_LEVEL
                         ? MAX_PER_PARTITION
                         : 1;
         var others =

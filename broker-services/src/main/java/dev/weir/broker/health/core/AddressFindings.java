@@ -1,13 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.health.core;
 
-import dev.weir.broker.explain.core.FindingText;
 import dev.weir.broker.health.core.ClusterFinding.Subject;
 import dev.weir.broker.problem.core.HealthCode;
 import dev.weir.broker.status.core.NodeDiagnostics.Listener;
-import dev.weir.metadata.common.Endpoint;
+import dev.weir.common.Endpoint;
+import dev.weir.common.text.DisplayText;
 import dev.weir.metadata.image.BrokerState;
-
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -53,7 +52,7 @@ final class AddressFindings {
         return ClusterFinding.broken(
                         HealthCode.DUPLICATE_ADDRESS,
                         Subject.cluster(),
-                        FindingText.capitalize(FindingText.nodes(nodes))
+                        DisplayText.capitalize(DisplayText.nodes(nodes))
                                 + " advertise the same address, "
                                 + address,
                         "Requests for one of these nodes can reach another. Give each node its own "
@@ -105,7 +104,7 @@ final class AddressFindings {
                 Subject.node(nodeId),
                 "Node " + nodeId + " cannot reach any other node",
                 "It gets no response from "
-                        + FindingText.abbreviatedList(targets)
+                        + DisplayText.abbreviatedList(targets)
                         + ". Either they are down, or the network of node "
                         + nodeId
                         + " is at fault.");
@@ -122,7 +121,7 @@ final class AddressFindings {
                 HealthCode.NODE_UNREACHABLE,
                 Subject.node(node.nodeId()),
                 "Node %d does not respond to %s at %s"
-                        .formatted(node.nodeId(), FindingText.nodes(observers), address),
+                        .formatted(node.nodeId(), DisplayText.nodes(observers), address),
                 "Replication and forwarded requests need this address. "
                         + (isOnlyLocal
                                 ? "It is a loopback address: set the node's internal.listen.address"

@@ -1,13 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.health.core;
 
-import dev.weir.broker.explain.core.FindingText;
 import dev.weir.broker.explain.core.ReassignmentFindings;
 import dev.weir.broker.problem.core.HealthCode;
 import dev.weir.broker.security.core.Visibility;
 import dev.weir.common.TopicIdPartition;
+import dev.weir.common.text.DisplayText;
 import dev.weir.metadata.image.ClusterImage;
-
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -53,15 +52,15 @@ record BlockedReassignmentFindings(int blocked, List<ClusterFinding> findings) {
                 partitions.size() == 1
                         ? "The reassignment of " + name + " is blocked"
                         : "The reassignments of %s are blocked, %s among them"
-                                .formatted(FindingText.partitions(partitions.size()), name);
+                                .formatted(DisplayText.partitions(partitions.size()), name);
         var finding =
                 ClusterFinding.degraded(
                         HealthCode.REASSIGNMENTS_BLOCKED,
                         ClusterFinding.Subject.topic(topic),
                         title,
-                        FindingText.sentence(blocker.cause())
+                        DisplayText.sentence(blocker.cause())
                                 + " "
-                                + FindingText.sentence(blocker.advice()));
+                                + DisplayText.sentence(blocker.advice()));
         return visibility.topics().test(topic)
                 ? finding.withCommand("weir explain partition " + topic + " " + example.partition())
                 : finding.withheld(title);

@@ -6,14 +6,13 @@ import dev.weir.broker.status.core.ClusterStatus;
 import dev.weir.broker.status.core.LagTrend;
 import dev.weir.broker.status.core.NodeReport;
 import dev.weir.common.TopicIdPartition;
-import dev.weir.metadata.config.ConfigKeys;
+import dev.weir.common.config.ConfigKeys;
 import dev.weir.metadata.config.ConfigResolver;
 import dev.weir.metadata.image.BrokerState;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.TopicImage;
 import dev.weir.metadata.record.BrokerMembership;
 import dev.weir.metadata.record.PartitionState;
-
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;

@@ -1,12 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.health.core;
 
-import dev.weir.broker.explain.core.FindingText;
 import dev.weir.broker.explain.core.ReassignmentFindings;
+import dev.weir.common.text.DisplayText;
 import dev.weir.metadata.image.BrokerState;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.record.BrokerMembership;
-
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -26,7 +25,7 @@ final class ClusterNotices {
             notices.add(
                     new ClusterNotice(
                             ClusterNotice.Code.REASSIGNMENTS_RUNNING,
-                            FindingText.partitions(runningReassignments)
+                            DisplayText.partitions(runningReassignments)
                                     + (runningReassignments == 1 ? " is" : " are")
                                     + " being reassigned",
                             "The original replicas serve clients until the new ones have caught"
@@ -67,7 +66,7 @@ final class ClusterNotices {
                     ClusterNotice.Code.NODE_DECOMMISSIONING,
                     "Node " + node + " is being decommissioned",
                     "It still has replicas of "
-                            + FindingText.partitions(replicas)
+                            + DisplayText.partitions(replicas)
                             + ". Do not switch it off yet.",
                     command);
         }
@@ -77,7 +76,7 @@ final class ClusterNotices {
                 (withoutTarget == 0
                                 ? "The node has no replicas left."
                                 : "No reassignment removes its replicas of "
-                                        + FindingText.partitions(withoutTarget)
+                                        + DisplayText.partitions(withoutTarget)
                                         + ".")
                         + " If the command was interrupted, run '"
                         + command
@@ -103,7 +102,7 @@ final class ClusterNotices {
                         "The configuration of node %d does not list %s"
                                 .formatted(
                                         facts.nodeId(),
-                                        FindingText.nodes(
+                                        DisplayText.nodes(
                                                 nodes.stream().map(BrokerState::nodeId).toList())),
                         "If the listed nodes lose their volumes, they form a second cluster. Add %s to cluster.bootstrap on all nodes. This notice ends at the next restart."
                                 .formatted(addresses),

@@ -1,12 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.health.core;
 
-import dev.weir.broker.explain.core.FindingText;
 import dev.weir.broker.health.core.ClusterFinding.Subject;
 import dev.weir.broker.health.core.ClusterHealth.Status;
 import dev.weir.broker.problem.core.HealthCode;
 import dev.weir.broker.problem.core.Severity;
-
+import dev.weir.common.text.DisplayText;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.EnumSet;
@@ -191,12 +190,12 @@ public final class HealthEvaluator {
             return "Node " + facts.nodeId() + " cannot determine the state of the cluster.";
         }
         if (partitions.leaderless() > 0) {
-            return FindingText.partitions(partitions.leaderless())
+            return DisplayText.partitions(partitions.leaderless())
                     + (partitions.leaderless() == 1 ? " has" : " have")
                     + " no leader and cannot be read or written.";
         }
         if (partitions.underMinIsr() > 0) {
-            return FindingText.partitions(partitions.underMinIsr())
+            return DisplayText.partitions(partitions.underMinIsr())
                     + (partitions.underMinIsr() == 1 ? " rejects" : " reject")
                     + " writes with acks=all.";
         }
@@ -204,7 +203,7 @@ public final class HealthEvaluator {
             return "The cluster is healthy.";
         }
         if (status == Status.UNHEALTHY) {
-            return FindingText.sentence(findings.getFirst().title());
+            return DisplayText.sentence(findings.getFirst().title());
         }
         var service =
                 hasAny(MAY_FAIL_REQUESTS) || !NodeFindings.restarted(facts).isEmpty()
@@ -214,7 +213,7 @@ public final class HealthEvaluator {
         return switch ((int) actionCount) {
             case 0 -> service + "The problems should resolve automatically.";
             case 1 -> service + "One problem requires action.";
-            default -> service + FindingText.count(actionCount) + " problems require action.";
+            default -> service + DisplayText.count(actionCount) + " problems require action.";
         };
     }
 
@@ -223,12 +222,12 @@ public final class HealthEvaluator {
             return "The state of the partitions is unknown, because this node's metadata may be out of date. Of the %d known nodes, %s responded."
                     .formatted(
                             facts.image().brokers().all().size(),
-                            FindingText.nodes(facts.clusterStatus().nodes().keySet()));
+                            DisplayText.nodes(facts.clusterStatus().nodes().keySet()));
         }
         var serving = facts.unfenced();
         long responding = serving.stream().filter(node -> facts.isRunning(node.nodeId())).count();
         var nodes =
-                FindingText.count(responding)
+                DisplayText.count(responding)
                         + (responding == 1 ? " node is serving" : " nodes are serving");
         if (findings.isEmpty()) {
             return nodes
@@ -240,12 +239,12 @@ public final class HealthEvaluator {
         long all = facts.image().topics().partitionCount();
         if (partitions.leaderless() > 0) {
             return "The other "
-                    + FindingText.count(all - partitions.leaderless())
+                    + DisplayText.count(all - partitions.leaderless())
                     + " partitions have a leader.";
         }
         if (partitions.underMinIsr() > 0) {
             return "Every partition has a leader, and the other "
-                    + FindingText.count(all - partitions.underMinIsr())
+                    + DisplayText.count(all - partitions.underMinIsr())
                     + " have enough replicas in sync.";
         }
         return nodes
@@ -253,7 +252,7 @@ public final class HealthEvaluator {
                 + (partitions.withSingleIsr() == 0
                         ? ""
                         : " "
-                                + FindingText.partitions(partitions.withSingleIsr())
+                                + DisplayText.partitions(partitions.withSingleIsr())
                                 + (partitions.withSingleIsr() == 1 ? " has" : " have")
                                 + " only one in-sync replica.");
     }
@@ -261,7 +260,7 @@ public final class HealthEvaluator {
     private String lagDetail() {
         long lagMs = groups.maxLagMs();
         return "no active group is known to be more than "
-                + (lagMs <= 1_000 ? "a second" : FindingText.roundedDuration(lagMs))
+                + (lagMs <= 1_000 ? "a second" : DisplayText.roundedDuration(lagMs))
                 + " behind."
                 + (groups.unknown() == 0
                         ? ""

@@ -1,15 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.health.core;
 
-import dev.weir.broker.explain.core.FindingText;
 import dev.weir.broker.health.core.ClusterFinding.Subject;
 import dev.weir.broker.problem.core.HealthCode;
 import dev.weir.broker.status.core.GroupLag;
 import dev.weir.broker.status.core.GroupLag.PartitionLag;
 import dev.weir.broker.status.core.LagTrend;
 import dev.weir.broker.status.core.NodeReport.GroupReport;
+import dev.weir.common.text.DisplayText;
 import dev.weir.metadata.image.TopicImage;
-
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -160,7 +159,7 @@ record LaggingGroups(List<LaggingGroup> groups, int ignored, int unknown) {
                             ? GROWING_LAG_THRESHOLD_MS
                             : STEADY_LAG_THRESHOLD_MS)) {
                 var finding = isStopped ? withoutMembers(group) : lagging(group);
-                var command = "weir explain group " + FindingText.shellQuote(group.name);
+                var command = "weir explain group " + DisplayText.shellQuote(group.name);
                 findings.add(
                         group.isHidden
                                 ? finding.withheld("A consumer group is lagging")
@@ -176,9 +175,9 @@ record LaggingGroups(List<LaggingGroup> groups, int ignored, int unknown) {
                         Subject.group(group.name),
                         "Group %s has no members and is %s behind in %s"
                                 .formatted(
-                                        group.name, FindingText.duration(group.lagMs), group.topic),
+                                        group.name, DisplayText.duration(group.lagMs), group.topic),
                         "Its lag is "
-                                + FindingText.records(group.records)
+                                + DisplayText.records(group.records)
                                 + " and has grown since it was last active. Start a consumer, or"
                                 + " delete the group if it is no longer needed. After 24 hours"
                                 + " without activity it is no longer reported.")
@@ -192,7 +191,7 @@ record LaggingGroups(List<LaggingGroup> groups, int ignored, int unknown) {
                 "Group "
                         + group.name
                         + " is "
-                        + FindingText.duration(group.lagMs)
+                        + DisplayText.duration(group.lagMs)
                         + " behind in "
                         + group.topic
                         + (group.isGrowing ? ", and its lag is growing" : ""),

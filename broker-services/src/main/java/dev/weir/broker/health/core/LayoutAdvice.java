@@ -1,16 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.health.core;
 
+import dev.weir.common.FeatureLevels;
 import dev.weir.broker.admin.core.RackMap;
 import dev.weir.broker.admin.core.VoterSelection;
-import dev.weir.broker.explain.core.FindingText;
 import dev.weir.broker.health.core.ClusterFinding.Subject;
 import dev.weir.broker.health.core.ClusterNotice.Code;
 import dev.weir.broker.problem.core.HealthCode;
 import dev.weir.broker.status.core.NodeDiagnostics.Voter;
+import dev.weir.common.text.DisplayText;
 import dev.weir.metadata.image.BrokerState;
-import dev.weir.metadata.record.FeatureLevelSet;
-
 import java.util.ArrayList;
 import java.util.List;
 
@@ -79,7 +78,7 @@ final class LayoutAdvice {
                                         ? "that rack"
                                         : voters.size() == 1 ? "that voter" : "either voter");
         // Below this level the command is refused, and raising the level needs a rolling restart.
-        boolean canChange = facts.image().featureLevel() >= FeatureLevelSet.REASSIGNMENT_LEVEL;
+        boolean canChange = facts.image().featureLevel() >= FeatureLevels.REASSIGNMENT_LEVEL;
         if (isTooSmall && canChange) {
             findings.add(
                     ClusterFinding.degraded(
@@ -113,7 +112,7 @@ final class LayoutAdvice {
                         new ClusterNotice(
                                 Code.NODES_WITHOUT_RACK,
                                 (withoutRack.size() == 1 ? "Node " : "Nodes ")
-                                        + FindingText.abbreviatedList(
+                                        + DisplayText.abbreviatedList(
                                                 withoutRack.stream().map(String::valueOf).toList())
                                         + (withoutRack.size() == 1 ? " has" : " have")
                                         + " no rack, unlike the other nodes",

@@ -2,13 +2,12 @@
 package dev.weir.broker.health.core;
 
 import dev.weir.broker.admin.core.UnacknowledgedLosses;
-import dev.weir.broker.explain.core.FindingText;
 import dev.weir.broker.explain.core.PartitionLossFinding;
 import dev.weir.broker.health.core.ClusterFinding.Subject;
 import dev.weir.broker.problem.core.HealthCode;
 import dev.weir.broker.security.core.Visibility;
+import dev.weir.common.text.DisplayText;
 import dev.weir.metadata.image.ClusterImage;
-
 import java.util.ArrayList;
 import java.util.List;
 
@@ -25,7 +24,7 @@ final class LossFindings {
 
     static List<ClusterFinding> of(ClusterImage image, Visibility visibility) {
         var losses = UnacknowledgedLosses.of(image, _ -> true, visibility.topics());
-        var remedy = FindingText.sentence(PartitionLossFinding.acknowledgeAdvice(image, ""));
+        var remedy = DisplayText.sentence(PartitionLossFinding.acknowledgeAdvice(image, ""));
         var findings = new ArrayList<ClusterFinding>();
         if (losses.totalPartitions() > 0) {
             findings.add(partitions(losses, remedy));
@@ -37,7 +36,7 @@ final class LossFindings {
     }
 
     private static ClusterFinding partitions(UnacknowledgedLosses losses, String remedy) {
-        var count = FindingText.partitions(losses.totalPartitions());
+        var count = DisplayText.partitions(losses.totalPartitions());
         var problem = " may have lost acknowledged records";
         var example = losses.partitions().stream().findFirst();
         var name = example.map(loss -> loss.topic() + "-" + loss.id().partition()).orElse("");

@@ -1,11 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.health.core;
 
-import dev.weir.broker.explain.core.FindingText;
 import dev.weir.broker.health.core.ClusterFinding.Subject;
 import dev.weir.broker.problem.core.HealthCode;
+import dev.weir.common.text.DisplayText;
 import dev.weir.metadata.image.BrokerState;
-
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -67,7 +66,7 @@ final class NodeFindings {
         return ClusterFinding.degraded(
                         HealthCode.NODE_DOWN,
                         Subject.node(nodes.getFirst()),
-                        FindingText.capitalize(FindingText.nodes(nodes))
+                        DisplayText.capitalize(DisplayText.nodes(nodes))
                                 + (nodes.size() == 1 ? " has" : " have")
                                 + " restarted and not registered yet",
                         "The metadata still describes the former process. Its partitions fail over"
@@ -89,7 +88,7 @@ final class NodeFindings {
         return ClusterFinding.degraded(
                         HealthCode.NODE_DOWN,
                         Subject.node(nodes.getFirst()),
-                        FindingText.capitalize(FindingText.nodes(nodes))
+                        DisplayText.capitalize(DisplayText.nodes(nodes))
                                 + (nodes.size() == 1 ? " is" : " are")
                                 + " fenced (down or unreachable)",
                         (isCorrelated

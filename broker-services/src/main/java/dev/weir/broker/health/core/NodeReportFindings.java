@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.health.core;
 
-import dev.weir.broker.explain.core.FindingText;
 import dev.weir.broker.health.core.ClusterFinding.Subject;
 import dev.weir.broker.problem.core.HealthCode;
 import dev.weir.broker.problem.core.NodeProblem;
@@ -9,7 +8,7 @@ import dev.weir.broker.status.core.NodeDiagnostics.FailingRequests;
 import dev.weir.broker.status.core.NodeDiagnostics.ReplicaFault;
 import dev.weir.broker.status.core.NodeReport;
 import dev.weir.broker.status.core.NodeReport.Directory;
-
+import dev.weir.common.text.DisplayText;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -62,7 +61,7 @@ final class NodeReportFindings {
                             true,
                             subject,
                             node + ": " + visibleMessage(problem),
-                            FindingText.sentence(problem.remedy()),
+                            DisplayText.sentence(problem.remedy()),
                             "",
                             0));
         }
@@ -85,7 +84,7 @@ final class NodeReportFindings {
                     HealthCode.NODE_STALLED,
                     node
                             + " has been waiting for a disk or a thread for "
-                            + FindingText.duration(diagnostics.oldestWorkMs()),
+                            + DisplayText.duration(diagnostics.oldestWorkMs()),
                     "Requests that depend on it are delayed too. Check the node's disks (dmesg,"
                             + " iostat) and its CPU load.");
         }
@@ -97,7 +96,7 @@ final class NodeReportFindings {
                     HealthCode.METADATA_STALE,
                     node
                             + " has not applied a metadata change for "
-                            + FindingText.duration(diagnostics.metadataLagMs()),
+                            + DisplayText.duration(diagnostics.metadataLagMs()),
                     "It may not know which partitions it leads. Check its connection to the"
                             + " controller, its disks and its log.");
         }
@@ -111,7 +110,7 @@ final class NodeReportFindings {
                     HealthCode.REQUESTS_FAILING,
                     node
                             + " keeps rejecting client requests: "
-                            + FindingText.abbreviatedList(reasons),
+                            + DisplayText.abbreviatedList(reasons),
                     "If no other finding explains it, see the node's log and"
                             + " docs/reference/errors.md.");
         }
@@ -203,7 +202,7 @@ final class NodeReportFindings {
                                     node
                                             + " has an unreliable clock and has suspended"
                                             + " time-based retention",
-                                    FindingText.sentence(warning)
+                                    DisplayText.sentence(warning)
                                             + " Synchronize the clocks, for example with NTP.")
                             .withCommand("weir cluster describe"));
         }
@@ -221,7 +220,7 @@ final class NodeReportFindings {
         var replicas =
                 fault.count() == 1
                         ? name
-                        : FindingText.partitions(fault.count()) + ", such as " + name;
+                        : DisplayText.partitions(fault.count()) + ", such as " + name;
         var command =
                 facts.visibility().topics().test(topicName)
                         ? "weir explain partition " + topicName + " " + fault.example().partition()
@@ -242,7 +241,7 @@ final class NodeReportFindings {
                                             .formatted(
                                                     node,
                                                     example,
-                                                    FindingText.duration(fault.durationMs())),
+                                                    DisplayText.duration(fault.durationMs())),
                                     "Writes with acks=all wait, and consumers get no new records. A"
                                             + " replica's disk or network is slow or has failed."));
             case OFFLINE ->

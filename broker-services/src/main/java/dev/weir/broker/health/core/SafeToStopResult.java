@@ -1,10 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.health.core;
 
-import dev.weir.broker.explain.core.FindingText;
 import dev.weir.broker.security.core.Visibility;
+import dev.weir.common.text.DisplayText;
 import dev.weir.metadata.record.PartitionState;
-
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -96,14 +95,14 @@ public record SafeToStopResult(boolean safeToStop, String reason) {
         }
         if (soleReplicas > 0) {
             caveats.add(
-                    FindingText.partitions(soleReplicas)
+                    DisplayText.partitions(soleReplicas)
                             + (soleReplicas == 1 ? " has its" : " have their")
                             + " only replica on this node");
         }
         if (incoming > 0) {
             caveats.add(
                     "the reassignment of "
-                            + FindingText.partitions(incoming)
+                            + DisplayText.partitions(incoming)
                             + " to this node pauses until it returns");
         }
         return String.join("; ", caveats);
@@ -120,11 +119,11 @@ public record SafeToStopResult(boolean safeToStop, String reason) {
         List<Integer> live = missing.stream().filter(id -> !facts.isFenced(id)).toList();
         return live.isEmpty()
                 ? " while "
-                        + FindingText.nodes(missing)
+                        + DisplayText.nodes(missing)
                         + (missing.size() == 1 ? " is" : " are")
                         + " fenced"
                 : " until "
-                        + FindingText.nodes(live)
+                        + DisplayText.nodes(live)
                         + (live.size() == 1 ? " has" : " have")
                         + " caught up";
     }

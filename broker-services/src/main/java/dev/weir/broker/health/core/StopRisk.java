@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.health.core;
 
-import dev.weir.broker.explain.core.FindingText;
+import dev.weir.common.text.DisplayText;
 import dev.weir.metadata.config.TopicReplicationConfig;
-
 import java.util.ArrayList;
 import java.util.TreeMap;
 
@@ -52,7 +51,7 @@ public record StopRisk(int partitions, boolean losesQuorum) {
     public String describe() {
         var parts = new ArrayList<String>();
         if (partitions > 0) {
-            parts.add("writes to up to " + FindingText.partitions(partitions));
+            parts.add("writes to up to " + DisplayText.partitions(partitions));
         }
         if (losesQuorum) {
             parts.add("the metadata quorum");

@@ -1,14 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.health.core;
 
+import dev.weir.common.FeatureLevels;
 import dev.weir.broker.admin.core.RackMap;
-import dev.weir.broker.explain.core.FindingText;
 import dev.weir.broker.health.core.ClusterNotice.Code;
-import dev.weir.metadata.common.TopicNameValidator;
+import dev.weir.common.text.DisplayText;
+import dev.weir.common.validation.TopicNameValidator;
 import dev.weir.metadata.image.BrokerState;
 import dev.weir.metadata.image.TopicImage;
-import dev.weir.metadata.record.FeatureLevelSet;
-
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
@@ -102,7 +101,7 @@ final class TopicLayoutNotices {
     private List<ClusterNotice> notices() {
         var notices = new ArrayList<ClusterNotice>();
         var upgradeHint =
-                facts.image().featureLevel() < FeatureLevelSet.REASSIGNMENT_LEVEL
+                facts.image().featureLevel() < FeatureLevels.REASSIGNMENT_LEVEL
                         ? " Finalize the upgrade before you add or move replicas."
                         : "";
         var names = visible(singleReplica);
@@ -154,7 +153,7 @@ final class TopicLayoutNotices {
 
     private static String topicsHave(List<String> names) {
         return (names.size() == 1 ? "Topic " : "Topics ")
-                + FindingText.abbreviatedList(names)
+                + DisplayText.abbreviatedList(names)
                 + (names.size() == 1 ? " has" : " have");
     }
 }

@@ -1,22 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.health.core;
 
-import dev.weir.broker.explain.core.FindingText;
 import dev.weir.broker.explain.core.LeaderReport;
 import dev.weir.broker.explain.core.LeaderlessFindings;
 import dev.weir.broker.explain.core.PartitionFacts;
 import dev.weir.broker.health.core.ClusterFinding.Subject;
 import dev.weir.broker.problem.core.HealthCode;
 import dev.weir.broker.security.core.Visibility;
+import dev.weir.common.text.DisplayText;
 import dev.weir.metadata.image.TopicImage;
 import dev.weir.metadata.record.PartitionState;
-
-import org.jspecify.annotations.Nullable;
-
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /// Checks cluster health for partitions that are offline, below `min.insync.replicas` or
 /// under-replicated. Each category is reported as one finding, because it may contain thousands of
@@ -55,7 +53,7 @@ record UnhealthyPartitionFindings(
         String subject(String singular, String plural) {
             return size == 1
                     ? (names.isEmpty() ? "1 partition" : names.getFirst()) + " " + singular
-                    : FindingText.partitions(size) + " " + plural;
+                    : DisplayText.partitions(size) + " " + plural;
         }
 
         /// Returns a suffix with examples, such as `, orders-0 and orders-3 among them`.
@@ -142,9 +140,9 @@ record UnhealthyPartitionFindings(
                 HealthCode.PARTITIONS_OFFLINE,
                 Subject.topic(example.topic().name()),
                 category.subject("has no leader", "have no leader") + category.examples(),
-                FindingText.sentence(finding.cause())
+                DisplayText.sentence(finding.cause())
                         + " "
-                        + FindingText.sentence(finding.advice())
+                        + DisplayText.sentence(finding.advice())
                         + (mayNeedSalvages
                                 ? " If files or a journal were lost, 'weir topic salvage --all'"
                                         + " covers all of these partitions."
@@ -194,8 +192,8 @@ record UnhealthyPartitionFindings(
                         HealthCode.PARTITIONS_UNDER_REPLICATED,
                         Subject.topic(example.topic().name()),
                         title,
-                        FindingText.sentence(
-                                FindingText.nodes(lagging)
+                        DisplayText.sentence(
+                                DisplayText.nodes(lagging)
                                         + (lagging.size() == 1
                                                 ? " is catching up"
                                                 : " are catching up")))

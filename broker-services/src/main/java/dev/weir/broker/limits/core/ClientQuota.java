@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.limits.core;
 
-import dev.weir.metadata.security.QuotaEntity;
-import dev.weir.metadata.security.QuotaKey;
-
+import dev.weir.common.security.QuotaEntity;
+import dev.weir.common.security.QuotaKey;
 import org.jspecify.annotations.Nullable;
 
 /// The quota that applies to a client.

@@ -1,12 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.reassignment.core;
 
-import dev.weir.broker.explain.core.FindingText;
 import dev.weir.common.TopicIdPartition;
-import dev.weir.metadata.config.ConfigKeys;
+import dev.weir.common.config.ConfigKeys;
+import dev.weir.common.text.DisplayText;
 import dev.weir.metadata.config.ReassignmentConfig;
 import dev.weir.metadata.record.PartitionState;
-
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -176,10 +175,10 @@ final class DiskProjection {
             return "node %d would receive %s in %s, which has %s free and must keep %s; free disk space, add a node, or lower %s"
                     .formatted(
                             nodeId,
-                            FindingText.bytes(incomingBytes + rejectedBytes),
+                            DisplayText.bytes(incomingBytes + rejectedBytes),
                             reported.path(),
-                            FindingText.bytes(reported.freeBytes()),
-                            FindingText.bytes(minFreeBytes),
+                            DisplayText.bytes(reported.freeBytes()),
+                            DisplayText.bytes(minFreeBytes),
                             ConfigKeys.REPLICA_REASSIGNMENT_MIN_FREE_BYTES.name());
         }
     }

@@ -3,10 +3,9 @@ package dev.weir.broker.reassignment.core;
 
 import dev.weir.broker.reassignment.core.PlacementPlan.PartitionChange;
 import dev.weir.common.TopicIdPartition;
-import dev.weir.metadata.config.ConfigKeys;
+import dev.weir.common.config.ConfigKeys;
 import dev.weir.metadata.config.TopicReplicationConfig;
 import dev.weir.metadata.record.PartitionState;
-
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;

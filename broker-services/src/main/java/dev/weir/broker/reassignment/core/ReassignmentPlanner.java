@@ -2,11 +2,10 @@
 package dev.weir.broker.reassignment.core;
 
 import dev.weir.common.TopicIdPartition;
-import dev.weir.metadata.common.TopicNameValidator;
+import dev.weir.common.validation.TopicNameValidator;
 import dev.weir.metadata.controller.core.ReassignmentValidator;
 import dev.weir.metadata.image.BrokerState;
 import dev.weir.metadata.record.PartitionState;
-
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;

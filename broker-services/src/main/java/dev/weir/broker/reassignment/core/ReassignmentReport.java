@@ -1,11 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.reassignment.core;
 
-import dev.weir.broker.explain.core.FindingText;
 import dev.weir.common.TopicIdPartition;
+import dev.weir.common.text.DisplayText;
 import dev.weir.metadata.controller.core.ReassignmentStage;
 import dev.weir.metadata.record.PartitionState;
-
 import java.util.Comparator;
 import java.util.List;
 import java.util.OptionalLong;
@@ -128,7 +127,7 @@ public record ReassignmentReport(List<Entry> partitions, OptionalLong remainingM
         return switch (stage) {
             case ReassignmentStage.Queued(var nodes) ->
                     new Condition(
-                            State.QUEUED, "earlier reassignments to " + FindingText.nodes(nodes));
+                            State.QUEUED, "earlier reassignments to " + DisplayText.nodes(nodes));
             case ReassignmentStage.NoLeader() ->
                     new Condition(State.BLOCKED, describeMissingLeader(usage, state));
             case ReassignmentStage.TargetUnavailable(int nodeId) ->
@@ -175,7 +174,7 @@ public record ReassignmentReport(List<Entry> partitions, OptionalLong remainingM
                                                 .isPresent())
                         .toList();
         if (full.isEmpty()) {
-            return new Condition(State.COPYING, FindingText.nodes(nodes) + " to catch up");
+            return new Condition(State.COPYING, DisplayText.nodes(nodes) + " to catch up");
         }
         // The controller counts a full replica that stays only if it is in the ELR.
         var state = usage.state(id);
@@ -187,9 +186,9 @@ public record ReassignmentReport(List<Entry> partitions, OptionalLong remainingM
                 eligible.isEmpty() || !state.originalReplicas().containsAll(nodes)
                         ? ""
                         : ", or a target that keeps the complete copy on "
-                                + FindingText.nodes(eligible);
+                                + DisplayText.nodes(eligible);
         return new Condition(
-                State.BLOCKED, "free disk space on " + FindingText.nodes(full) + alternative);
+                State.BLOCKED, "free disk space on " + DisplayText.nodes(full) + alternative);
     }
 
     private static boolean isCorrupt(ClusterUsage usage, TopicIdPartition id, int nodeId) {

@@ -1,10 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.reassignment.core;
 
-import dev.weir.broker.explain.core.FindingText;
 import dev.weir.broker.security.core.Visibility;
 import dev.weir.common.TopicIdPartition;
-
+import dev.weir.common.text.DisplayText;
 import java.util.Collection;
 
 /// Formats partitions and unavailable nodes for the messages about reassignments. Stateless.
@@ -21,11 +20,11 @@ final class ReassignmentText {
                         .map(id -> usage.topicName(id) + "-" + id.partition())
                         .toList();
         int hidden = ids.size() - names.size();
-        var listed = FindingText.abbreviatedList(names);
+        var listed = DisplayText.abbreviatedList(names);
         var counted =
                 hidden == 1
                         ? Visibility.HIDDEN_PARTITION
-                        : FindingText.count(hidden) + " hidden partitions";
+                        : DisplayText.count(hidden) + " hidden partitions";
         return hidden == 0 ? listed : names.isEmpty() ? counted : listed + " (and " + counted + ")";
     }
 
@@ -45,7 +44,7 @@ final class ReassignmentText {
             var downForMs = usage.downForMs().get(nodeId);
             return downForMs == null
                     ? "is down"
-                    : "has been down for " + FindingText.roundedDuration(downForMs);
+                    : "has been down for " + DisplayText.roundedDuration(downForMs);
         }
         if (broker.isShuttingDown()) {
             return "is shutting down";

@@ -2,12 +2,11 @@
 package dev.weir.broker.security.authn;
 
 import dev.weir.broker.metadata.MetadataSource;
+import dev.weir.common.security.ScramAlgorithm;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.ImageDelta;
 import dev.weir.metadata.image.SecurityImage;
-import dev.weir.metadata.security.ScramAlgorithm;
 import dev.weir.metadata.watch.ImageListener;
-
 import org.apache.kafka.common.security.scram.ScramCredential;
 import org.jspecify.annotations.Nullable;
 

@@ -4,13 +4,7 @@ package dev.weir.broker.security.authn;
 import dev.weir.broker.security.Principal;
 import dev.weir.broker.security.authn.LoginResult.Login;
 import dev.weir.broker.security.authn.LoginResult.Rejected;
-import dev.weir.metadata.security.ScramVerifier;
-
-import org.apache.kafka.common.security.scram.ScramCredential;
-import org.apache.kafka.common.security.scram.internals.ScramFormatter;
-import org.apache.kafka.common.security.scram.internals.ScramMechanism;
-import org.jspecify.annotations.Nullable;
-
+import dev.weir.common.security.ScramVerifier;
 import java.math.BigInteger;
 import java.nio.charset.StandardCharsets;
 import java.security.InvalidKeyException;
@@ -19,6 +13,10 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.UUID;
 import java.util.stream.IntStream;
+import org.apache.kafka.common.security.scram.ScramCredential;
+import org.apache.kafka.common.security.scram.internals.ScramFormatter;
+import org.apache.kafka.common.security.scram.internals.ScramMechanism;
+import org.jspecify.annotations.Nullable;
 
 /// Checks passwords against the users' SCRAM verifiers in the metadata.
 ///

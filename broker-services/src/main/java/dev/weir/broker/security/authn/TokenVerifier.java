@@ -16,13 +16,11 @@ import com.nimbusds.jwt.proc.BadJWTException;
 import com.nimbusds.jwt.proc.DefaultJWTClaimsVerifier;
 import com.nimbusds.jwt.proc.DefaultJWTProcessor;
 import com.nimbusds.jwt.proc.ExpiredJWTException;
-
 import dev.weir.broker.security.Principal;
 import dev.weir.broker.security.authn.LoginResult.Login;
 import dev.weir.broker.security.authn.LoginResult.Rejected;
-import dev.weir.metadata.security.SecurityValidator;
+import dev.weir.common.security.SecurityValidator;
 import dev.weir.time.Scheduler;
-
 import java.text.ParseException;
 import java.util.HashSet;
 import java.util.Set;

@@ -1,21 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.security.core;
 
-import dev.weir.metadata.common.TopicNameValidator;
-import dev.weir.metadata.security.Acl;
-import dev.weir.metadata.security.AclOperation;
-import dev.weir.metadata.security.AclPatternType;
-import dev.weir.metadata.security.AclPermission;
-import dev.weir.metadata.security.AclResourceType;
-
-import org.jspecify.annotations.Nullable;
-
+import dev.weir.common.security.Acl;
+import dev.weir.common.security.AclOperation;
+import dev.weir.common.security.AclPatternType;
+import dev.weir.common.security.AclPermission;
+import dev.weir.common.security.AclResourceType;
+import dev.weir.common.validation.TopicNameValidator;
 import java.util.Comparator;
 import java.util.List;
 import java.util.NavigableSet;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /// Decides by Kafka's rules what one user may do from one host: an operation needs an ACL that
 /// allows it and none that denies it.

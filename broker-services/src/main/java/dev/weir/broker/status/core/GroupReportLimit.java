@@ -2,9 +2,8 @@
 package dev.weir.broker.status.core;
 
 import dev.weir.broker.status.core.NodeReport.GroupReport;
-import dev.weir.metadata.common.TopicNameValidator;
+import dev.weir.common.validation.TopicNameValidator;
 import dev.weir.metadata.image.ClusterImage;
-
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;

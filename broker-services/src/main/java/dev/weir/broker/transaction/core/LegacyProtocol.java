@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.transaction.core;
 
+import dev.weir.common.FeatureLevels;
 import dev.weir.broker.transaction.core.TransactionState.LastEnd;
 import dev.weir.broker.transaction.core.TransactionState.Phase;
-import dev.weir.metadata.record.FeatureLevelSet;
 import dev.weir.replica.core.TransactionMessage;
 import dev.weir.replica.core.TransactionRejection;
 
@@ -74,7 +74,7 @@ final class LegacyProtocol implements TransactionProtocol {
         delayedRequests.onRequest(add.connection());
         // A coordinator of an earlier version would leave a participant retired when it is added.
         if (state().phase() == Phase.UNUSED
-                && context.image().featureLevel() >= FeatureLevelSet.KAFKA_COMPATIBILITY_LEVEL) {
+                && context.image().featureLevel() >= FeatureLevels.KAFKA_COMPATIBILITY_LEVEL) {
             participants.retireUnacknowledged(state());
         }
         add.participants().forEach(participants::add);

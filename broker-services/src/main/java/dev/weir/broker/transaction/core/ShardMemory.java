@@ -7,9 +7,8 @@ import dev.weir.broker.coordinator.core.ShardMemoryLimit;
 import dev.weir.common.FairShare;
 import dev.weir.common.ResourceOwner;
 import dev.weir.common.ResourceUsage;
-import dev.weir.metadata.common.TopicNameValidator;
+import dev.weir.common.validation.TopicNameValidator;
 import dev.weir.metadata.image.ClusterImage;
-
 import java.util.Optional;
 import java.util.function.Predicate;
 import java.util.stream.Stream;

@@ -4,7 +4,7 @@ package dev.weir.broker.explain.core;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.broker.security.core.Visibility;
-import dev.weir.metadata.common.ConfigScope;
+import dev.weir.common.config.ConfigScope;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.MetadataHistoryEntry;
 import dev.weir.metadata.record.ConfigSet;
@@ -15,14 +15,12 @@ import dev.weir.metadata.record.PartitionChanged;
 import dev.weir.metadata.record.PartitionCreated;
 import dev.weir.metadata.record.TopicCreated;
 import dev.weir.metadata.record.TopicDeleted;
-
-import org.junit.jupiter.api.Test;
-
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.UUID;
+import org.junit.jupiter.api.Test;
 
 /// Tests the text that [ChangeDescription] produces for entries of the metadata history.
 class ChangeDescriptionTest {

@@ -2,7 +2,6 @@
 package dev.weir.broker.explain.core;
 
 import static dev.weir.broker.group.core.GroupFixture.partition;
-
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.broker.explain.core.Finding.Measure;
@@ -11,15 +10,14 @@ import dev.weir.broker.group.core.GroupFixture;
 import dev.weir.broker.group.core.TransactionFixture;
 import dev.weir.broker.security.core.Visibility;
 import dev.weir.common.TopicIdPartition;
+import dev.weir.common.text.DisplayText;
 import dev.weir.metadata.config.ConfigResolver.Source;
 import dev.weir.replica.core.LogBounds;
-
-import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Test;
-
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
 
 /// Tests the findings of `weir explain group`, using group snapshots from a real coordinator state
 /// machine.
@@ -234,8 +232,8 @@ class GroupFindingsTest {
 
     @Test
     void quotesNamesForTheShell() {
-        assertThat(FindingText.shellQuote("billing-2")).isEqualTo("billing-2");
-        assertThat(FindingText.shellQuote("a; rm 'b'")).isEqualTo("'a; rm '\\''b'\\'''");
+        assertThat(DisplayText.shellQuote("billing-2")).isEqualTo("billing-2");
+        assertThat(DisplayText.shellQuote("a; rm 'b'")).isEqualTo("'a; rm '\\''b'\\'''");
     }
 
     @Test

@@ -2,8 +2,8 @@
 package dev.weir.broker.explain.core;
 
 import dev.weir.common.DeletionBoundary;
-import dev.weir.metadata.common.ConfigScope;
-import dev.weir.metadata.common.Endpoint;
+import dev.weir.common.Endpoint;
+import dev.weir.common.config.ConfigScope;
 import dev.weir.metadata.config.ConfigResolver;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.record.BrokerFenced;
@@ -24,7 +24,6 @@ import dev.weir.replica.core.FlushActivity;
 import dev.weir.replica.core.ReplicaDiagnostics;
 import dev.weir.replica.core.ReplicaProgress;
 import dev.weir.replica.core.ReplicaRole;
-
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

@@ -5,10 +5,10 @@ import dev.weir.broker.coordinator.core.CoordinatorShard;
 import dev.weir.broker.coordinator.core.CoordinatorTimestamp;
 import dev.weir.broker.coordinator.core.DiskReserveShare;
 import dev.weir.broker.group.classic.core.ClassicRequest;
+import dev.weir.common.Endpoint;
 import dev.weir.common.ResourceOwner;
 import dev.weir.common.TopicIdPartition;
-import dev.weir.metadata.common.ConfigScope;
-import dev.weir.metadata.common.Endpoint;
+import dev.weir.common.config.ConfigScope;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.record.BrokerFenced;
 import dev.weir.metadata.record.BrokerRegistered;
@@ -21,9 +21,6 @@ import dev.weir.metadata.record.PartitionCreated;
 import dev.weir.metadata.record.PartitionState;
 import dev.weir.metadata.record.TopicCreated;
 import dev.weir.metadata.record.TopicDeleted;
-
-import org.jspecify.annotations.Nullable;
-
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashSet;
@@ -36,6 +33,7 @@ import java.util.TreeSet;
 import java.util.UUID;
 import java.util.function.LongFunction;
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /// Drives a [GroupCoordinatorShard] with a manual clock and an in-memory log. Records are committed
 /// immediately, or by [#commitLog] if `isLogSlow` is set.

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.group.core;
 
+import dev.weir.common.FeatureLevels;
 import static dev.weir.broker.group.core.DelayedRequests.MAX_DELAY_MS;
 import static dev.weir.broker.group.core.GroupFixture.GROUP;
 import static dev.weir.broker.group.core.GroupFixture.partition;
@@ -17,7 +18,6 @@ import dev.weir.broker.group.classic.core.ClassicRequest.MemberIdentity;
 import dev.weir.broker.group.classic.core.OpaqueBytes;
 import dev.weir.common.ResourceOwner;
 import dev.weir.common.TopicIdPartition;
-import dev.weir.metadata.record.FeatureLevelSet;
 import dev.weir.metadata.record.PartitionCreated;
 import dev.weir.metadata.record.PartitionState;
 import dev.weir.metadata.record.TopicCreated;
@@ -643,7 +643,7 @@ class GroupTransactionsTest {
     @ValueSource(booleans = {false, true})
     void offsetThatWasSentLastWinsAmongOverlappingTransactions(boolean hasMember) {
         record Sent(int step, long offset) {}
-        groups.setFeatureLevel(FeatureLevelSet.KAFKA_COMPATIBILITY_LEVEL);
+        groups.setFeatureLevel(FeatureLevels.KAFKA_COMPATIBILITY_LEVEL);
         groups.setOffset(T0, 0);
         var member = hasMember ? joinClassic("c1") : NO_MEMBER;
         var pool = List.of(producer, other, new TransactionFixture(groups, 3));
@@ -689,7 +689,7 @@ class GroupTransactionsTest {
 
     @Test
     void transactionBeyondTheLimitOfAPartitionWaitsAndAllMemoryIsReleased() {
-        groups.setFeatureLevel(FeatureLevelSet.KAFKA_COMPATIBILITY_LEVEL);
+        groups.setFeatureLevel(FeatureLevels.KAFKA_COMPATIBILITY_LEVEL);
         var memory = new GroupMemoryBudget(Long.MAX_VALUE);
         useBudget(memory);
         groups.setOffset(T0, 1);
@@ -714,7 +714,7 @@ class GroupTransactionsTest {
 
     @Test
     void secondTransactionWaitsForTheFirstUntilAnUpgradeIsFinalized() {
-        groups.setFeatureLevel(FeatureLevelSet.KAFKA_COMPATIBILITY_LEVEL - 1);
+        groups.setFeatureLevel(FeatureLevels.KAFKA_COMPATIBILITY_LEVEL - 1);
         producer.send(NO_MEMBER, T0, 5);
         var outcome = producer.decide(true);
 

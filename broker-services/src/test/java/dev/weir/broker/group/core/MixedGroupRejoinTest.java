@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.group.core;
 
+import dev.weir.common.FeatureLevels;
 import static dev.weir.broker.group.core.GroupFixture.partition;
 import static dev.weir.broker.group.core.KafkaMemberFixture.Protocol.CONSUMER;
 import static dev.weir.broker.group.core.KafkaMemberFixture.Protocol.EAGER;
@@ -14,7 +15,6 @@ import dev.weir.broker.group.classic.core.ClassicProtocol;
 import dev.weir.broker.group.classic.core.ClassicRequest;
 import dev.weir.broker.group.classic.core.OpaqueBytes;
 import dev.weir.broker.group.core.KafkaMemberFixture.Protocol;
-import dev.weir.metadata.record.FeatureLevelSet;
 
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -37,7 +37,7 @@ class MixedGroupRejoinTest {
 
     @BeforeEach
     void createTopic() {
-        groups.setFeatureLevel(FeatureLevelSet.KAFKA_COMPATIBILITY_LEVEL);
+        groups.setFeatureLevel(FeatureLevels.KAFKA_COMPATIBILITY_LEVEL);
         groups.createTopic("t", PARTITIONS);
     }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.group.core;
 
+import dev.weir.common.FeatureLevels;
 import static dev.weir.broker.group.core.GroupFixture.partition;
 import static dev.weir.broker.group.core.KafkaMemberFixture.Protocol.CONSUMER;
 import static dev.weir.broker.group.core.KafkaMemberFixture.Protocol.COOPERATIVE;
@@ -15,7 +16,6 @@ import dev.weir.broker.group.classic.core.ClassicResponse;
 import dev.weir.broker.group.core.KafkaMemberFixture.Protocol;
 import dev.weir.common.ResourceOwner;
 import dev.weir.common.TopicIdPartition;
-import dev.weir.metadata.record.FeatureLevelSet;
 
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -42,7 +42,7 @@ class MixedGroupTest {
 
     @BeforeEach
     void createTopics() {
-        createTopics(FeatureLevelSet.KAFKA_COMPATIBILITY_LEVEL);
+        createTopics(FeatureLevels.KAFKA_COMPATIBILITY_LEVEL);
     }
 
     private void createTopics(int featureLevel) {

@@ -21,8 +21,8 @@ import dev.weir.broker.status.core.NodeReport.GroupReport;
 import dev.weir.broker.status.core.NodeReport.LedPartition;
 import dev.weir.broker.status.core.NodeReport.ProcessInfo;
 import dev.weir.common.DeletionBoundary;
+import dev.weir.common.Endpoint;
 import dev.weir.common.TopicIdPartition;
-import dev.weir.metadata.common.Endpoint;
 import dev.weir.metadata.config.ConfigResolver;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.record.BrokerMembership;
@@ -35,7 +35,6 @@ import dev.weir.metadata.record.MetadataRecord;
 import dev.weir.metadata.record.PartitionCreated;
 import dev.weir.metadata.record.PartitionState;
 import dev.weir.metadata.record.TopicCreated;
-
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.health.core;
 
+import dev.weir.common.FeatureLevels;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.broker.health.core.ClusterHealth.Status;
@@ -25,7 +26,7 @@ class FaultToleranceTest {
     FaultToleranceTest() {
         cluster.extraRecords.add(
                 new FeatureLevelSet(
-                        FeatureLevelSet.WEIR_VERSION, FeatureLevelSet.REASSIGNMENT_LEVEL));
+                        FeatureLevelSet.WEIR_VERSION, FeatureLevels.REASSIGNMENT_LEVEL));
     }
 
     private ClusterHealth health() {

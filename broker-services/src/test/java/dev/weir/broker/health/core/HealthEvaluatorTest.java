@@ -12,13 +12,11 @@ import dev.weir.broker.status.core.NodeDiagnostics.Listener;
 import dev.weir.broker.status.core.NodeDiagnostics.ReplicaFault;
 import dev.weir.broker.status.core.NodeDiagnostics.ReplicaFault.Kind;
 import dev.weir.broker.status.core.NodeDiagnostics.UnreachablePeer;
-import dev.weir.metadata.common.Endpoint;
-
-import org.junit.jupiter.api.Test;
-
+import dev.weir.common.Endpoint;
 import java.util.List;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
+import org.junit.jupiter.api.Test;
 
 /// Tests the status, findings and [SafeToStopResult] that result from each kind of fault. Each test
 /// introduces faults into a healthy [ClusterFactsBuilder].

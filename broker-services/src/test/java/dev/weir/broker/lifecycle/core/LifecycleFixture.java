@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.lifecycle.core;
 
-import dev.weir.metadata.common.Endpoint;
+import dev.weir.common.FeatureLevels;
+import dev.weir.common.Endpoint;
 import dev.weir.metadata.controller.core.CommandOutcome;
 import dev.weir.metadata.controller.core.CommandRejection;
 import dev.weir.metadata.controller.core.CommandResult;
@@ -11,13 +12,11 @@ import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.record.BrokerRegistered;
 import dev.weir.metadata.record.BrokerRegistration;
 import dev.weir.metadata.record.BrokerUnfenced;
-import dev.weir.metadata.record.FeatureLevelSet;
 import dev.weir.metadata.record.MetadataBatch;
 import dev.weir.metadata.record.MetadataRecord;
 import dev.weir.metadata.record.PartitionCreated;
 import dev.weir.metadata.record.PartitionState;
 import dev.weir.metadata.record.TopicCreated;
-
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -56,7 +55,7 @@ final class LifecycleFixture {
                 Optional.empty(),
                 List.of(DIRECTORY),
                 1,
-                FeatureLevelSet.MAX_WEIR_VERSION_LEVEL,
+                FeatureLevels.MAX_WEIR_VERSION_LEVEL,
                 true,
                 List.of(),
                 List.of(),

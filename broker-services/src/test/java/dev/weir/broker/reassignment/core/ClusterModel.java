@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.reassignment.core;
 
+import dev.weir.common.FeatureLevels;
 import dev.weir.broker.security.core.Visibility;
+import dev.weir.common.Endpoint;
 import dev.weir.common.TopicIdPartition;
-import dev.weir.metadata.common.ConfigScope;
-import dev.weir.metadata.common.Endpoint;
+import dev.weir.common.config.ConfigScope;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.record.BrokerFenced;
 import dev.weir.metadata.record.BrokerMembership;
@@ -19,7 +20,6 @@ import dev.weir.metadata.record.PartitionCreated;
 import dev.weir.metadata.record.PartitionState;
 import dev.weir.metadata.record.ReplicasChanged;
 import dev.weir.metadata.record.TopicCreated;
-
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
@@ -44,7 +44,7 @@ final class ClusterModel {
                     List.of(
                             new FeatureLevelSet(
                                     FeatureLevelSet.WEIR_VERSION,
-                                    FeatureLevelSet.REASSIGNMENT_LEVEL)));
+                                    FeatureLevels.REASSIGNMENT_LEVEL)));
     private final Map<TopicIdPartition, Long> sizes = new HashMap<>();
     private final Map<TopicIdPartition, Long> writeRates = new HashMap<>();
     private final Map<TopicIdPartition, NodeUsage.Replica> partialCopies = new HashMap<>();

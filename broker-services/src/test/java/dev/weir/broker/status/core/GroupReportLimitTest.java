@@ -8,16 +8,14 @@ import dev.weir.broker.group.core.CommittedOffset;
 import dev.weir.broker.group.core.GroupSummary;
 import dev.weir.broker.status.core.NodeReport.GroupReport;
 import dev.weir.common.TopicIdPartition;
-import dev.weir.metadata.common.TopicNameValidator;
-
-import org.junit.jupiter.api.Test;
-
+import dev.weir.common.validation.TopicNameValidator;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeSet;
 import java.util.UUID;
+import org.junit.jupiter.api.Test;
 
 /// Tests which consumer groups a coordinator includes in its status report when the requesting node
 /// has too little memory for all of them.

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.transaction.core;
 
+import dev.weir.common.FeatureLevels;
 import static dev.weir.broker.transaction.core.TransactionProtocolFixture.EXPIRATION_MS;
 import static dev.weir.broker.transaction.core.TransactionProtocolFixture.ID;
 import static dev.weir.broker.transaction.core.TransactionProtocolFixture.MAX_EPOCH;
@@ -12,7 +13,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.entry;
 
 import dev.weir.broker.transaction.core.TransactionProtocolFixture.Leader;
-import dev.weir.metadata.record.FeatureLevelSet;
 import dev.weir.replica.core.ProducerIdentity;
 import dev.weir.replica.core.TransactionMessage;
 import dev.weir.replica.core.TransactionRejection;
@@ -584,7 +584,7 @@ class TransactionProtocolTest {
 
     @Test
     void legacyTransactionsDoNotWaitForAFormerParticipant() {
-        cluster.raiseFeatureLevel(FeatureLevelSet.KAFKA_COMPATIBILITY_LEVEL);
+        cluster.raiseFeatureLevel(FeatureLevels.KAFKA_COMPATIBILITY_LEVEL);
         var identity = restartWhileFirstLacksACommit();
 
         for (boolean isCommit : List.of(true, false, true)) {
@@ -606,7 +606,7 @@ class TransactionProtocolTest {
 
     @Test
     void formerParticipantAcceptsLegacyWritesOnlyAfterItIsAdded() {
-        cluster.raiseFeatureLevel(FeatureLevelSet.KAFKA_COMPATIBILITY_LEVEL);
+        cluster.raiseFeatureLevel(FeatureLevels.KAFKA_COMPATIBILITY_LEVEL);
         var identity = restartWhileFirstLacksACommit();
         cluster.add(identity, 1, second);
         first.mayHaveLostRecords = true;
@@ -626,7 +626,7 @@ class TransactionProtocolTest {
     /// A coordinator of an earlier version stores nothing when a client adds a known participant.
     @Test
     void formerParticipantStaysCurrentUntilTheUpgradeIsFinalized() {
-        cluster.raiseFeatureLevel(FeatureLevelSet.RECOVERY_LEVEL);
+        cluster.raiseFeatureLevel(FeatureLevels.RECOVERY_LEVEL);
         var identity = restartWhileFirstLacksACommit();
         cluster.add(identity, 1, second);
         cluster.failOver();

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.transaction.core;
 
+import dev.weir.common.FeatureLevels;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.broker.coordinator.core.CoordinatorImages;
@@ -35,7 +36,7 @@ class TransactionalIdTableTest {
                             List.of(
                                     new FeatureLevelSet(
                                             FeatureLevelSet.WEIR_VERSION,
-                                            FeatureLevelSet.KAFKA_COMPATIBILITY_LEVEL)));
+                                            FeatureLevels.KAFKA_COMPATIBILITY_LEVEL)));
 
     /// The comparison uses reflection, so it also covers a field that is added later.
     @Test

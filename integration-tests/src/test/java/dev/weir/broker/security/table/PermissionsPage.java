@@ -2,8 +2,7 @@
 package dev.weir.broker.security.table;
 
 import dev.weir.broker.kafka.KafkaApiNames;
-import dev.weir.kafka.KafkaApi;
-
+import dev.weir.broker.kafka.protocol.KafkaApi;
 import java.util.List;
 import java.util.stream.Collectors;
 

@@ -2,11 +2,10 @@
 package dev.weir.broker.security.table;
 
 import dev.weir.broker.security.TestAcls;
-import dev.weir.metadata.security.Acl;
-import dev.weir.metadata.security.AclOperation;
-import dev.weir.metadata.security.AclPermission;
-import dev.weir.metadata.security.AclResourceType;
-
+import dev.weir.common.security.Acl;
+import dev.weir.common.security.AclOperation;
+import dev.weir.common.security.AclPermission;
+import dev.weir.common.security.AclResourceType;
 import java.util.List;
 import java.util.Locale;
 import java.util.stream.Stream;

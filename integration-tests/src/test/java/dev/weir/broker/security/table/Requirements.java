@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.security.table;
 
-import dev.weir.kafka.KafkaApi;
-
+import dev.weir.broker.kafka.protocol.KafkaApi;
 import java.util.List;
 import java.util.stream.Stream;
 

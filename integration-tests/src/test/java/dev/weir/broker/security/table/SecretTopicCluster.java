@@ -4,7 +4,6 @@ package dev.weir.broker.security.table;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-
 import dev.weir.api.v1.AdminServiceGrpc;
 import dev.weir.api.v1.AlterConfigsRequest;
 import dev.weir.api.v1.AppendRequest;
@@ -24,16 +23,27 @@ import dev.weir.api.v1.TopicRef;
 import dev.weir.broker.TestCluster;
 import dev.weir.broker.TestTransactionalProducer;
 import dev.weir.broker.kafka.RawKafkaClient;
+import dev.weir.broker.kafka.protocol.KafkaApi;
 import dev.weir.broker.security.AclAuthorizer;
 import dev.weir.broker.security.Authorizer;
 import dev.weir.broker.security.Principal;
 import dev.weir.broker.security.RequestContext;
 import dev.weir.broker.security.TestAcls;
 import dev.weir.broker.transaction.TransactionDetails;
-import dev.weir.kafka.KafkaApi;
-import dev.weir.metadata.security.Acl;
+import dev.weir.common.security.Acl;
 import dev.weir.testkit.FreePorts;
-
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.SocketAddress;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Stream;
 import org.apache.kafka.clients.consumer.ConsumerPartitionAssignor;
 import org.apache.kafka.clients.consumer.internals.ConsumerProtocol;
 import org.apache.kafka.common.TopicPartition;
@@ -51,19 +61,6 @@ import org.apache.kafka.common.message.SyncGroupRequestData;
 import org.apache.kafka.common.message.SyncGroupRequestData.SyncGroupRequestAssignment;
 import org.apache.kafka.common.message.SyncGroupResponseData;
 import org.apache.kafka.common.utils.Utils;
-
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
-import java.net.SocketAddress;
-import java.nio.file.Path;
-import java.util.List;
-import java.util.Map;
-import java.util.Optional;
-import java.util.Set;
-import java.util.TreeSet;
-import java.util.UUID;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.stream.Stream;
 
 /// Three nodes whose authorizers deny one user every topic whose name starts with `secret`, and
 /// record each caller that they see.

@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.controller.core;
 
+import dev.weir.common.FeatureLevels;
 import dev.weir.common.TopicIdPartition;
+import dev.weir.common.config.ConfigKeys;
+import dev.weir.common.config.ConfigScope;
+import dev.weir.common.validation.TopicNameValidator;
 import dev.weir.metadata.codec.MetadataBatchCodec;
-import dev.weir.metadata.common.ConfigScope;
-import dev.weir.metadata.common.TopicNameValidator;
-import dev.weir.metadata.config.ConfigKeys;
 import dev.weir.metadata.controller.core.CommandOutcome.NotController;
 import dev.weir.metadata.controller.core.CommandOutcome.Rejected;
 import dev.weir.metadata.controller.core.CommandOutcome.Unknown;
@@ -42,7 +43,6 @@ import dev.weir.metadata.record.ReplicasChanged;
 import dev.weir.metadata.record.SecurityRecord;
 import dev.weir.metadata.record.TopicCreated;
 import dev.weir.metadata.record.TopicDeleted;
-
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
@@ -249,7 +249,7 @@ public final class ActiveController {
         // Metadata without a level belongs to a new cluster, which gets the highest one.
         boolean hasTimelines =
                 !applied.features().containsKey(FeatureLevelSet.WEIR_VERSION)
-                        || applied.featureLevel() >= FeatureLevelSet.RECOVERY_LEVEL;
+                        || applied.featureLevel() >= FeatureLevels.RECOVERY_LEVEL;
         var batch =
                 MetadataBatch.activation(
                         term,
@@ -578,7 +578,7 @@ public final class ActiveController {
         if (encoded.length <= MetadataBatch.MAX_BYTES
                 || encoded.length > MetadataBatch.MAX_UNCOMPRESSED_BYTES
                 || DecisionSplitter.isDivisible(command)
-                || image.featureLevel() < FeatureLevelSet.GROWTH_LEVEL) {
+                || image.featureLevel() < FeatureLevels.GROWTH_LEVEL) {
             return encoded;
         }
         var compressed = MetadataBatchCodec.compress(encoded);
@@ -606,7 +606,7 @@ public final class ActiveController {
                                             MetadataBatch.MAX_BYTES >> 10,
                                             FeatureGate.require(
                                                             pending.image(),
-                                                            FeatureLevelSet.GROWTH_LEVEL,
+                                                            FeatureLevels.GROWTH_LEVEL,
                                                             ". A larger change")
                                                     .map(CommandRejection::message)
                                                     .orElse("")));

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.controller.core;
 
-import static dev.weir.metadata.record.FeatureLevelSet.GROUP_CONFIGS_LEVEL;
+import static dev.weir.common.FeatureLevels.GROUP_CONFIGS_LEVEL;
 
-import dev.weir.metadata.common.ConfigScope;
-import dev.weir.metadata.config.ConfigKeys;
-import dev.weir.metadata.config.GroupConfigKeys;
+import dev.weir.common.config.ConfigKeys;
+import dev.weir.common.config.ConfigScope;
+import dev.weir.common.config.GroupConfigKeys;
 import dev.weir.metadata.config.GroupConfigPolicy;
 import dev.weir.metadata.config.TopicDefaults;
 import dev.weir.metadata.config.TopicReplicationConfig;
@@ -19,7 +19,6 @@ import dev.weir.metadata.record.ConfigSet;
 import dev.weir.metadata.record.MetadataRecord;
 import dev.weir.metadata.record.PartitionChanged;
 import dev.weir.metadata.record.PartitionState;
-
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;

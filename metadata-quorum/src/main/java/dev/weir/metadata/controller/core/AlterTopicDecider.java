@@ -1,13 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.controller.core;
 
-import dev.weir.metadata.common.ConfigScope;
+import dev.weir.common.config.ConfigScope;
 import dev.weir.metadata.controller.core.CommandRejection.Code;
 import dev.weir.metadata.controller.core.ControllerCommand.AlterTopic;
 import dev.weir.metadata.image.TopicImage;
 import dev.weir.metadata.record.MetadataRecord;
 import dev.weir.metadata.record.PartitionState;
-
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;

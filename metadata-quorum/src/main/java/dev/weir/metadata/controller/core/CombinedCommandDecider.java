@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.controller.core;
 
+import dev.weir.common.config.ConfigScope;
 import dev.weir.metadata.codec.MetadataBatchCodec;
-import dev.weir.metadata.common.ConfigScope;
 import dev.weir.metadata.controller.core.ControllerCommand.AlterConfigs;
 import dev.weir.metadata.controller.core.ControllerCommand.ConfigTarget;
 import dev.weir.metadata.image.ClusterImage;
@@ -10,7 +10,6 @@ import dev.weir.metadata.image.TopicImage;
 import dev.weir.metadata.record.MetadataBatch;
 import dev.weir.metadata.record.MetadataChangeAuthor;
 import dev.weir.metadata.record.MetadataRecord;
-
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;

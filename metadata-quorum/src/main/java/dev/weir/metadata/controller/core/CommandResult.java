@@ -2,10 +2,9 @@
 package dev.weir.metadata.controller.core;
 
 import dev.weir.common.TopicIdPartition;
+import dev.weir.common.security.Acl;
 import dev.weir.metadata.record.PartitionState;
 import dev.weir.metadata.record.QuorumVoter;
-import dev.weir.metadata.security.Acl;
-
 import java.util.List;
 import java.util.Optional;
 import java.util.SortedSet;

@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.controller.core;
 
-import dev.weir.metadata.common.ConfigScope;
-
+import dev.weir.common.config.ConfigScope;
 import java.util.Optional;
 
 /// Validates a configuration value before the controller stores it. The production implementation

@@ -2,21 +2,20 @@
 package dev.weir.metadata.controller.core;
 
 import dev.weir.common.DeletionBoundary;
+import dev.weir.common.Endpoint;
 import dev.weir.common.IsrMember;
 import dev.weir.common.ResourceOwner;
 import dev.weir.common.StableConstants;
 import dev.weir.common.TopicIdPartition;
-import dev.weir.metadata.common.ArgumentChecks;
-import dev.weir.metadata.common.ConfigScope;
-import dev.weir.metadata.common.Endpoint;
+import dev.weir.common.config.ConfigScope;
+import dev.weir.common.security.Acl;
+import dev.weir.common.security.AclFilter;
+import dev.weir.common.security.QuotaChange;
+import dev.weir.common.security.UserChange;
+import dev.weir.common.validation.ArgumentChecks;
 import dev.weir.metadata.record.LossAcknowledged;
 import dev.weir.metadata.record.MetadataChangeAuthor;
 import dev.weir.metadata.record.QuorumVoter;
-import dev.weir.metadata.security.Acl;
-import dev.weir.metadata.security.AclFilter;
-import dev.weir.metadata.security.QuotaChange;
-import dev.weir.metadata.security.UserChange;
-
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -619,7 +618,7 @@ public sealed interface ControllerCommand {
 
         /// Like `START_DECOMMISSION`, but internal topics may have more replicas than brokers would
         /// remain. The caller must remove those replicas, and may send this step only at
-        /// [dev.weir.metadata.record.FeatureLevelSet#RECOVERY_LEVEL] or above.
+        /// [dev.weir.common.FeatureLevels#RECOVERY_LEVEL] or above.
         START_SHRINK,
 
         /// Makes a broker that is leaving, but still registered, active again.

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.controller.core;
 
+import dev.weir.common.FeatureLevels;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.record.BrokerFenced;
 import dev.weir.metadata.record.BrokerUnfenced;
@@ -51,7 +52,7 @@ final class ControllerMaintenance {
         if (!context.image().features().containsKey(FeatureLevelSet.WEIR_VERSION)) {
             records.add(
                     new FeatureLevelSet(
-                            FeatureLevelSet.WEIR_VERSION, FeatureLevelSet.MAX_WEIR_VERSION_LEVEL));
+                            FeatureLevelSet.WEIR_VERSION, FeatureLevels.MAX_WEIR_VERSION_LEVEL));
         }
         for (var broker : context.image().brokers().all()) {
             var number = broker.registration().registrationNumber();

@@ -1,13 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.controller.core;
 
-import dev.weir.metadata.common.ConfigScope;
-import dev.weir.metadata.common.TopicNameValidator;
-import dev.weir.metadata.config.ConfigKey;
-import dev.weir.metadata.config.ConfigKeys;
+import dev.weir.common.config.ConfigKey;
+import dev.weir.common.config.ConfigKeys;
+import dev.weir.common.config.ConfigScope;
+import dev.weir.common.validation.TopicNameValidator;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.TopicImage;
-
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.controller.core;
 
+import dev.weir.common.FeatureLevels;
 import dev.weir.common.ResourceOwner;
-import dev.weir.metadata.common.ConfigScope;
-import dev.weir.metadata.common.TopicNameValidator;
+import dev.weir.common.config.ConfigScope;
+import dev.weir.common.validation.TopicNameValidator;
 import dev.weir.metadata.config.TopicReplicationConfig;
 import dev.weir.metadata.controller.core.CommandRejection.Code;
 import dev.weir.metadata.controller.core.ControllerCommand.CreateTopic;
@@ -11,12 +12,10 @@ import dev.weir.metadata.image.BrokerState;
 import dev.weir.metadata.image.BrokersImage;
 import dev.weir.metadata.image.TopicImage;
 import dev.weir.metadata.record.ConfigSet;
-import dev.weir.metadata.record.FeatureLevelSet;
 import dev.weir.metadata.record.MetadataRecord;
 import dev.weir.metadata.record.PartitionCreated;
 import dev.weir.metadata.record.PartitionState;
 import dev.weir.metadata.record.TopicCreated;
-
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -115,7 +114,7 @@ final class CreateTopicDecider {
     }
 
     private static ResourceOwner owner(CreateTopic command, DecisionContext context) {
-        return context.image().featureLevel() >= FeatureLevelSet.CLIENT_ISOLATION_LEVEL
+        return context.image().featureLevel() >= FeatureLevels.CLIENT_ISOLATION_LEVEL
                 ? command.owner()
                 : ResourceOwner.UNKNOWN;
     }

@@ -1,13 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.controller.core;
 
-import dev.weir.metadata.common.Endpoint;
+import dev.weir.common.Endpoint;
 import dev.weir.metadata.controller.core.CommandRejection.Code;
 import dev.weir.metadata.controller.core.ControllerCommand.RegisterBroker;
 import dev.weir.metadata.controller.core.ControllerEvent.CommandReceived;
 import dev.weir.metadata.image.BrokersImage;
 import dev.weir.metadata.record.BrokerRegistration;
-
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Optional;

@@ -1,12 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.controller.core;
 
-import dev.weir.metadata.config.ConfigKeys;
+import dev.weir.common.FeatureLevels;
+import dev.weir.common.config.ConfigKeys;
+import dev.weir.common.security.AclOperation;
+import dev.weir.common.security.QuotaChange;
 import dev.weir.metadata.image.ClusterImage;
-import dev.weir.metadata.record.FeatureLevelSet;
-import dev.weir.metadata.security.AclOperation;
-import dev.weir.metadata.security.QuotaChange;
-
 import java.util.Optional;
 
 /// Rejects changes that need a higher feature level than the cluster has.
@@ -30,12 +29,12 @@ public final class FeatureGate {
 
     /// Returns a rejection if the cluster cannot store blocked users yet.
     public static Optional<CommandRejection> requireForBlocks(ClusterImage image) {
-        return require(image, FeatureLevelSet.CLIENT_ISOLATION_LEVEL, "blocking users");
+        return require(image, FeatureLevels.CLIENT_ISOLATION_LEVEL, "blocking users");
     }
 
     /// Returns a rejection if the cluster cannot store the acknowledgement of a loss yet.
     public static Optional<CommandRejection> requireForLossAcknowledgement(ClusterImage image) {
-        return require(image, FeatureLevelSet.RECOVERY_LEVEL, "acknowledging a loss");
+        return require(image, FeatureLevels.RECOVERY_LEVEL, "acknowledging a loss");
     }
 
     /// Returns a rejection if the change sets a quota that the cluster cannot enforce yet.
@@ -44,7 +43,7 @@ public final class FeatureGate {
         return change.setsOtherThanByteRate()
                 ? require(
                         image,
-                        FeatureLevelSet.CLIENT_ISOLATION_LEVEL,
+                        FeatureLevels.CLIENT_ISOLATION_LEVEL,
                         "a quota for requests, partition changes or connections")
                 : Optional.empty();
     }
@@ -54,7 +53,7 @@ public final class FeatureGate {
             ClusterImage image, AclOperation operation) {
         return operation.isExtension()
                 ? require(
-                        image, FeatureLevelSet.CLIENT_ISOLATION_LEVEL, "the operation " + operation)
+                        image, FeatureLevels.CLIENT_ISOLATION_LEVEL, "the operation " + operation)
                 : Optional.empty();
     }
 
@@ -62,7 +61,7 @@ public final class FeatureGate {
     static Optional<CommandRejection> requireForConfig(
             ClusterImage image, String key, String value) {
         return ConfigKeys.isClamped(key, value)
-                ? require(image, FeatureLevelSet.KAFKA_COMPATIBILITY_LEVEL, key + "=" + value)
+                ? require(image, FeatureLevels.KAFKA_COMPATIBILITY_LEVEL, key + "=" + value)
                 : Optional.empty();
     }
 

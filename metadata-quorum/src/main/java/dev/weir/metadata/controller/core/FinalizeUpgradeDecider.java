@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.controller.core;
 
+import dev.weir.common.FeatureLevels;
 import dev.weir.metadata.controller.core.CommandRejection.Code;
 import dev.weir.metadata.controller.core.ControllerCommand.FinalizeUpgrade;
 import dev.weir.metadata.record.FeatureLevelSet;
@@ -21,14 +22,14 @@ final class FinalizeUpgradeDecider {
         if (level == image.featureLevel()) {
             return ControllerDecision.accept(new CommandResult.Done());
         }
-        if (level < image.featureLevel() || level > FeatureLevelSet.MAX_WEIR_VERSION_LEVEL) {
+        if (level < image.featureLevel() || level > FeatureLevels.MAX_WEIR_VERSION_LEVEL) {
             return ControllerDecision.reject(
                     Code.UNSUPPORTED_VERSION,
                     "cannot set feature level %d: the level is %d and cannot be lowered, and the controller supports at most %d"
                             .formatted(
                                     level,
                                     image.featureLevel(),
-                                    FeatureLevelSet.MAX_WEIR_VERSION_LEVEL));
+                                    FeatureLevels.MAX_WEIR_VERSION_LEVEL));
         }
         var unsupported = FeatureGate.requireSupport(image, level);
         if (unsupported.isPresent()) {

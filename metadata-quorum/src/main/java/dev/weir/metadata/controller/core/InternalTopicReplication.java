@@ -1,17 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.controller.core;
 
+import dev.weir.common.FeatureLevels;
 import static dev.weir.metadata.config.TopicReplicationConfig.INTERNAL_REPLICATION_FACTOR;
 
-import dev.weir.metadata.common.TopicNameValidator;
+import dev.weir.common.validation.TopicNameValidator;
 import dev.weir.metadata.image.BrokerState;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.TopicImage;
-import dev.weir.metadata.record.FeatureLevelSet;
 import dev.weir.metadata.record.MetadataRecord;
 import dev.weir.metadata.record.PartitionState;
 import dev.weir.metadata.record.ReplicasChanged;
-
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -33,7 +32,7 @@ final class InternalTopicReplication {
     static List<MetadataRecord> nextBatch(DecisionContext context) {
         var image = context.image();
         var active = context.usableBrokers().stream().filter(DecisionContext::isActive).toList();
-        if (image.featureLevel() < FeatureLevelSet.REASSIGNMENT_LEVEL) {
+        if (image.featureLevel() < FeatureLevels.REASSIGNMENT_LEVEL) {
             return List.of();
         }
         var shrunk = shrinkAuditTopic(image);

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.controller.core;
 
-import dev.weir.metadata.common.TopicNameValidator;
+import dev.weir.common.FeatureLevels;
+import dev.weir.common.validation.TopicNameValidator;
 import dev.weir.metadata.controller.core.CommandRejection.Code;
 import dev.weir.metadata.controller.core.ControllerCommand.ChangeMembership;
 import dev.weir.metadata.image.BrokersImage;
@@ -10,9 +11,7 @@ import dev.weir.metadata.image.TopicImage;
 import dev.weir.metadata.record.BrokerMembership;
 import dev.weir.metadata.record.BrokerMembershipChanged;
 import dev.weir.metadata.record.BrokerRegistration;
-import dev.weir.metadata.record.FeatureLevelSet;
 import dev.weir.metadata.record.MetadataRecord;
-
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -31,7 +30,7 @@ final class MembershipDecider {
         var image = context.image();
         int nodeId = command.nodeId();
         var unsupported =
-                FeatureGate.require(image, FeatureLevelSet.REASSIGNMENT_LEVEL, "decommissioning");
+                FeatureGate.require(image, FeatureLevels.REASSIGNMENT_LEVEL, "decommissioning");
         if (unsupported.isPresent()) {
             return new ControllerDecision.Reject(unsupported.get());
         }
@@ -171,7 +170,7 @@ final class MembershipDecider {
         var isNew =
                 image.brokers().broker(broker.nodeId()).isEmpty()
                         && image.topics().partitionCount() > 0
-                        && image.featureLevel() >= FeatureLevelSet.REASSIGNMENT_LEVEL;
+                        && image.featureLevel() >= FeatureLevels.REASSIGNMENT_LEVEL;
         return isReplacement || isNew
                 ? List.of(BrokerMembershipChanged.of(broker, BrokerMembership.JOINING))
                 : List.of();
@@ -191,8 +190,8 @@ final class MembershipDecider {
     /// Marks the empty brokers as joining when reassignment becomes available, because they could
     /// not be filled before.
     static List<MetadataRecord> onFeatureLevelRaised(ClusterImage image, int level) {
-        if (image.featureLevel() >= FeatureLevelSet.REASSIGNMENT_LEVEL
-                || level < FeatureLevelSet.REASSIGNMENT_LEVEL
+        if (image.featureLevel() >= FeatureLevels.REASSIGNMENT_LEVEL
+                || level < FeatureLevels.REASSIGNMENT_LEVEL
                 || image.topics().partitionCount() == 0) {
             return List.of();
         }

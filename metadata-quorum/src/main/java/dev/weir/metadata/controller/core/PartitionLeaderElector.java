@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.controller.core;
 
+import dev.weir.common.FeatureLevels;
 import dev.weir.common.TopicIdPartition;
-import dev.weir.metadata.record.FeatureLevelSet;
 import dev.weir.metadata.record.PartitionState;
 
 import java.util.List;
@@ -48,7 +48,7 @@ final class PartitionLeaderElector {
         var next = elect(id, before, context);
         return next.leader().isPresent()
                         && mayHaveRestarted(before, next.leader().getAsInt())
-                        && context.image().featureLevel() >= FeatureLevelSet.RECOVERY_LEVEL
+                        && context.image().featureLevel() >= FeatureLevels.RECOVERY_LEVEL
                 ? PartitionTransitions.markEpochReopened(next)
                 : next;
     }

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.controller.core;
 
+import dev.weir.common.FeatureLevels;
 import dev.weir.metadata.image.ClusterImage;
-import dev.weir.metadata.record.FeatureLevelSet;
 import dev.weir.metadata.record.MetadataBatch;
 import dev.weir.metadata.record.MetadataChangeAuthor;
 import dev.weir.metadata.record.MetadataRecord;
@@ -93,7 +93,7 @@ final class PendingProposals {
     /// activation starts a timeline, so this one must be replaced once its proposals are applied.
     boolean awaitsFirstTimeline() {
         return image.activation().timelines().formationId().isEmpty()
-                && image.featureLevel() >= FeatureLevelSet.RECOVERY_LEVEL;
+                && image.featureLevel() >= FeatureLevels.RECOVERY_LEVEL;
     }
 
     /// Returns whether another batch of the maximum size may be proposed now.

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.controller.core;
 
+import dev.weir.common.FeatureLevels;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.config.TopicReplicationConfig;
 import dev.weir.metadata.image.ClusterImage;
-import dev.weir.metadata.record.FeatureLevelSet;
 import dev.weir.metadata.record.PartitionState;
 
 import java.util.List;
@@ -106,7 +106,7 @@ public sealed interface ReassignmentStage {
         }
         boolean keepsOneOfSeveral =
                 target.size() == 1 && original.size() > 1 && original.containsAll(target);
-        return keepsOneOfSeveral && image.featureLevel() >= FeatureLevelSet.RECOVERY_LEVEL
+        return keepsOneOfSeveral && image.featureLevel() >= FeatureLevels.RECOVERY_LEVEL
                 ? new Verifying(target.getFirst())
                 : new Ready();
     }

@@ -1,16 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.controller.core;
 
+import dev.weir.common.FeatureLevels;
 import dev.weir.common.TopicIdPartition;
-import dev.weir.metadata.common.TopicNameValidator;
+import dev.weir.common.validation.TopicNameValidator;
 import dev.weir.metadata.config.TopicReplicationConfig;
 import dev.weir.metadata.controller.core.CommandRejection.Code;
 import dev.weir.metadata.image.BrokerState;
 import dev.weir.metadata.image.BrokersImage;
 import dev.weir.metadata.image.ClusterImage;
-import dev.weir.metadata.record.FeatureLevelSet;
 import dev.weir.metadata.record.PartitionState;
-
 import java.util.List;
 import java.util.Optional;
 import java.util.TreeSet;
@@ -51,7 +50,7 @@ public final class ReassignmentValidator {
         }
         var unsupported =
                 FeatureGate.require(
-                        image, FeatureLevelSet.REASSIGNMENT_LEVEL, "partition reassignment");
+                        image, FeatureLevels.REASSIGNMENT_LEVEL, "partition reassignment");
         if (unsupported.isPresent()) {
             return unsupported;
         }

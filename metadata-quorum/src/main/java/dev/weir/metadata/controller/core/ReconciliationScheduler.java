@@ -2,11 +2,10 @@
 package dev.weir.metadata.controller.core;
 
 import dev.weir.common.TopicIdPartition;
-import dev.weir.metadata.common.TopicNameValidator;
+import dev.weir.common.validation.TopicNameValidator;
 import dev.weir.metadata.image.TopicImage;
 import dev.weir.metadata.image.TopicsImage;
 import dev.weir.metadata.record.MetadataRecord;
-
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;

@@ -2,7 +2,7 @@
 package dev.weir.metadata.controller.core;
 
 import dev.weir.common.RecoveredLeaderEpochs;
-import dev.weir.metadata.common.ConfigScope;
+import dev.weir.common.config.ConfigScope;
 import dev.weir.metadata.config.TopicDefaults;
 import dev.weir.metadata.image.BrokersImage;
 import dev.weir.metadata.image.ClusterImage;
@@ -14,7 +14,6 @@ import dev.weir.metadata.record.PartitionChanged;
 import dev.weir.metadata.record.PartitionState;
 import dev.weir.metadata.record.ProducerIdsAllocated;
 import dev.weir.metadata.record.ReplicasChanged;
-
 import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalInt;

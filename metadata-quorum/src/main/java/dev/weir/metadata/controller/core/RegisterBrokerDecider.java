@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.controller.core;
 
+import dev.weir.common.FeatureLevels;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.config.TopicReplicationConfig;
 import dev.weir.metadata.controller.core.CommandRejection.Code;
@@ -65,7 +66,7 @@ final class RegisterBrokerDecider {
         if (!acceptsReplicaLimit(context)) {
             return ControllerDecision.reject(
                     Code.UNSUPPORTED_VERSION,
-                    "a limit on replicas needs feature level " + FeatureLevelSet.GROWTH_LEVEL);
+                    "a limit on replicas needs feature level " + FeatureLevels.GROWTH_LEVEL);
         }
         int nodeId = report.nodeId();
         var stale = IncarnationValidator.validate(nodeId, report.incarnation(), context);
@@ -85,7 +86,7 @@ final class RegisterBrokerDecider {
     /// sets the highest feature level.
     private static boolean acceptsReplicaLimit(DecisionContext context) {
         return !context.image().features().containsKey(FeatureLevelSet.WEIR_VERSION)
-                || context.image().featureLevel() >= FeatureLevelSet.GROWTH_LEVEL;
+                || context.image().featureLevel() >= FeatureLevels.GROWTH_LEVEL;
     }
 
     /// Returns whether the command is a retry or is stale, so that [#decide] would not register a
@@ -198,7 +199,7 @@ final class RegisterBrokerDecider {
                 next = PartitionTransitions.markRecovering(next, nodeId);
             } else if (command.tornJournalDirectories().contains(directory)
                     && state.mustRecordTornTail(nodeId)
-                    && registered.image().featureLevel() >= FeatureLevelSet.RECOVERY_LEVEL) {
+                    && registered.image().featureLevel() >= FeatureLevels.RECOVERY_LEVEL) {
                 next = PartitionTransitions.markTornTail(next, nodeId);
             } else if (state.isr().size() + state.elr().size() > 1) {
                 next = PartitionTransitions.moveToElr(next, nodeId);

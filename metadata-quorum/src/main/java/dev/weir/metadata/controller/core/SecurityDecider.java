@@ -1,24 +1,23 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.controller.core;
 
+import dev.weir.common.FeatureLevels;
+import dev.weir.common.security.Acl;
+import dev.weir.common.security.AclFilter;
+import dev.weir.common.security.AclFilterIndex;
+import dev.weir.common.security.AclPermission;
+import dev.weir.common.security.QuotaChange;
+import dev.weir.common.security.ScramAlgorithm;
+import dev.weir.common.security.SecurityValidator;
+import dev.weir.common.security.UserChange;
 import dev.weir.metadata.codec.MetadataBatchCodec;
 import dev.weir.metadata.controller.core.CommandRejection.Code;
 import dev.weir.metadata.controller.core.ControllerCommand.SecurityCommand;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.SecurityImage;
-import dev.weir.metadata.record.FeatureLevelSet;
 import dev.weir.metadata.record.MetadataBatch;
 import dev.weir.metadata.record.MetadataRecord;
 import dev.weir.metadata.record.SecurityRecord;
-import dev.weir.metadata.security.Acl;
-import dev.weir.metadata.security.AclFilter;
-import dev.weir.metadata.security.AclFilterIndex;
-import dev.weir.metadata.security.AclPermission;
-import dev.weir.metadata.security.QuotaChange;
-import dev.weir.metadata.security.ScramAlgorithm;
-import dev.weir.metadata.security.SecurityValidator;
-import dev.weir.metadata.security.UserChange;
-
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -42,7 +41,7 @@ final class SecurityDecider {
     static ControllerDecision decide(SecurityCommand command, ClusterImage image) {
         var tooLow =
                 FeatureGate.require(
-                        image, FeatureLevelSet.SECURITY_LEVEL, "changing users, ACLs or quotas");
+                        image, FeatureLevels.SECURITY_LEVEL, "changing users, ACLs or quotas");
         if (tooLow.isPresent()) {
             return new ControllerDecision.Reject(tooLow.get());
         }

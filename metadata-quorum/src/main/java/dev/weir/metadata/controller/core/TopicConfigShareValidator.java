@@ -2,13 +2,12 @@
 package dev.weir.metadata.controller.core;
 
 import dev.weir.common.FairShare;
-import dev.weir.metadata.common.ConfigScope;
-import dev.weir.metadata.common.TopicNameValidator;
+import dev.weir.common.config.ConfigScope;
+import dev.weir.common.validation.TopicNameValidator;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.TopicImage;
 import dev.weir.metadata.record.ConfigSet;
 import dev.weir.metadata.record.MetadataRecord;
-
 import java.util.List;
 import java.util.Optional;
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.controller.core;
 
-import dev.weir.metadata.common.ConfigScope;
+import dev.weir.common.config.ConfigScope;
 import dev.weir.metadata.controller.core.CommandRejection.Code;
 import dev.weir.metadata.image.BrokerState;
 import dev.weir.metadata.image.ClusterImage;
@@ -9,7 +9,6 @@ import dev.weir.metadata.record.BrokerMembership;
 import dev.weir.metadata.record.BrokerRemoved;
 import dev.weir.metadata.record.ConfigRemoved;
 import dev.weir.metadata.record.MetadataRecord;
-
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;

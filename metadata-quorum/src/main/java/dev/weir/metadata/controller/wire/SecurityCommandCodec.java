@@ -1,17 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.controller.wire;
 
+import dev.weir.common.security.AclFilter;
+import dev.weir.common.security.AclOperation;
+import dev.weir.common.security.AclPermission;
+import dev.weir.common.security.AclResourceType;
+import dev.weir.common.security.QuotaChange;
+import dev.weir.common.security.QuotaKey;
+import dev.weir.common.security.ScramAlgorithm;
+import dev.weir.common.security.ScramVerifier;
+import dev.weir.common.security.UserChange;
 import dev.weir.metadata.codec.SecurityProtoConverter;
 import dev.weir.metadata.controller.core.ControllerCommand.SecurityCommand;
-import dev.weir.metadata.security.AclFilter;
-import dev.weir.metadata.security.AclOperation;
-import dev.weir.metadata.security.AclPermission;
-import dev.weir.metadata.security.AclResourceType;
-import dev.weir.metadata.security.QuotaChange;
-import dev.weir.metadata.security.QuotaKey;
-import dev.weir.metadata.security.ScramAlgorithm;
-import dev.weir.metadata.security.ScramVerifier;
-import dev.weir.metadata.security.UserChange;
 import dev.weir.metadata.v1.AclEntries;
 import dev.weir.metadata.v1.AclEntryFilter;
 import dev.weir.metadata.v1.AlterBlockedUsers;
@@ -21,7 +21,6 @@ import dev.weir.metadata.v1.AlterUser;
 import dev.weir.metadata.v1.AlterUsers;
 import dev.weir.metadata.v1.Command;
 import dev.weir.metadata.v1.DeleteAcls;
-
 import java.util.List;
 import java.util.Optional;
 import java.util.TreeMap;

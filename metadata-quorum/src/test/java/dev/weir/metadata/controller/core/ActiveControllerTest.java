@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.controller.core;
 
+import dev.weir.common.FeatureLevels;
 import static dev.weir.metadata.controller.core.ControllerFixtures.createTopic;
 import static dev.weir.metadata.controller.core.ControllerFixtures.directory;
 import static dev.weir.metadata.controller.core.ControllerFixtures.incarnation;
@@ -67,7 +68,7 @@ class ActiveControllerTest {
     void firstActivationSetsFeatureLevel() {
         assertThat(ControllerHarness.active().image.features())
                 .containsEntry(
-                        FeatureLevelSet.WEIR_VERSION, FeatureLevelSet.MAX_WEIR_VERSION_LEVEL);
+                        FeatureLevelSet.WEIR_VERSION, FeatureLevels.MAX_WEIR_VERSION_LEVEL);
     }
 
     @Test

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.controller.core;
 
+import dev.weir.common.config.ConfigKeys;
 import dev.weir.metadata.codec.MetadataBatchCodec;
-import dev.weir.metadata.config.ConfigKeys;
 import dev.weir.metadata.controller.core.CommandOutcome.Committed;
 import dev.weir.metadata.controller.core.ControllerEvent.BecameLeader;
 import dev.weir.metadata.controller.core.ControllerEvent.EntryApplied;
@@ -12,7 +12,6 @@ import dev.weir.metadata.image.ApplyResult.Applied;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.ImageSnapshotCodec;
 import dev.weir.metadata.record.MetadataBatch;
-
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;

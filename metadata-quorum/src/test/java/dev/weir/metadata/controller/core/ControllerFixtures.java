@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.controller.core;
 
+import dev.weir.common.FeatureLevels;
+import dev.weir.common.Endpoint;
 import dev.weir.common.TopicIdPartition;
-import dev.weir.metadata.common.Endpoint;
-import dev.weir.metadata.config.ConfigKeys;
+import dev.weir.common.config.ConfigKeys;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.record.BrokerRegistered;
 import dev.weir.metadata.record.BrokerRegistration;
@@ -13,7 +14,6 @@ import dev.weir.metadata.record.MetadataRecord;
 import dev.weir.metadata.record.PartitionCreated;
 import dev.weir.metadata.record.PartitionState;
 import dev.weir.metadata.record.TopicCreated;
-
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -54,7 +54,7 @@ final class ControllerFixtures {
         var records = new ArrayList<MetadataRecord>();
         records.add(
                 new FeatureLevelSet(
-                        FeatureLevelSet.WEIR_VERSION, FeatureLevelSet.MAX_WEIR_VERSION_LEVEL));
+                        FeatureLevelSet.WEIR_VERSION, FeatureLevels.MAX_WEIR_VERSION_LEVEL));
         for (var nodeId = 1; nodeId <= count; nodeId++) {
             records.add(new BrokerRegistered(registration(nodeId, nodeId, racks.of(nodeId))));
             records.add(new BrokerUnfenced(nodeId, nodeId));
@@ -72,7 +72,7 @@ final class ControllerFixtures {
                 rack,
                 List.of(directory(nodeId)),
                 1,
-                FeatureLevelSet.MAX_WEIR_VERSION_LEVEL);
+                FeatureLevels.MAX_WEIR_VERSION_LEVEL);
     }
 
     /// Returns `image` with an added topic whose only partition has `state`.
@@ -160,7 +160,7 @@ final class ControllerFixtures {
                 Optional.empty(),
                 List.of(directories),
                 1,
-                FeatureLevelSet.MAX_WEIR_VERSION_LEVEL,
+                FeatureLevels.MAX_WEIR_VERSION_LEVEL,
                 isSameBoot,
                 List.of(),
                 List.of(),

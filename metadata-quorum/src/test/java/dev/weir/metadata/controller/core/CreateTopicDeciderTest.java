@@ -5,10 +5,9 @@ import static dev.weir.metadata.controller.core.ControllerFixtures.accepted;
 import static dev.weir.metadata.controller.core.ControllerFixtures.allLive;
 import static dev.weir.metadata.controller.core.ControllerFixtures.createTopic;
 import static dev.weir.metadata.controller.core.ControllerFixtures.rejectionCode;
-
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.weir.metadata.common.ConfigScope;
+import dev.weir.common.config.ConfigScope;
 import dev.weir.metadata.controller.core.CommandRejection.Code;
 import dev.weir.metadata.controller.core.CommandResult.TopicCreatedOrAltered;
 import dev.weir.metadata.controller.core.ControllerCommand.CreateTopic;
@@ -16,14 +15,12 @@ import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.record.BrokerFenced;
 import dev.weir.metadata.record.BrokerShutdownStarted;
 import dev.weir.metadata.record.DirectoryFailed;
-
-import org.junit.jupiter.api.Test;
-
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalInt;
 import java.util.TreeMap;
 import java.util.UUID;
+import org.junit.jupiter.api.Test;
 
 /// Tests validation and replica placement when the controller creates a topic.
 class CreateTopicDeciderTest {

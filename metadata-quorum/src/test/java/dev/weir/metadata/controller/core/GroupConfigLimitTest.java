@@ -3,8 +3,8 @@ package dev.weir.metadata.controller.core;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.weir.metadata.common.ConfigScope;
-import dev.weir.metadata.config.GroupConfigKeys;
+import dev.weir.common.config.ConfigScope;
+import dev.weir.common.config.GroupConfigKeys;
 import dev.weir.metadata.controller.core.ControllerCommand.AlterConfigs;
 import dev.weir.metadata.controller.core.ControllerCommand.ConfigTarget;
 import dev.weir.metadata.image.ClusterImage;
@@ -12,13 +12,11 @@ import dev.weir.metadata.record.ConfigSet;
 import dev.weir.metadata.record.MetadataChangeAuthor;
 import dev.weir.metadata.record.MetadataChangeAuthor.Kind;
 import dev.weir.metadata.record.MetadataRecord;
-
-import org.junit.jupiter.api.Test;
-
 import java.util.ArrayList;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import org.junit.jupiter.api.Test;
 
 /// Tests the controller's limit on the number of groups that have a configuration.
 class GroupConfigLimitTest {

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.controller.core;
 
+import dev.weir.common.FeatureLevels;
 import static dev.weir.metadata.controller.core.ControllerFixtures.TOPIC;
 import static dev.weir.metadata.controller.core.ControllerFixtures.directory;
 import static dev.weir.metadata.controller.core.ControllerFixtures.incarnation;
-
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.weir.metadata.common.Endpoint;
+import dev.weir.common.Endpoint;
 import dev.weir.metadata.controller.core.CommandOutcome.Committed;
 import dev.weir.metadata.controller.core.ControllerCommand.RegisterBroker;
 import dev.weir.metadata.image.ClusterImage;
@@ -18,16 +18,14 @@ import dev.weir.metadata.record.MetadataRecord;
 import dev.weir.metadata.record.PartitionCreated;
 import dev.weir.metadata.record.PartitionState;
 import dev.weir.metadata.record.TopicCreated;
-
-import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
-
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.UUID;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 
 /// Tests controller commands whose records exceed one metadata batch, on brokers with the highest
 /// node ids and the maximum number of replicas. The harness decodes every batch, which enforces its
@@ -110,7 +108,7 @@ class LargeDecisionTest {
                         List.of(
                                 new FeatureLevelSet(
                                         FeatureLevelSet.WEIR_VERSION,
-                                        FeatureLevelSet.GROWTH_LEVEL - 1)));
+                                        FeatureLevels.GROWTH_LEVEL - 1)));
         start(20, 1);
 
         long command = log.submit(ControllerFixtures.createTopic("wide", 2_000, 19));
@@ -180,7 +178,7 @@ class LargeDecisionTest {
                 Optional.empty(),
                 directories,
                 1,
-                FeatureLevelSet.MAX_WEIR_VERSION_LEVEL,
+                FeatureLevels.MAX_WEIR_VERSION_LEVEL,
                 false,
                 List.of(),
                 List.of(incarnation(NODE)),

@@ -7,7 +7,7 @@ import static dev.weir.metadata.controller.core.ControllerFixtures.incarnation;
 import static dev.weir.metadata.controller.core.ControllerFixtures.p0;
 import static dev.weir.metadata.controller.core.ControllerFixtures.partition;
 import static dev.weir.metadata.controller.core.ControllerFixtures.rejectionCode;
-import static dev.weir.metadata.record.FeatureLevelSet.RECOVERY_LEVEL;
+import static dev.weir.common.FeatureLevels.RECOVERY_LEVEL;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.controller.core;
 
+import dev.weir.common.FeatureLevels;
 import static dev.weir.metadata.controller.core.ControllerFixtures.accepted;
 import static dev.weir.metadata.controller.core.ControllerFixtures.allLive;
 import static dev.weir.metadata.controller.core.ControllerFixtures.directory;
@@ -10,30 +11,26 @@ import static dev.weir.metadata.controller.core.ControllerFixtures.partition;
 import static dev.weir.metadata.controller.core.ControllerFixtures.register;
 import static dev.weir.metadata.controller.core.ControllerFixtures.rejectionCode;
 import static dev.weir.metadata.controller.core.ControllerFixtures.withPartition;
-
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.weir.common.config.ConfigKeys;
+import dev.weir.common.config.ConfigScope;
 import dev.weir.metadata.codec.MetadataBatchCodec;
-import dev.weir.metadata.common.ConfigScope;
-import dev.weir.metadata.config.ConfigKeys;
 import dev.weir.metadata.controller.core.CommandRejection.Code;
 import dev.weir.metadata.controller.core.CommandResult.CurrentRegistration;
 import dev.weir.metadata.controller.core.CommandResult.Registered;
 import dev.weir.metadata.controller.core.ControllerCommand.RegisterBroker;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.record.ConfigSet;
-import dev.weir.metadata.record.FeatureLevelSet;
 import dev.weir.metadata.record.MetadataBatch;
 import dev.weir.metadata.record.MetadataRecord;
 import dev.weir.metadata.record.PartitionCreated;
 import dev.weir.metadata.record.PartitionState;
 import dev.weir.metadata.record.TopicCreated;
-
-import org.junit.jupiter.api.Test;
-
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
+import org.junit.jupiter.api.Test;
 
 /// Tests the validation of broker registrations and their effect on the broker's partitions.
 class RegisterBrokerDeciderTest {
@@ -118,8 +115,8 @@ class RegisterBrokerDeciderTest {
                         base.internalEndpoint(),
                         base.rack(),
                         base.directories(),
-                        FeatureLevelSet.MAX_WEIR_VERSION_LEVEL + 1,
-                        FeatureLevelSet.MAX_WEIR_VERSION_LEVEL + 2,
+                        FeatureLevels.MAX_WEIR_VERSION_LEVEL + 1,
+                        FeatureLevels.MAX_WEIR_VERSION_LEVEL + 2,
                         true,
                         List.of(),
                         List.of(),

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.controller.core;
 
+import dev.weir.common.FeatureLevels;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.common.ResourceOwner;
@@ -118,7 +119,7 @@ class ReplicaLimitValidatorTest {
                         List.of(
                                 new FeatureLevelSet(
                                         FeatureLevelSet.WEIR_VERSION,
-                                        FeatureLevelSet.GROWTH_LEVEL - 1)));
+                                        FeatureLevels.GROWTH_LEVEL - 1)));
 
         assertThat(registration(1, 40_000).replacing(current(1), List.of()).maxReplicas())
                 .isEmpty();
@@ -133,7 +134,7 @@ class ReplicaLimitValidatorTest {
                         List.of(
                                 new FeatureLevelSet(
                                         FeatureLevelSet.WEIR_VERSION,
-                                        FeatureLevelSet.GROWTH_LEVEL)));
+                                        FeatureLevels.GROWTH_LEVEL)));
         assertThat(decide(new ControllerCommand.ReportReplicaLimit(1, new UUID(7, 7), 5)))
                 .contains("stale incarnation");
         assertThat(decide(report)).isEmpty();

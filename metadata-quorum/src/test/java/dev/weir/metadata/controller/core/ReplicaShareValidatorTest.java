@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.controller.core;
 
+import dev.weir.common.FeatureLevels;
 import static dev.weir.metadata.controller.core.ControllerFixtures.allLive;
 
 import static org.assertj.core.api.Assertions.assertThat;
@@ -136,7 +137,7 @@ class ReplicaShareValidatorTest {
                         List.of(
                                 new FeatureLevelSet(
                                         FeatureLevelSet.WEIR_VERSION,
-                                        FeatureLevelSet.CLIENT_ISOLATION_LEVEL - 1),
+                                        FeatureLevels.CLIENT_ISOLATION_LEVEL - 1),
                                 new BrokerRegistered(
                                         ControllerFixtures.registration(1, 1, Optional.empty())),
                                 new BrokerUnfenced(1, 1)));

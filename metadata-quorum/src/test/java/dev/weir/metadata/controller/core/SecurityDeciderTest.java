@@ -1,8 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.controller.core;
 
+import dev.weir.common.FeatureLevels;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.weir.common.security.Acl;
+import dev.weir.common.security.AclFilter;
+import dev.weir.common.security.AclOperation;
+import dev.weir.common.security.AclPatternType;
+import dev.weir.common.security.AclPermission;
+import dev.weir.common.security.AclResourceType;
+import dev.weir.common.security.QuotaChange;
+import dev.weir.common.security.QuotaEntity;
+import dev.weir.common.security.QuotaKey;
+import dev.weir.common.security.ScramAlgorithm;
+import dev.weir.common.security.ScramVerifier;
+import dev.weir.common.security.SecurityValidator;
+import dev.weir.common.security.UserChange;
 import dev.weir.metadata.codec.MetadataBatchCodec;
 import dev.weir.metadata.controller.core.ControllerCommand.SecurityCommand;
 import dev.weir.metadata.image.ClusterImage;
@@ -12,22 +26,6 @@ import dev.weir.metadata.record.MetadataBatch;
 import dev.weir.metadata.record.MetadataChangeAuthor;
 import dev.weir.metadata.record.MetadataRecord;
 import dev.weir.metadata.record.SecurityRecord;
-import dev.weir.metadata.security.Acl;
-import dev.weir.metadata.security.AclFilter;
-import dev.weir.metadata.security.AclOperation;
-import dev.weir.metadata.security.AclPatternType;
-import dev.weir.metadata.security.AclPermission;
-import dev.weir.metadata.security.AclResourceType;
-import dev.weir.metadata.security.QuotaChange;
-import dev.weir.metadata.security.QuotaEntity;
-import dev.weir.metadata.security.QuotaKey;
-import dev.weir.metadata.security.ScramAlgorithm;
-import dev.weir.metadata.security.ScramVerifier;
-import dev.weir.metadata.security.SecurityValidator;
-import dev.weir.metadata.security.UserChange;
-
-import org.junit.jupiter.api.Test;
-
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
@@ -37,13 +35,14 @@ import java.util.UUID;
 import java.util.function.IntFunction;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
 
 /// Tests the controller's decisions on users, ACLs and quotas.
 class SecurityDeciderTest {
     private static final QuotaEntity ALICE =
             new QuotaEntity(new QuotaEntity.Named("alice"), QuotaEntity.ABSENT);
 
-    private ClusterImage image = atLevel(FeatureLevelSet.SECURITY_LEVEL);
+    private ClusterImage image = atLevel(FeatureLevels.SECURITY_LEVEL);
     private List<MetadataRecord> records = List.of();
 
     private static ClusterImage atLevel(int level) {
@@ -144,7 +143,7 @@ class SecurityDeciderTest {
         var command = new SecurityCommand.CreateAcls(List.of(grant));
 
         assertThat(outcomes(command).getFirst()).contains("feature level 6");
-        image = atLevel(FeatureLevelSet.CLIENT_ISOLATION_LEVEL);
+        image = atLevel(FeatureLevels.CLIENT_ISOLATION_LEVEL);
         var _ = outcomes(command);
         assertThat(image.security().acls()).containsExactly(grant);
     }
@@ -355,7 +354,7 @@ class SecurityDeciderTest {
         assertThat(outcomes(block)).allMatch(each -> each.startsWith("FEATURE_LEVEL_TOO_LOW"));
         assertThat(outcomes(quotas)).allMatch(each -> each.startsWith("FEATURE_LEVEL_TOO_LOW"));
 
-        image = atLevel(FeatureLevelSet.CLIENT_ISOLATION_LEVEL);
+        image = atLevel(FeatureLevels.CLIENT_ISOLATION_LEVEL);
 
         assertThat(outcomes(quotas)).containsOnly("");
         assertThat(outcomes(block)).containsOnly("");
@@ -368,7 +367,7 @@ class SecurityDeciderTest {
 
     @Test
     void largestCommandsFitIntoOneBatch() {
-        image = atLevel(FeatureLevelSet.CLIENT_ISOLATION_LEVEL);
+        image = atLevel(FeatureLevels.CLIENT_ISOLATION_LEVEL);
         IntFunction<String> name =
                 i -> "€".repeat(SecurityValidator.MAX_NAME_LENGTH - 1) + (char) (0x4e00 + i);
         var commands =

@@ -3,11 +3,10 @@ package dev.weir.metadata.controller.wire;
 
 import dev.weir.common.DeletionBoundary;
 import dev.weir.common.ResourceOwner;
+import dev.weir.common.security.ScramVerifier;
 import dev.weir.metadata.controller.core.ControllerCommand;
 import dev.weir.metadata.record.MetadataChangeAuthor;
 import dev.weir.metadata.record.PartitionState;
-import dev.weir.metadata.security.ScramVerifier;
-
 import java.lang.reflect.ParameterizedType;
 import java.lang.reflect.RecordComponent;
 import java.lang.reflect.Type;

@@ -1,0 +1,30 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.cli.backup;
+
+import dev.weir.cli.command.Subcommand;
+import java.util.List;
+import picocli.CommandLine.Command;
+
+/// The `weir backup` command group, which copies a cluster's topics and consumer groups to a
+/// directory and back.
+@Command(
+        name = "backup",
+        mixinStandardHelpOptions = true,
+        description = "Backs up topics, groups, ACLs and quotas to a directory, and restores them.",
+        footer = {
+            "",
+            "Examples:",
+            "  weir backup create /backups/weir",
+            "  weir backup verify /backups/weir",
+            "  weir backup restore /backups/weir --bootstrap new-1:9400"
+        })
+public final class BackupCommand extends Subcommand.Group {
+
+    @Override
+    protected List<Subcommand> subcommands() {
+        return List.of(
+                new Subcommand("create", BackupCreateCommand::new),
+                new Subcommand("restore", BackupRestoreCommand::new),
+                new Subcommand("verify", BackupVerifyCommand::new));
+    }
+}

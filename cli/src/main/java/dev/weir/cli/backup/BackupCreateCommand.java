@@ -1,0 +1,100 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.cli.backup;
+
+import dev.weir.cli.backup.core.BackupShortfall;
+import dev.weir.cli.backup.core.TopicBackup;
+import dev.weir.cli.command.ClientCommand;
+import dev.weir.client.WeirClient;
+import dev.weir.common.config.ConfigUnit;
+import java.util.List;
+import java.util.Set;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/// The `weir backup create` command, which creates a backup or brings it up to date.
+@Command(
+        name = "create",
+        description = {
+            "Backs up a running cluster to a directory: the topics' configuration, every record at"
+                + " its offset, the consumer groups' offsets and configuration, and the ACLs and"
+                + " quotas. It does not back up passwords.",
+            "If the directory holds a backup of this cluster, only new records are added, and"
+                + " records that the cluster has deleted are dropped. The command can be stopped or"
+                + " killed at any time: the previous backup stays intact, and the next run"
+                + " resumes.",
+            "If a partition is offline or corrupt, the command saves everything else, records what"
+                    + " is missing, and exits with 1."
+        },
+        footer = {
+            "",
+            "Examples:",
+            "  weir backup create /backups/weir",
+            "  weir backup create /backups/orders --topic orders --topic 'audit-*'",
+            "  weir backup create /backups/weir --exclude 'tmp-*' --prune",
+            "  weir backup create /backups/weir --discard orders@3"
+        })
+final class BackupCreateCommand extends ClientCommand {
+    @Mixin private BackupOptions options = new BackupOptions();
+
+    @Option(
+            names = "--prune",
+            description =
+                    "Remove the former versions of the selected topics that an earlier run found"
+                            + " deleted. Versions with records that the cluster has lost are kept.")
+    private boolean prunes;
+
+    @Option(
+            names = "--discard",
+            paramLabel = "VERSION",
+            description =
+                    "Remove a former version, such as orders@3, or a topic that this run does not"
+                            + " select. The backup may have the only copy of its records. May be"
+                            + " repeated.")
+    private List<String> discarded = List.of();
+
+    @Override
+    protected void run(WeirClient client) {
+        BackupCreator.Result result;
+        BackupShortfall shortfall;
+        try (var directory = BackupDirectory.openForWriting(options.directory());
+                var progress = new BackupProgressPrinter(err())) {
+            result =
+                    new BackupCreator(client, directory, options.retryTimeout(), progress)
+                            .run(
+                                    new CreateOptions(
+                                            options.filter(),
+                                            prunes,
+                                            Set.copyOf(discarded),
+                                            options.skipsSecurity()));
+            shortfall = BackupShortfall.of(result.manifest());
+            shortfall.describe().forEach(progress::onWarning);
+        }
+        var manifest = result.manifest();
+        long topics = manifest.topics().stream().filter(each -> !each.isFormer()).count();
+        long sizeBytes = manifest.topics().stream().mapToLong(TopicBackup::sizeBytes).sum();
+        if (isJsonOutput()) {
+            out().println(
+                            BackupShortfallText.addTo(
+                                            SecurityBackupText.json(manifest.security()), shortfall)
+                                    .put("run", manifest.run())
+                                    .put("topics", topics)
+                                    .put("formerTopics", manifest.topics().size() - topics)
+                                    .put("groups", manifest.groups().size())
+                                    .put("sizeBytes", sizeBytes)
+                                    .put("copiedBytes", result.copiedBytes()));
+        } else {
+            SecurityBackupText.print(out(), manifest.security());
+            out().println(
+                            "backup %s (run: %d, topics: %d, groups: %d, size: %s, copied in this run: %s)"
+                                    .formatted(
+                                            shortfall.status(),
+                                            manifest.run(),
+                                            topics,
+                                            manifest.groups().size(),
+                                            ConfigUnit.BYTES.format(sizeBytes),
+                                            ConfigUnit.BYTES.format(result.copiedBytes())));
+        }
+        BackupShortfallText.failIfIncomplete(shortfall);
+    }
+}

@@ -1,0 +1,64 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.cli.backup;
+
+import dev.weir.cli.argument.UnitConverters;
+import dev.weir.cli.copy.TopicFilter;
+import dev.weir.cli.copy.TopicPatternConverter;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/// The arguments that `weir backup create` and `weir backup restore` share.
+final class BackupOptions {
+    @Parameters(paramLabel = "DIR", description = "The backup directory.")
+    private Path directory = Path.of("");
+
+    @Option(
+            names = "--topic",
+            converter = TopicPatternConverter.class,
+            paramLabel = "NAME",
+            description =
+                    "Include only the matching topics; * matches any characters. May be repeated."
+                            + " Default: all.")
+    private List<String> topics = List.of();
+
+    @Option(
+            names = "--exclude",
+            converter = TopicPatternConverter.class,
+            paramLabel = "NAME",
+            description = "Skip the matching topics. May be repeated.")
+    private List<String> excluded = List.of();
+
+    @Option(
+            names = "--retry-timeout",
+            paramLabel = "DURATION",
+            defaultValue = "2m",
+            converter = UnitConverters.Millis.class,
+            description =
+                    "How long to retry while a partition or group is unavailable. Default:"
+                            + " ${DEFAULT-VALUE}.")
+    private long retryTimeoutMs;
+
+    @Option(
+            names = "--skip-security",
+            description = "Leave out the ACLs and quotas, which need permissions on the cluster.")
+    private boolean skipsSecurity;
+
+    boolean skipsSecurity() {
+        return skipsSecurity;
+    }
+
+    Path directory() {
+        return directory;
+    }
+
+    TopicFilter filter() {
+        return new TopicFilter(topics, excluded);
+    }
+
+    Duration retryTimeout() {
+        return Duration.ofMillis(retryTimeoutMs);
+    }
+}

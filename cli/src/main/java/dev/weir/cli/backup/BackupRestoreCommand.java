@@ -1,0 +1,182 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.cli.backup;
+
+import dev.weir.cli.command.ClientCommand;
+import dev.weir.cli.command.CommandFailedException;
+import dev.weir.cli.output.JsonBuilder;
+import dev.weir.cli.output.TextTable;
+import dev.weir.client.WeirClient;
+import dev.weir.common.config.ConfigUnit;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/// The `weir backup restore` command, which writes a backup into a cluster.
+@Command(
+        name = "restore",
+        description = {
+            "Restores a backup into a running cluster: the topics with their configuration, every"
+                    + " record at its original offset, the consumer groups' offsets and"
+                    + " configuration, and the ACLs and quotas.",
+            "It verifies the backup before it changes anything. The topics must be missing or"
+                    + " empty, and the groups must have no members. The command can be stopped or"
+                    + " killed at any time, and resumes when run again."
+        },
+        footer = {
+            "",
+            "Examples:",
+            "  weir backup restore /backups/weir --bootstrap new-1:9400 --dry-run",
+            "  weir backup restore /backups/weir --bootstrap new-1:9400",
+            "  weir backup restore /backups/weir --replication-factor 1 --config retention.ms=-1",
+            "  weir backup restore /backups/weir --topic orders@3     a deleted topic, as of run 3",
+            "  weir backup restore /backups/weir --topic orders@3 --as orders-lost",
+            "  weir backup restore /backups/weir --allow-incomplete"
+        })
+final class BackupRestoreCommand extends ClientCommand {
+    @Mixin private BackupOptions options = new BackupOptions();
+
+    @Option(
+            names = "--replication-factor",
+            paramLabel = "N",
+            description = "The replication factor of the new topics. Default: as in the backup.")
+    private @Nullable Integer replicationFactor;
+
+    @Option(
+            names = "--config",
+            paramLabel = "KEY=VALUE",
+            description =
+                    "Set a configuration value on all restored topics, instead of the one in the"
+                            + " backup. May be repeated.")
+    private Map<String, String> configs = new TreeMap<>();
+
+    @Option(
+            names = "--dry-run",
+            description = "Check each topic and show what would be restored, but change nothing.")
+    private boolean isDryRun;
+
+    @Option(
+            names = "--allow-incomplete",
+            description =
+                    "Restore even if the backup lacks records of offline or corrupt partitions, or"
+                            + " group offsets.")
+    private boolean allowsIncomplete;
+
+    @Option(
+            names = "--as",
+            paramLabel = "NAME",
+            description =
+                    "Restore the topic that --topic selects under this name, without its group"
+                            + " offsets.")
+    private @Nullable String newName;
+
+    @Option(
+            names = "--settings-of",
+            paramLabel = "RUN",
+            description =
+                    "Restore the ACLs, quotas and blocked users of an earlier run instead of the"
+                            + " last one, and add its groups. 'weir backup verify' lists the runs.")
+    private @Nullable Integer settingsRun;
+
+    @Override
+    protected void run(WeirClient client) {
+        if (replicationFactor != null && replicationFactor < 1) {
+            throw new CommandFailedException(
+                    "--replication-factor is %d: it must be at least 1"
+                            .formatted(replicationFactor));
+        }
+        var choices =
+                new RestoreOptions(
+                        options.filter(),
+                        replicationFactor == null ? 0 : replicationFactor,
+                        configs,
+                        options.retryTimeout(),
+                        options.skipsSecurity(),
+                        allowsIncomplete,
+                        Optional.ofNullable(newName),
+                        settingsRun == null ? OptionalInt.empty() : OptionalInt.of(settingsRun));
+        RestorePlan plan;
+        long writtenBytes;
+        try (var directory = BackupDirectory.openForReading(options.directory());
+                var progress = new BackupProgressPrinter(err())) {
+            var restorer = new BackupRestorer(client, directory, choices, progress);
+            plan = restorer.plan();
+            progress.clear();
+            if (!isJsonOutput()) {
+                printPlan(plan);
+            }
+            writtenBytes = isDryRun ? 0 : restorer.restore(plan);
+        }
+        if (isJsonOutput()) {
+            out().println(
+                            BackupShortfallText.addTo(
+                                            SecurityBackupText.json(plan.security()),
+                                            plan.shortfall())
+                                    .put("dryRun", isDryRun)
+                                    .put(
+                                            "topics",
+                                            plan.topics().stream()
+                                                    .map(BackupRestoreCommand::json)
+                                                    .toList())
+                                    .put("groups", List.copyOf(plan.groups()))
+                                    .put("writtenBytes", writtenBytes));
+        } else if (isDryRun) {
+            err().println("dry run: nothing was restored");
+        } else {
+            out().println(
+                            "%s (topics: %d, groups: %d, records: %,d)"
+                                    .formatted(
+                                            plan.shortfall().isIncomplete()
+                                                    ? "restored an incomplete backup"
+                                                    : "restore complete",
+                                            plan.topics().size(),
+                                            plan.groups().size(),
+                                            plan.topics().stream()
+                                                    .mapToLong(each -> each.verified().records())
+                                                    .sum()));
+        }
+    }
+
+    private void printPlan(RestorePlan plan) {
+        var table =
+                new TextTable(
+                        "TOPIC", "PARTITIONS", "REPLICAS", "RECORDS", "SIZE", "GROUPS", "ACTION");
+        for (var topic : plan.topics()) {
+            var backup = topic.backup();
+            table.add(
+                    backup.label(),
+                    backup.partitions().size(),
+                    topic.replicationFactor(),
+                    topic.verified().records(),
+                    ConfigUnit.BYTES.format(backup.sizeBytes()),
+                    backup.groups().size(),
+                    action(topic));
+        }
+        table.print(out());
+        SecurityBackupText.print(out(), plan.security());
+        out().flush();
+    }
+
+    private static JsonBuilder json(RestorePlan.Topic topic) {
+        var configs = JsonBuilder.object();
+        topic.configs().forEach(configs::put);
+        return JsonBuilder.object()
+                .put("name", topic.backup().name())
+                .put("partitions", topic.backup().partitions().size())
+                .put("replicationFactor", topic.replicationFactor())
+                .put("records", topic.verified().records())
+                .put("sizeBytes", topic.backup().sizeBytes())
+                .put("configs", configs)
+                .put("action", action(topic));
+    }
+
+    private static String action(RestorePlan.Topic topic) {
+        return topic.action().name().toLowerCase(Locale.ROOT);
+    }
+}

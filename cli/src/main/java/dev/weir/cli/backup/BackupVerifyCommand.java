@@ -1,0 +1,148 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.cli.backup;
+
+import dev.weir.cli.backup.core.BackupManifest;
+import dev.weir.cli.backup.core.BackupShortfall;
+import dev.weir.cli.backup.core.TopicBackup;
+import dev.weir.cli.output.JsonBuilder;
+import dev.weir.cli.output.OutputOption;
+import dev.weir.cli.output.TextTable;
+import dev.weir.common.config.ConfigUnit;
+import java.io.PrintWriter;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.List;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
+
+/// The `weir backup verify` command, which checks a backup's checksums and lists its contents.
+@Command(
+        name = "verify",
+        mixinStandardHelpOptions = true,
+        description =
+                "Reads a whole backup, checks all checksums, and lists its topics. It needs no"
+                    + " cluster. The exit code is 0 if the backup is intact, and 1 if it is damaged"
+                    + " or incomplete.",
+        footer = {
+            "",
+            "Examples:",
+            "  weir backup verify /backups/weir",
+            "  weir backup verify /backups/weir --output json"
+        })
+final class BackupVerifyCommand implements Callable<Integer> {
+    @Parameters(paramLabel = "DIR", description = "The backup directory.")
+    private Path path = Path.of("");
+
+    @Mixin private OutputOption output = new OutputOption();
+
+    @Spec
+    @SuppressWarnings("NullAway.Init") // set by picocli
+    private CommandSpec spec;
+
+    @Override
+    public Integer call() {
+        BackupManifest manifest;
+        List<VerifiedTopic> topics;
+        List<Integer> settingsRuns;
+        BackupShortfall shortfall;
+        try (var directory = BackupDirectory.openForReading(path);
+                var progress = new BackupProgressPrinter(spec.commandLine().getErr())) {
+            manifest = directory.requireManifest();
+            topics = new BackupVerifier(directory, progress).verify(manifest.topics());
+            settingsRuns = List.copyOf(new FormerSettings(directory).runs());
+            shortfall = BackupShortfall.of(manifest);
+            shortfall.describe().forEach(progress::onWarning);
+        }
+        var out = spec.commandLine().getOut();
+        if (output.isJson()) {
+            out.println(
+                    BackupShortfallText.addTo(
+                                    SecurityBackupText.json(manifest.security()), shortfall)
+                            .put("formerSettings", settingsRuns)
+                            .put("clusterId", manifest.clusterId())
+                            .put("run", manifest.run())
+                            .put("createdAtMs", manifest.createdAtMs())
+                            .put(
+                                    "topics",
+                                    topics.stream().map(BackupVerifyCommand::json).toList()));
+        } else {
+            print(out, manifest, topics, settingsRuns, shortfall);
+        }
+        out.flush();
+        BackupShortfallText.failIfIncomplete(shortfall);
+        return 0;
+    }
+
+    private static void print(
+            PrintWriter out,
+            BackupManifest manifest,
+            List<VerifiedTopic> topics,
+            List<Integer> settingsRuns,
+            BackupShortfall shortfall) {
+        var table =
+                new TextTable(
+                        "TOPIC", "PARTITIONS", "REPLICAS", "RECORDS", "SIZE", "GROUPS", "AS OF");
+        for (var verified : topics) {
+            var topic = verified.topic();
+            table.add(
+                    topic.label(),
+                    topic.partitions().size(),
+                    topic.replicationFactor(),
+                    verified.records(),
+                    ConfigUnit.BYTES.format(topic.sizeBytes()),
+                    topic.groups().size(),
+                    Instant.ofEpochMilli(topic.capturedAtMs()).truncatedTo(ChronoUnit.SECONDS));
+        }
+        table.print(out);
+        SecurityBackupText.print(out, manifest.security());
+        topics.stream()
+                .map(VerifiedTopic::topic)
+                .filter(TopicBackup::isDiverged)
+                .forEach(
+                        each ->
+                                out.println(
+                                        each.label()
+                                                + " has records that the cluster may have lost"));
+        if (!settingsRuns.isEmpty()) {
+            out.println("runs with former ACLs, quotas or groups: " + settingsRuns);
+        }
+        var status = shortfall.status();
+        out.println(
+                "the backup is %s (cluster: %s, run: %d, groups: %d)"
+                        .formatted(
+                                status.equals("complete") ? "intact" : status,
+                                manifest.clusterId(),
+                                manifest.run(),
+                                manifest.groups().size()));
+    }
+
+    private static JsonBuilder json(VerifiedTopic verified) {
+        var topic = verified.topic();
+        var configs = JsonBuilder.object();
+        topic.configs().forEach(configs::put);
+        var partitions =
+                topic.partitions().stream()
+                        .map(
+                                each ->
+                                        JsonBuilder.object()
+                                                .put("logStartOffset", each.logStartOffset())
+                                                .put("endOffset", each.endOffset()))
+                        .toList();
+        return JsonBuilder.object()
+                .put("name", topic.label())
+                .put("former", topic.isFormer())
+                .put("diverged", topic.isDiverged())
+                .put("capturedAtMs", topic.capturedAtMs())
+                .put("replicationFactor", topic.replicationFactor())
+                .put("records", verified.records())
+                .put("sizeBytes", topic.sizeBytes())
+                .put("configs", configs)
+                .put("partitions", partitions)
+                .put("groups", List.copyOf(topic.groups().keySet()));
+    }
+}

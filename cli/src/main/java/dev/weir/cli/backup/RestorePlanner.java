@@ -1,0 +1,365 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.cli.backup;
+
+import dev.weir.api.v1.ConfigEntry;
+import dev.weir.api.v1.TopicListing;
+import dev.weir.cli.backup.RestorePlan.Action;
+import dev.weir.cli.backup.core.BackupManifest;
+import dev.weir.cli.backup.core.BackupShortfall;
+import dev.weir.cli.backup.core.SecurityBackup;
+import dev.weir.cli.backup.core.TopicBackup;
+import dev.weir.client.Admin;
+import dev.weir.client.AdminResults;
+import dev.weir.client.ClientException;
+import dev.weir.client.ConfigResource;
+import dev.weir.client.ErrorReasons;
+import dev.weir.client.NewTopic;
+import dev.weir.client.TopicChange;
+import dev.weir.client.TopicPartition;
+import dev.weir.client.WeirClient;
+import dev.weir.common.config.ConfigKeys;
+import dev.weir.common.config.ConfigUnit;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/// Checks a backup and the target cluster, and plans the restore. It changes nothing. Not
+/// thread-safe.
+final class RestorePlanner {
+    /// An upper bound for the size of a produce request without its batch.
+    private static final int REQUEST_OVERHEAD_BYTES = 300;
+
+    private final WeirClient client;
+    private final Admin admin;
+    private final BackupDirectory directory;
+    private final RestoreOptions options;
+    private final BackupListener listener;
+    private final ClusterRetrier retrier;
+
+    /// The warnings, which are reported only if the restore is not refused.
+    private final List<String> warnings = new ArrayList<>();
+
+    RestorePlanner(
+            WeirClient client,
+            BackupDirectory directory,
+            RestoreOptions options,
+            BackupListener listener) {
+        this.client = client;
+        this.admin = client.admin();
+        this.directory = directory;
+        this.options = options;
+        this.listener = listener;
+        this.retrier = new ClusterRetrier(options.retryTimeout(), listener);
+    }
+
+    /// @throws BackupException if the backup is damaged, or cannot be restored into this cluster
+    RestorePlan plan() {
+        var manifest = readManifest();
+        var selected = select(manifest);
+        var shortfall = checkShortfall(manifest, selected);
+        var verified = new BackupVerifier(directory, listener).verify(rename(selected));
+        var topics = verified.stream().map(VerifiedTopic::topic).toList();
+        var existing =
+                admin.listTopics(false).getTopicsList().stream()
+                        .collect(Collectors.toMap(TopicListing::getName, each -> each));
+        var stages =
+                existing.isEmpty()
+                        ? Map.<String, RestoreMarkers.Stage>of()
+                        : retrier.call(
+                                "look for an interrupted restore",
+                                () -> new RestoreMarkers(admin).read(topics));
+        var defaults =
+                admin.describeConfigs(new ConfigResource.Cluster()).getConfigsList().stream()
+                        .collect(Collectors.toMap(ConfigEntry::getName, ConfigEntry::getValue));
+        int maxMessageBytes = admin.serverInfo().getLimits().getMaxMessageBytes();
+        var planned = new ArrayList<RestorePlan.Topic>();
+        for (var each : verified) {
+            var name = each.topic().name();
+            if (each.maxBatchBytes() + REQUEST_OVERHEAD_BYTES > maxMessageBytes) {
+                throw new BackupException(
+                        "topic %s has a batch of %d bytes, which is too large for grpc.max.message.bytes=%d: increase that setting on the nodes"
+                                .formatted(name, each.maxBatchBytes(), maxMessageBytes));
+            }
+            planned.add(planTopic(each, existing.get(name), stages.get(name), defaults));
+        }
+
+        var groupConfigs = new TreeMap<>(manifest.groupConfigs());
+        if (!options.filter().included().isEmpty()) {
+            groupConfigs
+                    .keySet()
+                    .removeIf(
+                            group ->
+                                    topics.stream()
+                                            .noneMatch(topic -> topic.groups().containsKey(group)));
+        }
+        requireInactiveGroups(planned);
+        RestoreSpaceCheck.requireSpace(
+                planned,
+                retrier.call(
+                        "read the free disk space", () -> admin.describeNodes().getNodesList()));
+        return new RestorePlan(planned, groupConfigs, planSecurity(manifest), shortfall);
+    }
+
+    private BackupManifest readManifest() {
+        var manifest = directory.requireManifest();
+        return options.settingsRun().isEmpty()
+                ? manifest
+                : new FormerSettings(directory).applyTo(manifest, options.settingsRun().getAsInt());
+    }
+
+    private BackupShortfall checkShortfall(BackupManifest manifest, List<TopicBackup> topics) {
+        var shortfall = BackupShortfall.of(manifest, topics);
+        if (shortfall.isIncomplete() && !options.allowsIncomplete()) {
+            shortfall.describe().forEach(listener::onWarning);
+            throw new BackupException(
+                    "the backup is incomplete, so nothing was restored: to restore what it has, add"
+                            + " --allow-incomplete");
+        }
+        warnings.addAll(shortfall.describe());
+        for (var topic : topics) {
+            if (topic.isFormer()
+                    && topics.stream()
+                            .anyMatch(
+                                    each -> each.run() > topic.run() && !each.groups().isEmpty())) {
+                warnings.add(
+                        "%s is older than the group offsets of the other topics, and may lack records that those groups have produced"
+                                .formatted(topic.label()));
+            }
+        }
+        return shortfall;
+    }
+
+    private List<TopicBackup> rename(List<TopicBackup> topics) {
+        var name = options.newName();
+        if (name.isEmpty()) {
+            return topics;
+        }
+        if (topics.size() != 1 || options.filter().included().isEmpty()) {
+            throw new BackupException("--as needs exactly one topic: select it with --topic");
+        }
+        return List.of(topics.getFirst().renamed(name.get()));
+    }
+
+    /// A restore of single topics leaves out ACLs and quotas, because it would bring back those
+    /// that were deleted since the backup.
+    private SecurityBackup planSecurity(BackupManifest manifest) {
+        var security = manifest.security();
+        if (security == null || security.isEmpty() || options.skipsSecurity()) {
+            return SecurityBackup.EMPTY;
+        }
+        if (!options.filter().included().isEmpty()) {
+            warnings.add("the backup's ACLs and quotas are restored only without --topic");
+            return SecurityBackup.EMPTY;
+        }
+        new SecurityCopier(admin, retrier).requireWritable(security);
+        warnings.add("a backup has no passwords: create users with 'weir user create'");
+        return security;
+    }
+
+    /// Returns the warnings that [#plan] has collected.
+    List<String> warnings() {
+        return List.copyOf(warnings);
+    }
+
+    private List<TopicBackup> select(BackupManifest manifest) {
+        var filter = options.filter();
+        // A former version is restored only if it is named exactly.
+        var candidates =
+                manifest.topics().stream()
+                        .filter(
+                                each ->
+                                        !each.isFormer()
+                                                || filter.included().contains(each.label()))
+                        .toList();
+        var unmatched = filter.firstUnmatched(candidates.stream().map(TopicBackup::label).toList());
+        if (unmatched.isPresent()) {
+            var remedy =
+                    manifest.topics().reversed().stream()
+                            .filter(each -> each.name().equals(unmatched.get()))
+                            .findFirst()
+                            .map(
+                                    each ->
+                                            "it was deleted, so restore its last state with --topic"
+                                                    + " "
+                                                    + each.label())
+                            .orElse("'weir backup verify' lists the topics");
+            throw new BackupException(
+                    "the backup has no topic %s: %s".formatted(unmatched.get(), remedy));
+        }
+        // Reported at once, because the topic that was meant may make the plan fail.
+        filter.exclusionWarnings(manifest.topics().stream().map(TopicBackup::label).toList())
+                .forEach(listener::onWarning);
+        var byName = new TreeMap<String, TopicBackup>();
+        for (var topic : candidates) {
+            var other = filter.test(topic.label()) ? byName.put(topic.name(), topic) : null;
+            if (other != null) {
+                throw new BackupException(
+                        "%s and %s are versions of the same topic: select only one of them"
+                                .formatted(other.label(), topic.label()));
+            }
+        }
+        for (var topic : manifest.topics()) {
+            if (topic.isFormer() && filter.included().isEmpty()) {
+                warnings.add(
+                        "%s is a former version of topic %s, and is restored only with --topic %s"
+                                .formatted(topic.label(), topic.name(), topic.label()));
+            }
+        }
+        return List.copyOf(byName.values());
+    }
+
+    private RestorePlan.Topic planTopic(
+            VerifiedTopic verified,
+            @Nullable TopicListing existing,
+            RestoreMarkers.@Nullable Stage stage,
+            Map<String, String> defaults) {
+        var topic = verified.topic();
+        int wanted =
+                options.replicationFactor() > 0
+                        ? options.replicationFactor()
+                        : topic.replicationFactor();
+        int replicationFactor = existing == null ? wanted : existing.getReplicationFactor();
+        var action = existing == null ? Action.CREATE : actionFor(topic, existing, stage);
+        if (action == Action.FILL && replicationFactor != wanted) {
+            warnings.add(
+                    "topic %s exists and keeps its replication factor of %d instead of %d"
+                            .formatted(topic.name(), replicationFactor, wanted));
+        }
+        var planned =
+                new RestorePlan.Topic(
+                        verified,
+                        action,
+                        replicationFactor,
+                        configs(topic, replicationFactor, defaults));
+        validate(planned);
+        warnIfExpired(planned, defaults);
+        return planned;
+    }
+
+    private Action actionFor(
+            TopicBackup topic, TopicListing existing, RestoreMarkers.@Nullable Stage stage) {
+        if (stage == RestoreMarkers.Stage.COPIED) {
+            return Action.CONFIGURE;
+        }
+        for (int i = 0; stage == null && i < existing.getPartitions(); i++) {
+            var partition = new TopicPartition(topic.name(), i);
+            try (var reader =
+                    client.storedBatchReader(partition, AdminResults.hex(existing.getId()))) {
+                long endOffset =
+                        retrier.call("read the offsets of " + partition, reader::bounds)
+                                .highWatermark();
+                if (endOffset > 0) {
+                    throw new BackupException(
+                            "topic %s is not empty (%s ends at offset %d): delete the topic first, or skip it with --exclude %s"
+                                    .formatted(topic.name(), partition, endOffset, topic.label()));
+                }
+            }
+        }
+        if (existing.getPartitions() > topic.partitions().size()) {
+            throw new BackupException(
+                    "topic %s has %d partitions, but %d in the backup: delete the topic first, or skip it with --exclude %s"
+                            .formatted(
+                                    topic.name(),
+                                    existing.getPartitions(),
+                                    topic.partitions().size(),
+                                    topic.label()));
+        }
+        return stage == null ? Action.FILL : Action.RESUME;
+    }
+
+    private Map<String, String> configs(
+            TopicBackup topic, int replicationFactor, Map<String, String> defaults) {
+        var configs = new TreeMap<>(topic.inheritedConfigs());
+        configs.entrySet().removeIf(each -> each.getValue().equals(defaults.get(each.getKey())));
+        configs.keySet().removeAll(options.configs().keySet());
+        if (!configs.isEmpty()) {
+            warnings.add(
+                    "topic %s gets the overrides %s, because this cluster has other defaults than the source"
+                            .formatted(topic.name(), configs));
+        }
+        configs.putAll(topic.configs());
+        var minInsync = ConfigKeys.MIN_INSYNC_REPLICAS.name();
+        if (replicationFactor < topic.replicationFactor()
+                && Integer.parseInt(configs.getOrDefault(minInsync, "1")) > replicationFactor) {
+            configs.put(minInsync, String.valueOf(replicationFactor));
+            warnings.add(
+                    "topic %s gets %s=%d to match its replication factor"
+                            .formatted(topic.name(), minInsync, replicationFactor));
+        }
+        configs.putAll(options.configs());
+        return configs;
+    }
+
+    /// Lets the cluster check the topic with its final configuration.
+    private void validate(RestorePlan.Topic planned) {
+        var name = planned.backup().name();
+        try {
+            if (planned.action() == Action.CREATE) {
+                var _ =
+                        admin.createTopic(
+                                new NewTopic(
+                                        name,
+                                        planned.backup().partitions().size(),
+                                        planned.replicationFactor(),
+                                        planned.configs()),
+                                true);
+            } else if (!planned.configs().isEmpty()) {
+                var _ =
+                        admin.alterTopic(
+                                name, new TopicChange(0, planned.configs(), List.of()), true);
+            }
+        } catch (ClientException.Rejected e) {
+            var remedy =
+                    switch (e.reason()) {
+                        case ErrorReasons.INVALID_REPLICATION_FACTOR ->
+                                "add nodes, or restore with a lower --replication-factor";
+                        case ErrorReasons.INVALID_CONFIG -> "set a valid value with --config";
+                        default -> "correct this, or skip the topic with --exclude";
+                    };
+            throw new BackupException(
+                    "cannot restore topic %s: %s (%s): %s"
+                            .formatted(name, e.getMessage(), e.reason(), remedy),
+                    e);
+        }
+    }
+
+    private void warnIfExpired(RestorePlan.Topic planned, Map<String, String> defaults) {
+        var effective = new HashMap<>(defaults);
+        effective.putAll(planned.configs());
+        var key = ConfigKeys.RETENTION_MS.name();
+        long retentionMs =
+                Long.parseLong(ConfigUnit.normalize(key, effective.getOrDefault(key, "-1")));
+        if (retentionMs >= 0
+                && effective
+                        .getOrDefault(ConfigKeys.CLEANUP_POLICY.name(), "")
+                        .contains(ConfigKeys.DELETE)
+                && planned.verified().oldestTimestampMs()
+                        < System.currentTimeMillis() - retentionMs) {
+            warnings.add(
+                    "topic %s has records that are older than its retention.ms of %s, which are deleted after the restore: to keep them, restore with --config retention.ms=-1"
+                            .formatted(
+                                    planned.backup().name(),
+                                    ConfigUnit.MILLISECONDS.format(retentionMs)));
+        }
+    }
+
+    private void requireInactiveGroups(List<RestorePlan.Topic> topics) {
+        var restored =
+                topics.stream()
+                        .filter(each -> each.action() != Action.CONFIGURE)
+                        .flatMap(each -> each.backup().groups().keySet().stream())
+                        .collect(Collectors.toSet());
+        for (var group :
+                retrier.call("list the groups", () -> admin.listGroups().getGroupsList())) {
+            if (group.getMembers() > 0 && restored.contains(group.getGroup())) {
+                throw new BackupException(
+                        "group %s has %d active member(s), so its offsets cannot be restored: stop its consumers first"
+                                .formatted(group.getGroup(), group.getMembers()));
+            }
+        }
+    }
+}

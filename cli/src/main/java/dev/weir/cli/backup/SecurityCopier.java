@@ -1,0 +1,229 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.cli.backup;
+
+import dev.weir.api.v1.AclBinding;
+import dev.weir.api.v1.AclBindingFilter;
+import dev.weir.api.v1.AclOperation;
+import dev.weir.api.v1.AclPatternType;
+import dev.weir.api.v1.AclPermission;
+import dev.weir.api.v1.AclResourceType;
+import dev.weir.api.v1.EntityQuotas;
+import dev.weir.api.v1.QuotaAlteration;
+import dev.weir.api.v1.QuotaEntity;
+import dev.weir.cli.backup.core.SecurityBackup;
+import dev.weir.client.Admin;
+import dev.weir.client.ClientException;
+import dev.weir.client.ErrorReasons;
+import dev.weir.client.SecurityAdmin;
+import dev.weir.common.security.Acl;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.function.Supplier;
+import java.util.stream.Gatherers;
+
+/// Reads the ACLs and quotas of a cluster for a backup, and writes them back. Every method throws
+/// [BackupException] if the cluster refuses.
+final class SecurityCopier {
+    /// Keeps a request far below the message size limit, even with the longest names.
+    private static final int ITEMS_PER_REQUEST = 500;
+
+    private static final String REMEDY =
+            "correct this and run the command again, or leave out ACLs and quotas with"
+                    + " --skip-security";
+
+    private final SecurityAdmin admin;
+    private final ClusterRetrier retrier;
+
+    SecurityCopier(Admin admin, ClusterRetrier retrier) {
+        this.admin = admin.security();
+        this.retrier = retrier.withRemedy(REMEDY);
+    }
+
+    /// Returns all ACLs, quotas and blocked users.
+    SecurityBackup read() {
+        return retrier.call(
+                "read the ACLs and quotas",
+                () ->
+                        unlessOutdated(
+                                        () ->
+                                                new SecurityBackup(
+                                                        admin.listAcls().stream()
+                                                                .map(SecurityCopier::entry)
+                                                                .toList(),
+                                                        admin.listQuotas().stream()
+                                                                .map(SecurityCopier::entry)
+                                                                .toList(),
+                                                        unlessOutdated(admin::listBlockedUsers)
+                                                                .orElse(List.of())))
+                                .orElse(SecurityBackup.EMPTY));
+    }
+
+    /// Returns the reason why ACLs may hide topics and groups from the caller, if there is one.
+    Optional<String> restriction() {
+        var identity = retrier.call("identify the user", () -> unlessOutdated(admin::whoAmI));
+        if (identity.isEmpty() || identity.get().getSuperUser()) {
+            return Optional.empty();
+        }
+        if (identity.get().getAuthenticated()) {
+            return Optional.of("user " + identity.get().getName() + " is not a super user");
+        }
+        return retrier.call("read the ACLs", admin::listAcls).stream()
+                .filter(SecurityCopier::hidesFromEveryone)
+                .findFirst()
+                .map(acl -> "an ACL hides '" + acl.getResourceName() + "' from this client");
+    }
+
+    /// Only such ACLs restrict a caller without credentials at an open listener.
+    private static boolean hidesFromEveryone(AclBinding acl) {
+        return acl.getPermission() == AclPermission.ACL_PERMISSION_DENY
+                && acl.getPrincipal().equals(Acl.ANY_USER)
+                && (acl.getResourceType() == AclResourceType.ACL_RESOURCE_TYPE_TOPIC
+                        || acl.getResourceType() == AclResourceType.ACL_RESOURCE_TYPE_GROUP)
+                && (acl.getOperation() == AclOperation.ACL_OPERATION_ALL
+                        || acl.getOperation() == AclOperation.ACL_OPERATION_DESCRIBE);
+    }
+
+    /// Checks the caller's permissions and the cluster's feature level for [#write], with requests
+    /// that change nothing.
+    void requireWritable(SecurityBackup backup) {
+        if (!backup.acls().isEmpty()) {
+            // The principal of an ACL always has a type. Some operations need a feature level.
+            var matchNothing =
+                    backup.acls().stream()
+                            .map(acl -> AclOperation.valueOf(acl.operation()))
+                            .distinct()
+                            .map(
+                                    operation ->
+                                            AclBindingFilter.newBuilder()
+                                                    .setPrincipal("none")
+                                                    .setOperation(operation)
+                                                    .build())
+                            .toList();
+            retrier.run("restore the ACLs", () -> admin.deleteAcls(matchNothing));
+        }
+        if (!backup.blockedUsers().isEmpty()) {
+            var nobody = List.of(UUID.randomUUID().toString());
+            retrier.run("restore the blocked users", () -> admin.unblockUsers(nobody));
+        }
+        if (!backup.quotas().isEmpty()) {
+            var noChange = change(backup.quotas().getFirst()).toBuilder().clearSet().build();
+            retrier.run("restore the quotas", () -> admin.alterQuotas(List.of(noChange)));
+        }
+    }
+
+    /// Blocks the users, sets the quotas and creates the missing ACLs, beginning with those that
+    /// deny. Idempotent. Returns the warnings for the operator.
+    List<String> write(SecurityBackup backup) {
+        var warnings = new LinkedHashSet<String>();
+        var blocked = new ArrayList<>(backup.blockedUsers());
+        if (!blocked.isEmpty()) {
+            // The cluster refuses to block the caller, and a block never applies to a super user.
+            var caller = retrier.call("identify the user", admin::whoAmI);
+            if (!caller.getSuperUser() && blocked.remove(caller.getName())) {
+                warnings.add(
+                        "user '%s' is blocked in the backup, but was not blocked because it runs this restore; run 'weir user block' for it as another user"
+                                .formatted(caller.getName()));
+            }
+        }
+        blocked.stream()
+                .gather(Gatherers.windowFixed(ITEMS_PER_REQUEST))
+                .forEachOrdered(
+                        names ->
+                                retrier.run(
+                                        "restore the blocked users",
+                                        () -> admin.blockUsers(names)));
+        backup.quotas().stream()
+                .map(SecurityCopier::change)
+                .gather(Gatherers.windowFixed(ITEMS_PER_REQUEST))
+                .forEachOrdered(
+                        changes ->
+                                retrier.run(
+                                        "restore the quotas", () -> admin.alterQuotas(changes)));
+        backup.acls().stream()
+                .map(SecurityCopier::binding)
+                .sorted(
+                        Comparator.comparing(
+                                acl -> acl.getPermission() == AclPermission.ACL_PERMISSION_ALLOW))
+                .gather(Gatherers.windowFixed(ITEMS_PER_REQUEST))
+                .forEachOrdered(
+                        acls ->
+                                warnings.addAll(
+                                        retrier.call(
+                                                        "restore the ACLs",
+                                                        () -> admin.createAcls(acls))
+                                                .getWarningsList()));
+        return List.copyOf(warnings);
+    }
+
+    /// Returns empty for a node of a version without security, whose cluster cannot have ACLs.
+    private static <T> Optional<T> unlessOutdated(Supplier<T> call) {
+        try {
+            return Optional.of(call.get());
+        } catch (ClientException.Rejected e) {
+            if (e.reason().equals(ErrorReasons.UNIMPLEMENTED)) {
+                return Optional.empty();
+            }
+            throw e;
+        }
+    }
+
+    private static SecurityBackup.AclEntry entry(AclBinding acl) {
+        return new SecurityBackup.AclEntry(
+                acl.getResourceType().name(),
+                acl.getPatternType().name(),
+                acl.getResourceName(),
+                acl.getPrincipal(),
+                acl.getHost(),
+                acl.getOperation().name(),
+                acl.getPermission().name());
+    }
+
+    private static SecurityBackup.QuotaEntry entry(EntityQuotas quotas) {
+        var entity = quotas.getEntity();
+        return new SecurityBackup.QuotaEntry(
+                entity.hasUserName() ? entity.getUserName() : null,
+                entity.hasDefaultUser(),
+                entity.hasClientId() ? entity.getClientId() : null,
+                entity.hasDefaultClientId(),
+                entity.hasIp() ? entity.getIp() : null,
+                entity.hasDefaultIp(),
+                new TreeMap<>(quotas.getLimitsMap()));
+    }
+
+    private static AclBinding binding(SecurityBackup.AclEntry acl) {
+        return AclBinding.newBuilder()
+                .setResourceType(AclResourceType.valueOf(acl.resourceType()))
+                .setPatternType(AclPatternType.valueOf(acl.patternType()))
+                .setResourceName(acl.resourceName())
+                .setPrincipal(acl.principal())
+                .setHost(acl.host())
+                .setOperation(AclOperation.valueOf(acl.operation()))
+                .setPermission(AclPermission.valueOf(acl.permission()))
+                .build();
+    }
+
+    private static QuotaAlteration change(SecurityBackup.QuotaEntry quota) {
+        var entity = QuotaEntity.newBuilder();
+        if (quota.user() != null) {
+            entity.setUserName(quota.user());
+        } else if (quota.isDefaultUser()) {
+            entity.setDefaultUser(true);
+        }
+        if (quota.clientId() != null) {
+            entity.setClientId(quota.clientId());
+        } else if (quota.isDefaultClientId()) {
+            entity.setDefaultClientId(true);
+        }
+        if (quota.ip() != null) {
+            entity.setIp(quota.ip());
+        } else if (quota.isDefaultIp()) {
+            entity.setDefaultIp(true);
+        }
+        return QuotaAlteration.newBuilder().setEntity(entity).putAllSet(quota.limits()).build();
+    }
+}

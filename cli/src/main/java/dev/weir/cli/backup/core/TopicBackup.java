@@ -1,0 +1,184 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.cli.backup.core;
+
+import dev.weir.cli.copy.CommittedOffset;
+import dev.weir.common.config.ConfigKeys;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/// One version of a topic in a backup: its configuration, records and group offsets.
+///
+/// @param id the topic's ID in the source cluster, as 32 hexadecimal digits
+/// @param run the number of the run of `weir backup create` that wrote this version
+/// @param capturedAtMs the start of that run, in milliseconds since the Unix epoch
+/// @param isFormer whether the topic has since been deleted, or has diverged from this version
+/// @param configs the topic's configuration overrides
+/// @param inheritedConfigs the source cluster's defaults that decide which records the topic
+///   accepts and retains
+/// @param partitions indexed by partition number
+/// @param groups the committed offsets, by group and partition number; none exceeds its partition's
+///   end offset
+/// @param former null for a current version, and for a former one that an older release wrote
+public record TopicBackup(
+        String name,
+        String id,
+        int run,
+        long capturedAtMs,
+        boolean isFormer,
+        int replicationFactor,
+        Map<String, String> configs,
+        Map<String, String> inheritedConfigs,
+        List<PartitionBackup> partitions,
+        Map<String, Map<Integer, CommittedOffset>> groups,
+        @Nullable FormerVersion former) {
+
+    /// Creates a version without the details of a former one.
+    public TopicBackup(
+            String name,
+            String id,
+            int run,
+            long capturedAtMs,
+            boolean isFormer,
+            int replicationFactor,
+            Map<String, String> configs,
+            Map<String, String> inheritedConfigs,
+            List<PartitionBackup> partitions,
+            Map<String, Map<Integer, CommittedOffset>> groups) {
+        this(
+                name,
+                id,
+                run,
+                capturedAtMs,
+                isFormer,
+                replicationFactor,
+                configs,
+                inheritedConfigs,
+                partitions,
+                groups,
+                null);
+    }
+
+    public TopicBackup {
+        configs = Collections.unmodifiableMap(new TreeMap<>(configs));
+        inheritedConfigs = Collections.unmodifiableMap(new TreeMap<>(inheritedConfigs));
+        partitions = List.copyOf(partitions);
+        groups = Collections.unmodifiableMap(new TreeMap<>(groups));
+    }
+
+    /// Returns the name by which `--topic` selects this version: `orders` for the current one, and
+    /// `orders@3` for a former one that run 3 wrote. A second former version of that run is
+    /// `orders@3.2`.
+    public String label() {
+        if (!isFormer) {
+            return name;
+        }
+        return name
+                + "@"
+                + run
+                + (former == null || former.sequence() == 1 ? "" : "." + former.sequence());
+    }
+
+    /// Returns whether this is a former version with records that the cluster may have lost.
+    public boolean isDiverged() {
+        return former != null && former.cause() == FormerVersion.Cause.DIVERGED;
+    }
+
+    /// Returns the value that a configuration key had in the source cluster.
+    public String effectiveConfig(String key, String fallback) {
+        return configs.getOrDefault(key, inheritedConfigs.getOrDefault(key, fallback));
+    }
+
+    /// Returns whether the topic was compacted in the source cluster.
+    public boolean isCompacted() {
+        return effectiveConfig(ConfigKeys.CLEANUP_POLICY.name(), "").contains(ConfigKeys.COMPACT);
+    }
+
+    /// Returns the size of the batches of all partitions.
+    public long sizeBytes() {
+        return partitions.stream().mapToLong(PartitionBackup::sizeBytes).sum();
+    }
+
+    /// Returns a copy with other partitions.
+    public TopicBackup withPartitions(List<PartitionBackup> newPartitions) {
+        return new TopicBackup(
+                name,
+                id,
+                run,
+                capturedAtMs,
+                isFormer,
+                replicationFactor,
+                configs,
+                inheritedConfigs,
+                newPartitions,
+                groups,
+                former);
+    }
+
+    /// Returns a copy with these group offsets. An offset beyond its partition's end is lowered to
+    /// the end, because after a restore the group would otherwise skip new records. Offsets of
+    /// partitions that this version lacks are left out.
+    public TopicBackup withGroups(Map<String, Map<Integer, CommittedOffset>> committed) {
+        var capped = new TreeMap<String, Map<Integer, CommittedOffset>>();
+        committed.forEach(
+                (group, offsets) -> {
+                    var copy = new TreeMap<>(offsets);
+                    copy.keySet().removeIf(partition -> partition >= partitions.size());
+                    copy.replaceAll(
+                            (partition, each) ->
+                                    new CommittedOffset(
+                                            Math.min(
+                                                    each.offset(),
+                                                    partitions.get(partition).endOffset()),
+                                            each.metadata()));
+                    if (!copy.isEmpty()) {
+                        capped.put(group, copy);
+                    }
+                });
+        return new TopicBackup(
+                name,
+                id,
+                run,
+                capturedAtMs,
+                isFormer,
+                replicationFactor,
+                configs,
+                inheritedConfigs,
+                partitions,
+                capped,
+                former);
+    }
+
+    /// Returns a copy that is a former version.
+    public TopicBackup asFormer(FormerVersion details) {
+        return new TopicBackup(
+                name,
+                id,
+                run,
+                capturedAtMs,
+                true,
+                replicationFactor,
+                configs,
+                inheritedConfigs,
+                partitions,
+                groups,
+                details);
+    }
+
+    /// Returns a copy that is restored under another name, and therefore has no group offsets.
+    public TopicBackup renamed(String newName) {
+        return new TopicBackup(
+                newName,
+                id,
+                run,
+                capturedAtMs,
+                false,
+                replicationFactor,
+                configs,
+                inheritedConfigs,
+                partitions,
+                Map.of());
+    }
+}

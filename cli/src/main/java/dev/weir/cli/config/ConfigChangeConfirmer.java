@@ -1,0 +1,145 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.cli.config;
+
+import dev.weir.api.v1.DeletionEstimate;
+import dev.weir.api.v1.DeletionPlan;
+import dev.weir.cli.command.ClientCommand;
+import dev.weir.cli.command.ConfirmationOptions;
+import dev.weir.cli.output.JsonBuilder;
+import dev.weir.cli.output.TextTable;
+import dev.weir.client.AlterMode;
+import dev.weir.common.config.ConfigUnit;
+import java.util.Optional;
+import java.util.function.Function;
+
+/// Applies a configuration change from the CLI. If the change would delete records, such as a
+/// shorter retention, it first shows what would be deleted and requires confirmation.
+///
+/// @param <T> the type of the response to the change
+/// @param change sends the change in the given mode
+/// @param planOf extracts the deletion plan from a response
+public record ConfigChangeConfirmer<T>(
+        ClientCommand command,
+        ConfirmationOptions confirmation,
+        Function<AlterMode, T> change,
+        Function<T, DeletionPlan> planOf) {
+
+    /// Applies the change and, unless the output is JSON, prints its deletion plan.
+    ///
+    /// @return the response, or empty after a dry run, in which case all output has been printed
+    /// @throws CommandFailedException if the deletion was not confirmed
+    public Optional<T> run() {
+        if (confirmation.isConfirmed()) {
+            var response = change.apply(AlterMode.ALLOW_DELETION);
+            if (!command.isJsonOutput()) {
+                print(planOf.apply(response));
+            }
+            return Optional.of(response);
+        }
+        var plan = planOf.apply(change.apply(AlterMode.VALIDATE_ONLY));
+        boolean deletes = plan.getTotalPartitions() > 0;
+        if (!deletes && !confirmation.isDryRun()) {
+            return Optional.of(change.apply(AlterMode.KEEP_RECORDS));
+        }
+        if (command.isJsonOutput()) {
+            command.out()
+                    .println(
+                            JsonBuilder.object()
+                                    .put("dryRun", true)
+                                    .put("deletionPlan", json(plan)));
+        } else if (deletes) {
+            print(plan);
+        } else {
+            command.out().println("The change deletes none of the records that are stored now.");
+        }
+        if (confirmation.isDryRun()) {
+            command.err().println("dry run: nothing was changed");
+            return Optional.empty();
+        }
+        ConfirmationOptions.prompt(command);
+        return Optional.of(change.apply(AlterMode.ALLOW_DELETION));
+    }
+
+    private void print(DeletionPlan plan) {
+        if (plan.getTotalPartitions() == 0) {
+            return;
+        }
+        var out = command.out();
+        var table =
+                new TextTable("TOPIC", "PARTITION", "RECORDS", "BYTES", "EXPIRED", "COMPACTABLE");
+        for (var partition : plan.getPartitionsList()) {
+            var estimate = partition.getEstimate();
+            if (partition.hasEstimate()) {
+                table.add(
+                        partition.getTopic(),
+                        partition.getPartition(),
+                        estimate.getRecords(),
+                        estimate.getBytes(),
+                        estimate.getExpiredRecords(),
+                        estimate.getCompactableRecords());
+            } else {
+                table.add(partition.getTopic(), partition.getPartition(), "unknown", "", "", "");
+            }
+        }
+        table.print(out);
+        if (plan.getTotalPartitions() > plan.getPartitionsCount()) {
+            out.printf(
+                    "... and %d more partition(s)%n",
+                    plan.getTotalPartitions() - plan.getPartitionsCount());
+        }
+        var total = plan.getTotal();
+        printIfAny(
+                total.getRecords(),
+                "record(s), "
+                        + ConfigUnit.BYTES.format(total.getBytes())
+                        + " on each replica, are deleted by the next retention check.");
+        printIfAny(
+                total.getExpiredRecords(),
+                "expired record(s) are deleted once the rest of their segment has expired too.");
+        printIfAny(
+                total.getCompactableRecords(),
+                "record(s) become subject to compaction, which keeps only the last record of each"
+                        + " key.");
+        printIfAny(
+                plan.getUnknownPartitions(),
+                "partition(s) have no responding leader; any of their records may be deleted.");
+    }
+
+    private void printIfAny(long count, String text) {
+        if (count > 0) {
+            command.out().println(count + " " + text);
+        }
+    }
+
+    /// Returns the plan as JSON. An unknown estimate is null.
+    public static JsonBuilder json(DeletionPlan plan) {
+        return JsonBuilder.object()
+                .put("totalPartitions", plan.getTotalPartitions())
+                .put("unknownPartitions", plan.getUnknownPartitions())
+                .put("total", json(plan.getTotal()))
+                .put(
+                        "partitions",
+                        plan.getPartitionsList().stream()
+                                .map(
+                                        partition ->
+                                                JsonBuilder.object()
+                                                        .put("topic", partition.getTopic())
+                                                        .put("partition", partition.getPartition())
+                                                        .put(
+                                                                "estimate",
+                                                                partition.hasEstimate()
+                                                                        ? json(
+                                                                                partition
+                                                                                        .getEstimate())
+                                                                        : null))
+                                .toList());
+    }
+
+    private static JsonBuilder json(DeletionEstimate estimate) {
+        return JsonBuilder.object()
+                .put("records", estimate.getRecords())
+                .put("bytes", estimate.getBytes())
+                .put("expiredRecords", estimate.getExpiredRecords())
+                .put("compactableRecords", estimate.getCompactableRecords());
+    }
+}

@@ -1,0 +1,372 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.cli.consume;
+
+import dev.weir.cli.argument.PartitionArgumentResolver;
+import dev.weir.cli.argument.TimestampParser;
+import dev.weir.cli.command.ClientCommand;
+import dev.weir.cli.command.CommandFailedException;
+import dev.weir.cli.output.ProgressLine;
+import dev.weir.cli.output.RecordJsonFormatter;
+import dev.weir.cli.output.WaitReasonPrinter;
+import dev.weir.client.ClientException;
+import dev.weir.client.IsolationLevel;
+import dev.weir.client.ReaderConfig;
+import dev.weir.client.StartPosition;
+import dev.weir.client.TopicPartition;
+import dev.weir.client.WeirClient;
+import java.io.BufferedOutputStream;
+import java.io.FileDescriptor;
+import java.io.FileOutputStream;
+import java.io.IOException;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.ArgGroup;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/// The `weir consume` command, which writes a topic's records, and nothing else, to standard
+/// output.
+@Command(
+        name = "consume",
+        description = {
+            "Writes a topic's records to standard output in the given --format, and keeps waiting"
+                    + " for new records until Ctrl-C.",
+            "By default it starts at the end of the topic.",
+            "With --group it resumes from the group's committed offsets, or from the earliest"
+                    + " offset for a new group. It shares the partitions with the other members and"
+                    + " commits the records that it has written."
+        },
+        footer = {
+            "",
+            "Examples:",
+            "  weir consume orders --from-beginning --until-end > orders.txt",
+            "  weir consume orders --partition 0 --offset 42 --max-records 1",
+            "  weir consume orders --offset -10 --until-end",
+            "  weir consume orders --group billing",
+            "  weir consume orders --from-beginning --isolation-level read_uncommitted",
+            "  weir consume orders --timestamp -1h --format '%%p %%o %%t" + " %%k=%%v\\n" + "'",
+            "",
+            "Fields of --format: %%k key, %%v value, %%o offset, %%p partition, %%t timestamp (ms),"
+                    + " %%h headers;",
+            "escapes: \\n \\t \\r \\0 \\\\ \\xHH, and %%%% for a percent sign."
+        })
+public final class ConsumeCommand extends ClientCommand {
+
+    private static final int BUFFER_BYTES = 256 * 1024;
+
+    /// How long shutdown waits for the written records to be committed.
+    private static final long STOP_TIMEOUT_SECONDS = 5;
+
+    @Parameters(paramLabel = "TOPIC")
+    private String topic = "";
+
+    @ArgGroup private @Nullable StartOptions start;
+
+    @ArgGroup private @Nullable PartitionSelection selection;
+
+    @Option(
+            names = "--max-records",
+            paramLabel = "N",
+            description = "Exit after this many records.")
+    private long maxRecords = Long.MAX_VALUE;
+
+    @Option(
+            names = "--until-end",
+            description =
+                    "Exit at the high watermark that each partition had when the command started."
+                            + " Waits for the transactions that are open below it.")
+    private boolean untilEnd;
+
+    @Option(
+            names = "--isolation-level",
+            paramLabel = "LEVEL",
+            description =
+                    "read_committed (default) leaves out the records of aborted transactions and"
+                            + " waits for open ones. read_uncommitted writes all records.")
+    private String isolationLevel = "read_committed";
+
+    @Option(
+            names = "--skip-corrupt",
+            description =
+                    "Skip corrupt batches instead of failing. Their records are not written, and a"
+                            + " group moves past them.")
+    private boolean skipCorrupt;
+
+    @Option(
+            names = "--format",
+            paramLabel = "FORMAT",
+            defaultValue = "%v\\n",
+            description = "The output format of each record. Default: ${DEFAULT-VALUE}")
+    private String format = "%v\\n";
+
+    private volatile @Nullable RecordPrintLoop activeLoop;
+
+    /// The mutually exclusive options that select partitions.
+    static final class PartitionSelection {
+        @Option(
+                names = "--partition",
+                paramLabel = "P",
+                description = "Consume only this partition. Default: all.")
+        private @Nullable Integer partition;
+
+        @Option(
+                names = "--group",
+                paramLabel = "G",
+                description =
+                        "Consume as a member of this consumer group. --from-beginning,"
+                                + " --from-latest, --offset and --timestamp then apply only to"
+                                + " partitions without a committed offset.")
+        private @Nullable String group;
+    }
+
+    /// The mutually exclusive options that select the start position.
+    static final class StartOptions {
+        @Option(
+                names = "--from-beginning",
+                description = "Start at the earliest offset. This is the default with --group.")
+        private boolean fromBeginning;
+
+        @Option(
+                names = "--from-latest",
+                description =
+                        "Start at the end and consume only new records. This is the default without"
+                                + " --group.")
+        private boolean fromLatest;
+
+        @Option(
+                names = "--offset",
+                paramLabel = "N",
+                description =
+                        "Start at this offset in each partition. With -N, start with the last N"
+                                + " records of each.")
+        private @Nullable Long offset;
+
+        @Option(
+                names = "--timestamp",
+                paramLabel = "T",
+                description =
+                        "Start at the first record of each partition at or after T: "
+                                + TimestampParser.SYNTAX_HELP)
+        private @Nullable String timestamp;
+    }
+
+    @Override
+    protected void run(WeirClient client) throws IOException {
+        var position = position();
+        var config = readerConfig();
+        var lineFormat = RecordLineFormatter.parse(format);
+        if (maxRecords < 1) {
+            throw new CommandFailedException("--max-records " + maxRecords + ": use 1 or more");
+        }
+        var group = group();
+        if (group != null && group.isBlank()) {
+            throw new CommandFailedException(
+                    "--group is empty: specify a new group name, or one from 'weir group list'");
+        }
+        var partitions =
+                PartitionArgumentResolver.partitions(
+                        client, topic, selection == null ? null : selection.partition);
+        var startOffsets = startOffsets(client, partitions, position);
+        var endOffsets =
+                untilEnd ? pendingEndOffsets(client, partitions, position, startOffsets) : null;
+        if (endOffsets != null && endOffsets.isEmpty()) {
+            return;
+        }
+        var out = new BufferedOutputStream(new FileOutputStream(FileDescriptor.out), BUFFER_BYTES);
+
+        var selected = endOffsets == null ? partitions : endOffsets.keySet();
+        // Following a whole topic includes partitions that are added later.
+        boolean isWholeTopic =
+                endOffsets == null && (selection == null || selection.partition == null);
+        ConsumeRecordSource source;
+        if (group != null) {
+            source = new GroupRecordSource(client, config, group, partitions, position, out);
+        } else if (startOffsets.isEmpty()) {
+            source =
+                    isWholeTopic
+                            ? PartitionRecordSource.ofAll(client, config, topic, position)
+                            : PartitionRecordSource.of(client, config, selected, position);
+        } else {
+            startOffsets.keySet().retainAll(selected);
+            var reader = client.reader(config);
+            if (isWholeTopic) {
+                // This applies to partitions added later. The existing ones start at their own
+                // offsets.
+                reader.assign(topic, StartPosition.LATEST);
+            }
+            source = new StartOffsetRecordSource(new PartitionRecordSource(reader), startOffsets);
+        }
+
+        RecordPrintLoop.Formatter formatter =
+                isJsonOutput() ? RecordJsonFormatter::write : lineFormat::write;
+        var loop =
+                new RecordPrintLoop(
+                        source,
+                        out,
+                        formatter,
+                        maxRecords,
+                        endOffsets,
+                        new ProgressLine(err()),
+                        new OpenTransactionWatcher(client.admin()));
+        activeLoop = loop;
+        var ended = new CountDownLatch(1);
+        Runtime.getRuntime().addShutdownHook(new Thread(() -> stop(loop, ended), "stop-consuming"));
+        try (source) {
+            loop.run();
+        } catch (ClientException.CorruptBatch e) {
+            throw corruptBatchFailure(e, group);
+        } finally {
+            try {
+                out.flush();
+                reportSkipped(source.skippedBatches());
+            } finally {
+                ended.countDown();
+            }
+        }
+    }
+
+    private static CommandFailedException corruptBatchFailure(
+            ClientException.CorruptBatch corrupt, @Nullable String group) {
+        var partition = corrupt.partition();
+        var cause =
+                "%s: the batch at offset %d is corrupt: %s (%s)"
+                        .formatted(partition, corrupt.offset(), corrupt.detail(), corrupt.reason());
+        if (corrupt.nextOffset().isEmpty()) {
+            return new CommandFailedException(
+                    cause + ": check the files with 'weir log verify'", corrupt);
+        }
+        long next = corrupt.nextOffset().getAsLong();
+        var remedy = cause + ": --skip-corrupt skips its records and resumes at offset " + next;
+        return new CommandFailedException(
+                group == null
+                        ? remedy
+                        : remedy
+                                + ", and so does 'weir group reset-offsets %s --topic %s:%d --to-offset %d'"
+                                        .formatted(
+                                                group,
+                                                partition.topic(),
+                                                partition.partition(),
+                                                next),
+                corrupt);
+    }
+
+    private void reportSkipped(long batches) {
+        if (batches > 0) {
+            err().println(
+                            "skipped "
+                                    + batches
+                                    + " corrupt batch(es): their records are missing from the"
+                                    + " output");
+            err().flush();
+        }
+    }
+
+    /// Handles Ctrl-C: waits for the records already read to be written and, in a group, committed.
+    private static void stop(RecordPrintLoop loop, CountDownLatch ended) {
+        loop.stop();
+        try {
+            var _ = ended.await(STOP_TIMEOUT_SECONDS, TimeUnit.SECONDS);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    @Override
+    protected Optional<WaitReasonPrinter.Cause> waitingFor() {
+        var loop = activeLoop;
+        return loop == null ? Optional.empty() : loop.waitingFor();
+    }
+
+    @Override
+    protected String topicName() {
+        return topic;
+    }
+
+    private ReaderConfig readerConfig() {
+        var level =
+                switch (isolationLevel.toLowerCase(Locale.ROOT).replace('-', '_')) {
+                    case "read_committed" -> IsolationLevel.READ_COMMITTED;
+                    case "read_uncommitted" -> IsolationLevel.READ_UNCOMMITTED;
+                    default ->
+                            throw new CommandFailedException(
+                                    "--isolation-level "
+                                            + isolationLevel
+                                            + ": use read_committed or read_uncommitted");
+                };
+        return ReaderConfig.DEFAULT.withSkipCorrupt(skipCorrupt).withIsolationLevel(level);
+    }
+
+    private StartPosition position() {
+        var chosen = start;
+        if (chosen == null) {
+            // A group must not miss records, consistent with the client's default for consumers.
+            return group() == null ? StartPosition.LATEST : StartPosition.EARLIEST;
+        }
+        if (chosen.offset != null) {
+            return StartPosition.at(chosen.offset);
+        }
+        if (chosen.timestamp != null) {
+            return StartPosition.atTimestamp(
+                    TimestampParser.parse(
+                            "--timestamp", chosen.timestamp, System.currentTimeMillis()));
+        }
+        return chosen.fromBeginning && !chosen.fromLatest
+                ? StartPosition.EARLIEST
+                : StartPosition.LATEST;
+    }
+
+    private @Nullable String group() {
+        return selection == null ? null : selection.group;
+    }
+
+    /// Returns the start offset of each partition for `--offset` without a group, otherwise an
+    /// empty map.
+    private Map<TopicPartition, Long> startOffsets(
+            WeirClient client, List<TopicPartition> partitions, StartPosition position) {
+        if (!(position instanceof StartPosition.AtOffset(var offset))) {
+            return Map.of();
+        }
+        var group = group();
+        if (group == null) {
+            try (var reader = client.reader(ReaderConfig.DEFAULT)) {
+                return StartOffsetRecordSource.startOffsets(reader, partitions, offset);
+            }
+        }
+        if (offset < 0) {
+            throw new CommandFailedException(
+                    "--offset %d is relative to the end, which is not supported with --group: run 'weir group reset-offsets %s --topic %s --to-latest', and then again with --shift-by %d"
+                            .formatted(offset, group, topic, offset));
+        }
+        return Map.of();
+    }
+
+    /// Returns the high watermarks of the partitions that have records after the start position.
+    /// Only the coordinator knows where a group starts, so for a group this includes every
+    /// non-empty partition.
+    private Map<TopicPartition, Long> pendingEndOffsets(
+            WeirClient client,
+            List<TopicPartition> partitions,
+            StartPosition position,
+            Map<TopicPartition, Long> startOffsets) {
+        var from = group() == null ? position : StartPosition.EARLIEST;
+        var endOffsets = new HashMap<TopicPartition, Long>();
+        try (var reader = client.reader(readerConfig())) {
+            for (var each : partitions) {
+                var startOffset = startOffsets.get(each);
+                var first = startOffset == null ? reader.offsetFor(each, from) : startOffset;
+                var end = reader.endOffset(each);
+                if (first < end) {
+                    endOffsets.put(each, end);
+                }
+            }
+        }
+        return endOffsets;
+    }
+}

@@ -1,0 +1,288 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.cli.migrate;
+
+import dev.weir.address.HostPort;
+import dev.weir.cli.command.ClientCommand;
+import dev.weir.cli.command.CommandFailedException;
+import dev.weir.cli.copy.TopicFilter;
+import dev.weir.cli.copy.TopicPatternConverter;
+import dev.weir.cli.output.JsonBuilder;
+import dev.weir.cli.output.ProgressLine;
+import dev.weir.cli.output.TextTable;
+import dev.weir.cli.output.WaitReasonPrinter;
+import dev.weir.client.WeirClient;
+import dev.weir.common.text.TextEscaper;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
+/// The `weir migrate` command, which copies topics, their records at the same offsets, and consumer
+/// group offsets from a running Kafka cluster to Weir.
+@Command(
+        name = "migrate",
+        description = {
+            "Copies topics from a running Kafka cluster: their configuration, every record at its"
+                    + " original offset, and the consumer groups' committed offsets.",
+            "It keeps copying new records until Ctrl-C or, with --cutover, until it has caught up."
+                + " It can be stopped or killed at any time and resumes when run again. No other"
+                + " client may write to the target topics during the migration."
+        },
+        footer = {
+            "",
+            "In three steps:",
+            "  weir migrate --from kafka-1:9092 --dry-run     show what would be copied",
+            "  weir migrate --from kafka-1:9092               copy continuously",
+            "  weir migrate --from kafka-1:9092 --cutover     after stopping the producers: copy"
+                    + " the remaining records and group offsets, then verify",
+            "",
+            "Examples:",
+            "  weir migrate --from kafka-1:9092,kafka-2:9092 --topic orders --topic 'audit-*'",
+            "  weir migrate --from kafka-1:9093 --from-config client.properties --exclude 'tmp-*'"
+        })
+public final class MigrateCommand extends ClientCommand {
+
+    private static final long POLL_INTERVAL_NS = TimeUnit.MILLISECONDS.toNanos(200);
+    private static final long REPORT_INTERVAL_NS = TimeUnit.SECONDS.toNanos(10);
+    private static final int BYTES_PER_MB = 1_000_000;
+
+    @Option(
+            names = "--from",
+            paramLabel = "HOST:PORT[,..]",
+            required = true,
+            description = "The addresses of one or more source Kafka brokers; one is enough.")
+    private String from = "";
+
+    @Option(
+            names = "--from-config",
+            paramLabel = "FILE",
+            description =
+                    "A client properties file for the source, as for Kafka's --command-config. TLS"
+                            + " and the SASL mechanisms PLAIN, SCRAM and GSSAPI are supported.")
+    private @Nullable Path fromConfig;
+
+    @Option(
+            names = "--topic",
+            converter = TopicPatternConverter.class,
+            paramLabel = "NAME",
+            description =
+                    "Copy only the matching topics; * matches any characters. May be repeated."
+                            + " Default: all.")
+    private List<String> topics = List.of();
+
+    @Option(
+            names = "--exclude",
+            converter = TopicPatternConverter.class,
+            paramLabel = "NAME",
+            description = "Do not copy the matching topics. May be repeated.")
+    private List<String> excluded = List.of();
+
+    @Option(names = "--dry-run", description = "Show what would be copied, and change nothing.")
+    private boolean isDryRun;
+
+    @Option(
+            names = "--cutover",
+            description =
+                    "Stop once all records are copied and the source topics have had no writes for"
+                            + " 2 seconds. Then copy consumer group offsets and verify the records"
+                            + " against the source.")
+    private boolean isCutover;
+
+    @Option(
+            names = "--no-verify",
+            description = "With --cutover, skip the verification, which reads all records again.")
+    private boolean skipsVerification;
+
+    private volatile boolean hasSourceResponded;
+
+    @Override
+    protected Optional<WaitReasonPrinter.Cause> waitingFor() {
+        return hasSourceResponded
+                ? Optional.empty()
+                : Optional.of(
+                        new WaitReasonPrinter.Cause("KAFKA", from + " has not responded yet"));
+    }
+
+    @Override
+    protected void run(WeirClient client) {
+        var brokers = Arrays.stream(from.split(",", -1)).map(MigrateCommand::broker).toList();
+        try (var migration =
+                new KafkaMigration(SourceClientConfig.read(brokers, fromConfig), client)) {
+            var plan = migration.plan(topicFilter());
+            hasSourceResponded = true;
+            var missing =
+                    topicFilter()
+                            .firstUnmatched(plan.stream().map(TopicMigrationPlan::name).toList());
+            if (missing.isPresent()) {
+                throw new CommandFailedException(
+                        "there is no topic %s at %s".formatted(missing.get(), from));
+            }
+            if (plan.isEmpty()) {
+                throw new CommandFailedException("there is no topic to copy at " + from);
+            }
+            printPlan(plan);
+            if (isDryRun) {
+                err().println("dry run: nothing was copied");
+                return;
+            }
+            migration.start(plan);
+            copy(migration);
+            cutOver(migration);
+        }
+    }
+
+    private static HostPort broker(String text) {
+        try {
+            return HostPort.parse(text.strip());
+        } catch (IllegalArgumentException e) {
+            throw new CommandFailedException(
+                    "--from %s: %s, for example kafka-1:9092".formatted(text, e.getMessage()), e);
+        }
+    }
+
+    private TopicFilter topicFilter() {
+        return new TopicFilter(topics, excluded);
+    }
+
+    private void printPlan(List<TopicMigrationPlan> plan) {
+        if (isJsonOutput()) {
+            return;
+        }
+        var table = new TextTable("TOPIC", "PARTITIONS", "RECORDS", "SETTINGS", "ACTION");
+        for (var topic : plan) {
+            table.add(
+                    topic.name(),
+                    topic.partitions(),
+                    topic.records(),
+                    topic.settings().isEmpty() ? "-" : topic.settings(),
+                    targetAction(topic));
+        }
+        table.print(out());
+        out().flush();
+        plan.stream()
+                .filter(topic -> !topic.unsupportedConfigs().isEmpty())
+                .forEach(
+                        topic ->
+                                err().println(
+                                                "warning: %s: these settings are not supported by Weir and are not copied: %s"
+                                                        .formatted(
+                                                                topic.name(),
+                                                                String.join(
+                                                                        ", ",
+                                                                        topic
+                                                                                .unsupportedConfigs()))));
+        err().flush();
+    }
+
+    private static String targetAction(TopicMigrationPlan topic) {
+        int more = topic.partitions() - topic.targetPartitions();
+        if (topic.isNew()) {
+            return "create";
+        }
+        return more == 0 ? "resume" : "add " + more + " partition(s)";
+    }
+
+    /// Monitors the copy and reports progress periodically. Returns only with `--cutover`, once the
+    /// copy has caught up and the source is idle.
+    private void copy(KafkaMigration migration) {
+        var progress = new ProgressLine(err());
+        long nextReportNs = System.nanoTime() + REPORT_INTERVAL_NS;
+        while (!isCutover || !migration.isQuiet() || !syncTopics(migration, progress)) {
+            migration.throwIfFailed();
+            progress.update(() -> state(migration));
+            if (System.nanoTime() - nextReportNs > 0) {
+                progress.done();
+                printStatus(state(migration));
+                var _ = syncTopics(migration, progress);
+                nextReportNs = System.nanoTime() + REPORT_INTERVAL_NS;
+            }
+            LockSupport.parkNanos(POLL_INTERVAL_NS);
+        }
+        progress.done();
+    }
+
+    /// Starts copying the topics and partitions that were added to the source since the last check.
+    ///
+    /// @return `true` only if the source responded and nothing was added
+    private boolean syncTopics(KafkaMigration migration, ProgressLine progress) {
+        var added = migration.copyNewTopics(topicFilter());
+        if (added.isPresent() && !added.get().isEmpty()) {
+            progress.done();
+            printPlan(added.get());
+        }
+        return added.isPresent() && added.get().isEmpty();
+    }
+
+    private static String state(KafkaMigration migration) {
+        return "copied %,d MB, %,d records to go"
+                        .formatted(migration.copiedBytes() / BYTES_PER_MB, migration.lag())
+                + migration.blocker().map(reason -> "; " + reason).orElse("");
+    }
+
+    private void printStatus(String line) {
+        err().println(line);
+        err().flush();
+    }
+
+    private void cutOver(KafkaMigration migration) {
+        migration.stop();
+        for (var topic : migration.deletedTopics()) {
+            printStatus(
+                    "warning: "
+                            + topic
+                            + " was deleted from the source; the records already copied are kept");
+        }
+        var groups = migration.copyGroups();
+        groups.warnings().forEach(reason -> printStatus("warning: " + reason));
+        PartitionVerifier.Result verification = null;
+        if (!skipsVerification) {
+            printStatus("comparing ...");
+            verification = migration.verify();
+            if (verification.unverified() > 0) {
+                printStatus(
+                        ("warning: %,d records of compacted topics exist only in the source or only"
+                             + " in Weir; compaction may have removed them, but there are too many"
+                             + " to verify that")
+                                .formatted(verification.unverified()));
+            }
+        }
+        if (groups.error().isPresent()) {
+            throw new CommandFailedException(TextEscaper.controls(groups.error().get()));
+        }
+        if (isJsonOutput()) {
+            out().println(
+                            JsonBuilder.object()
+                                    .put("topics", migration.topics())
+                                    .put("groups", groups.groups())
+                                    .put("copiedBytes", migration.copiedBytes())
+                                    .put(
+                                            "equalRecords",
+                                            verification == null ? null : verification.equal())
+                                    .put(
+                                            "removedRecords",
+                                            verification == null ? null : verification.removed()));
+            return;
+        }
+        out().println(
+                        "migration complete (topics: %d, groups: %d%s): start your applications with the new address"
+                                .formatted(
+                                        migration.topics(), groups.groups(), text(verification)));
+    }
+
+    private static String text(PartitionVerifier.@Nullable Result verification) {
+        if (verification == null) {
+            return "";
+        }
+        var equal = ", records compared and equal: %,d".formatted(verification.equal());
+        return verification.removed() == 0
+                ? equal
+                : equal
+                        + ", already removed on one side by retention or compaction: %,d"
+                                .formatted(verification.removed());
+    }
+}

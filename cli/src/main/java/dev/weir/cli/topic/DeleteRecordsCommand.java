@@ -1,0 +1,206 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.cli.topic;
+
+import dev.weir.api.v1.PartitionDescription;
+import dev.weir.cli.argument.PartitionArgumentResolver;
+import dev.weir.cli.argument.TimestampParser;
+import dev.weir.cli.command.ClientCommand;
+import dev.weir.cli.command.CommandFailedException;
+import dev.weir.cli.output.JsonBuilder;
+import dev.weir.cli.output.TextTable;
+import dev.weir.client.AdminResults;
+import dev.weir.client.ReaderConfig;
+import dev.weir.client.StartPosition;
+import dev.weir.client.TopicPartition;
+import dev.weir.client.WeirClient;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.OptionalLong;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.ArgGroup;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/// The `weir topic delete-records` command, which deletes the records before an offset or timestamp
+/// by advancing the log start offset.
+@Command(
+        name = "delete-records",
+        description = {
+            "Deletes the oldest records of a topic. This cannot be undone.",
+            "The records are unreadable when the command returns. A segment file is removed shortly"
+                    + " after all of its records have been deleted.",
+            "Shows the new log start offset and the number of deleted records for each partition."
+        },
+        footer = {
+            "",
+            "Examples:",
+            "  weir topic delete-records orders --partition 0 --before 1200",
+            "  weir topic delete-records orders --before-timestamp -30d --dry-run",
+            "  weir topic delete-records orders --before-timestamp 2026-01-31T12:00Z",
+            "  weir topic delete-records orders --before -1"
+        })
+final class DeleteRecordsCommand extends ClientCommand {
+
+    @Parameters(paramLabel = "TOPIC")
+    private String topic = "";
+
+    @ArgGroup(multiplicity = "1")
+    private BeforeOptions before = new BeforeOptions();
+
+    @Option(
+            names = "--partition",
+            paramLabel = "P",
+            description = "Delete only from this partition. Default: all.")
+    private @Nullable Integer partition;
+
+    @Option(names = "--dry-run", description = "Show what would be deleted, and delete nothing.")
+    private boolean dryRun;
+
+    /// The mutually exclusive options that select the first record to keep.
+    static final class BeforeOptions {
+        @Option(
+                names = "--before",
+                paramLabel = "OFFSET",
+                description =
+                        "Delete the records below this offset. -1 deletes all committed records.")
+        private long offset = -1;
+
+        @Option(
+                names = "--before-timestamp",
+                paramLabel = "T",
+                description =
+                        "Delete the records before the first one at or after T: "
+                                + TimestampParser.SYNTAX_HELP)
+        private @Nullable String timestamp;
+
+        private StartPosition position() {
+            if (timestamp != null) {
+                return StartPosition.atTimestamp(
+                        TimestampParser.parse(
+                                "--before-timestamp", timestamp, System.currentTimeMillis()));
+            }
+            return StartPosition.at(offset);
+        }
+    }
+
+    /// A completed or previewed deletion, with the first offset that remains.
+    private record Deletion(TopicPartition partition, long logStartOffset) {}
+
+    @Override
+    protected String topicName() {
+        return topic;
+    }
+
+    @Override
+    protected String missingTopicHint(String name) {
+        return TOPIC_LIST_HINT;
+    }
+
+    @Override
+    protected void run(WeirClient client) {
+        var position = before.position();
+        var admin = client.admin();
+        var partitions = PartitionArgumentResolver.partitions(client, topic, partition);
+        var logs = new HashMap<Integer, PartitionDescription>();
+        admin.describeTopic(topic)
+                .getTopic()
+                .getPartitionsList()
+                .forEach(log -> logs.put(log.getPartition(), log));
+        if (dryRun) {
+            report(preview(client, partitions, position), logs);
+            err().println("dry run: nothing was deleted");
+            return;
+        }
+        var positions = new LinkedHashMap<TopicPartition, StartPosition>();
+        partitions.forEach(each -> positions.put(each, position));
+        var results = admin.deleteRecords(positions).getPartitionsList();
+        var deleted =
+                results.stream()
+                        .filter(result -> AdminResults.failure(result) == null)
+                        .map(
+                                result ->
+                                        new Deletion(
+                                                AdminResults.topicPartition(result),
+                                                result.getLogStartOffset()))
+                        .toList();
+        report(deleted, logs);
+        results.stream()
+                .map(AdminResults::failure)
+                .filter(Objects::nonNull)
+                .findFirst()
+                .ifPresent(
+                        failure -> {
+                            throw new CommandFailedException(
+                                    "%s (%s): nothing was deleted in %d of %d partition(s)"
+                                            .formatted(
+                                                    failure.getMessage(),
+                                                    failure.reason(),
+                                                    results.size() - deleted.size(),
+                                                    results.size()),
+                                    failure);
+                        });
+    }
+
+    private static List<Deletion> preview(
+            WeirClient client, List<TopicPartition> partitions, StartPosition position) {
+        try (var reader = client.reader(ReaderConfig.DEFAULT)) {
+            return partitions.stream()
+                    .map(
+                            each -> {
+                                var start = reader.offsetFor(each, StartPosition.EARLIEST);
+                                var end = reader.offsetFor(each, StartPosition.LATEST);
+                                var offset =
+                                        switch (position) {
+                                            case StartPosition.AtOffset(var at) when at < 0 -> end;
+                                            case StartPosition.AtOffset(var at) -> at;
+                                            default -> reader.offsetFor(each, position);
+                                        };
+                                return new Deletion(each, Math.clamp(offset, start, end));
+                            })
+                    .toList();
+        }
+    }
+
+    /// Prints the results.
+    ///
+    /// @param logs the state of the partitions before the deletion
+    private void report(List<Deletion> deleted, Map<Integer, PartitionDescription> logs) {
+        if (isJsonOutput()) {
+            var each = deleted.stream().map(result -> json(result, records(result, logs))).toList();
+            out().println(
+                            JsonBuilder.object()
+                                    .put("topic", topic)
+                                    .put("dryRun", dryRun)
+                                    .put("partitions", each));
+            return;
+        }
+        var table = new TextTable("PARTITION", "LOG START", "RECORDS DELETED");
+        deleted.forEach(
+                result ->
+                        table.add(
+                                result.partition().partition(),
+                                result.logStartOffset(),
+                                records(result, logs)));
+        table.print(out());
+    }
+
+    /// Returns the number of offsets deleted, which for a compacted topic may exceed the number of
+    /// records. Empty if the leader did not report the previous log start offset.
+    private static OptionalLong records(Deletion deleted, Map<Integer, PartitionDescription> logs) {
+        var log = logs.get(deleted.partition().partition());
+        return log == null || !log.hasLogStartOffset()
+                ? OptionalLong.empty()
+                : OptionalLong.of(Math.max(0, deleted.logStartOffset() - log.getLogStartOffset()));
+    }
+
+    private static JsonBuilder json(Deletion deleted, OptionalLong records) {
+        return JsonBuilder.object()
+                .put("partition", deleted.partition().partition())
+                .put("logStartOffset", deleted.logStartOffset())
+                .put("records", records.isPresent() ? records.getAsLong() : null);
+    }
+}
