@@ -19,23 +19,19 @@ import dev.weir.broker.net.PeerChannels;
 import dev.weir.broker.routing.core.Leadership;
 import dev.weir.broker.security.RequestContext;
 import dev.weir.broker.security.TestCallers;
-import dev.weir.log.LogSlice;
+import dev.weir.log.segment.LogSlice;
 import dev.weir.replica.FetchListener;
 import dev.weir.replica.FetchOutcome;
 import dev.weir.replica.FetchParams;
 import dev.weir.replica.Partition;
 import dev.weir.replica.PendingFetch;
 import dev.weir.replica.storage.PartitionRegistry;
-
 import io.grpc.ForwardingServerCall;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 import io.grpc.ServerInterceptors;
-
-import org.junit.jupiter.api.Test;
-
 import java.io.IOException;
 import java.lang.reflect.Proxy;
 import java.nio.file.Files;
@@ -47,6 +43,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.regex.Pattern;
+import org.junit.jupiter.api.Test;
 
 /// Checks the broker's part of the fetch path in `docs/internals/request-paths.md` against the call
 /// stacks of a fetch from a local partition.

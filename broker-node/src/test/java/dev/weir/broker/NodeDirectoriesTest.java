@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.address.VoterConfig;
 import dev.weir.broker.config.BrokerConfig;
-import dev.weir.log.LogException;
+import dev.weir.log.error.LogException;
 import dev.weir.metadata.QuorumException;
 import java.io.IOException;
 import java.nio.file.Files;

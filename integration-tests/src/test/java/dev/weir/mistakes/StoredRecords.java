@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.mistakes;
 
-import dev.weir.log.LogException;
 import dev.weir.log.disk.RealDisk;
+import dev.weir.log.error.LogException;
 import dev.weir.log.inspection.InspectedBatch;
 import dev.weir.log.inspection.InspectionVisitor;
 import dev.weir.log.inspection.LogInspector;
@@ -12,7 +12,6 @@ import dev.weir.record.BatchValidator;
 import dev.weir.record.Record;
 import dev.weir.record.RecordBatch;
 import dev.weir.record.RecordReader;
-
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;

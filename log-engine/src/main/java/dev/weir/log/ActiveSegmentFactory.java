@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.log;
 
+import dev.weir.log.error.LogException;
 import dev.weir.log.segment.LogSegment;
 import dev.weir.log.segment.NextSegmentPreallocator;
 import dev.weir.log.segment.PartitionFiles;

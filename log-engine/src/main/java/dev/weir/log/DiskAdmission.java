@@ -25,7 +25,7 @@ public interface DiskAdmission {
             };
 
     /// Returns whether `bytes` may be appended to a log. If not, the append throws
-    /// [LogException.DiskFullException].
+    /// `LogException.DiskFullException`.
     boolean admitsAppend(TopicIdPartition log, long bytes, WritePriority priority);
 
     /// Returns whether a segment may be extended ahead of its appends.

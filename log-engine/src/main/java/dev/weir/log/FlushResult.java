@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.log;
 
+import dev.weir.log.error.LogException;
+
 /// The outcome of flushing (fsyncing) a partition log, as returned by
 /// [PartitionLog#complete(FlushTicket)].
 public sealed interface FlushResult {

@@ -2,7 +2,6 @@
 package dev.weir.log;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-
 import dev.weir.common.TopicIdPartition;
 import dev.weir.diskspace.DiskShortage;
 import dev.weir.log.checkpoint.CheckpointedOffsets;
@@ -14,6 +13,7 @@ import dev.weir.log.disk.FailStopDisk;
 import dev.weir.log.disk.PermissionDiagnostics;
 import dev.weir.log.disk.PooledDisk;
 import dev.weir.log.disk.WritePriority;
+import dev.weir.log.error.LogException;
 import dev.weir.log.journal.Journal;
 import dev.weir.log.journal.JournalReplay;
 import dev.weir.log.journal.LostJournalMarker;
@@ -34,10 +34,6 @@ import dev.weir.log.segment.PreallocationBudget;
 import dev.weir.log.segment.ReadBufferPool;
 import dev.weir.log.segment.SegmentContext;
 import dev.weir.log.segment.SegmentFileNames;
-
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
-
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.util.ArrayList;
@@ -59,6 +55,8 @@ import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /// Manages one data directory: its file lock, its identity, its journal, the recovery points of its
 /// partition logs, and the limits on open files, memory mappings and preallocated space that those

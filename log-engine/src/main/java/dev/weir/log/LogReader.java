@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.log;
 
+import dev.weir.log.error.LogException;
 import dev.weir.log.segment.SegmentContext;
 import dev.weir.log.segment.SegmentList;
 import dev.weir.log.segment.SegmentReader;
 import dev.weir.log.segment.SegmentReader.Request;
-
+import dev.weir.log.segment.TimestampedOffset;
 import java.nio.file.Path;
 import java.util.Optional;
 import java.util.function.Supplier;

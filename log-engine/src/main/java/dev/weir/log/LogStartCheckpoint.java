@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.log;
 
+import dev.weir.log.error.LogException;
 import dev.weir.log.recovery.LogMetadataFileWriter;
-
 import org.jspecify.annotations.Nullable;
 
 /// A task that persists a partition's log start offset and the producer state at that offset.

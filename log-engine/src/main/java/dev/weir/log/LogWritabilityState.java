@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.log;
 
-import org.jspecify.annotations.Nullable;
-
+import dev.weir.log.error.LogException;
 import java.nio.file.Path;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /// Tracks whether a partition log accepts changes. It accepts none after it has failed or was
 /// closed, or while a truncation or reset is incomplete.

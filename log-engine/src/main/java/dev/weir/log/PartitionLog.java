@@ -8,6 +8,7 @@ import dev.weir.log.compaction.CopiedGap;
 import dev.weir.log.compaction.UncertainAborts;
 import dev.weir.log.disk.WritePriority;
 import dev.weir.log.epoch.LeaderEpochHistory;
+import dev.weir.log.error.LogException;
 import dev.weir.log.producer.AbortedIndex;
 import dev.weir.log.producer.ProducerOwner;
 import dev.weir.log.producer.ProducerStateBudget;
@@ -22,7 +23,7 @@ import dev.weir.log.recovery.RecoveryReport;
 import dev.weir.log.segment.LogSegment;
 import dev.weir.log.segment.SegmentInfo;
 import dev.weir.log.segment.SegmentReader;
-
+import dev.weir.log.segment.TimestampedOffset;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.List;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.log;
 
+import dev.weir.log.error.LogException;
 import dev.weir.log.producer.ProducerBatchMetadata;
 import dev.weir.log.producer.ProducerStates;
 import dev.weir.log.recovery.AbortedChunkFiles;
@@ -9,7 +10,6 @@ import dev.weir.log.segment.PartitionFiles;
 import dev.weir.log.segment.VerifiedBatchScan;
 import dev.weir.record.EndMarker;
 import dev.weir.record.RecordBatch;
-
 import java.util.List;
 import java.util.Optional;
 

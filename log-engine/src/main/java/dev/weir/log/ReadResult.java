@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.log;
 
+import dev.weir.log.segment.LogSlice;
+
 /// The result of reading from a partition log: record batches, an offset out of range, or a signal
 /// that the read would block on disk I/O.
 public sealed interface ReadResult {

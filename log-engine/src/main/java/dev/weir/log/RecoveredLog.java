@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.log;
 
+import dev.weir.log.error.LogException;
 import dev.weir.log.producer.ProducerStates;
 import dev.weir.log.recovery.LogRecovery;
 import dev.weir.log.recovery.RecoveryReport;
 import dev.weir.log.segment.PartitionFiles;
 import dev.weir.log.segment.SegmentFileNames;
-
 import java.util.Optional;
 import java.util.OptionalLong;
 

@@ -4,6 +4,7 @@ package dev.weir.log;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.weir.log.error.LogException;
 import dev.weir.log.producer.AbortedChunk;
 import dev.weir.log.producer.AbortedTransaction;
 import dev.weir.log.recovery.LogMetadataFileWriter;
@@ -15,14 +16,12 @@ import dev.weir.log.segment.SegmentList;
 import dev.weir.log.sim.CrashPolicy;
 import dev.weir.log.sim.SimulatedDisk;
 import dev.weir.record.RecordBatchFormat;
-
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
-
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// Tests a log with so many aborted transactions that its index moves to files.
 class AbortedChunkFilesTest {

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.log;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import dev.weir.log.compaction.CompactionConfig;
+import dev.weir.log.error.LogException;
 import dev.weir.log.producer.SequenceCheck;
 import dev.weir.log.recovery.LogScrubber;
 import dev.weir.log.sim.CrashPolicy;
@@ -14,12 +14,6 @@ import dev.weir.log.sim.DiskOperation;
 import dev.weir.log.sim.SimulatedDisk;
 import dev.weir.record.Compression;
 import dev.weir.record.RecordBatchBuilder;
-
-import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
-
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.HashSet;
@@ -27,6 +21,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// Tests log compaction on a simulated disk: retained keys, compaction lags, tombstones, concurrent
 /// operations and crashes.

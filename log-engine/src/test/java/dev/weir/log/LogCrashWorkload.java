@@ -8,12 +8,12 @@ import dev.weir.log.checkpoint.LogDirectoryIdentity;
 import dev.weir.log.compaction.CompactionConfig;
 import dev.weir.log.disk.Disk;
 import dev.weir.log.epoch.LeaderEpochHistory;
+import dev.weir.log.error.LogException;
 import dev.weir.log.journal.JournalConfig;
 import dev.weir.log.producer.ProducerBatchMetadata;
 import dev.weir.log.producer.ProducerStates;
 import dev.weir.log.segment.SegmentInfo;
 import dev.weir.record.RecordBatch;
-
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;

@@ -6,15 +6,13 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.weir.common.TopicIdPartition;
 import dev.weir.log.epoch.LeaderEpochHistory;
+import dev.weir.log.error.LogException;
 import dev.weir.log.journal.JournalConfig;
 import dev.weir.log.salvage.SalvageableLog;
 import dev.weir.log.sim.CrashPolicy;
 import dev.weir.log.sim.DiskFault;
 import dev.weir.log.sim.DiskOperation.Kind;
 import dev.weir.log.sim.SimulatedDisk;
-
-import org.junit.jupiter.api.Test;
-
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -23,6 +21,7 @@ import java.util.List;
 import java.util.UUID;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
 
 /// Tests that the number of flushes does not grow with the number of logs that change their leader
 /// epoch, restart, stop using the write-ahead journal or are deleted.

@@ -1,10 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica;
 
-import dev.weir.log.LogSlice;
 import dev.weir.log.producer.AbortedTransaction;
+import dev.weir.log.segment.LogSlice;
 import dev.weir.replica.core.NotLeaderHint;
-
 import java.util.List;
 import java.util.OptionalLong;
 

@@ -4,9 +4,9 @@ package dev.weir.sim;
 import dev.weir.log.FlushTicket;
 import dev.weir.log.LogDirectory;
 import dev.weir.log.LogDirectoryConfig;
-import dev.weir.log.LogException;
 import dev.weir.log.checkpoint.DiskFailureMarker;
 import dev.weir.log.checkpoint.LogDirectoryIdentity;
+import dev.weir.log.error.LogException;
 import dev.weir.log.journal.JournalConfig;
 import dev.weir.log.journal.JournalFile;
 import dev.weir.log.sim.CrashPolicy;
@@ -14,9 +14,6 @@ import dev.weir.log.sim.DiskFault;
 import dev.weir.log.sim.DiskOperation;
 import dev.weir.log.sim.SimulatedCrash;
 import dev.weir.log.sim.SimulatedDisk;
-
-import org.jspecify.annotations.Nullable;
-
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -24,6 +21,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 
 /// Runs several logs of one data directory with a small journal, through crashes at any disk
 /// operation, failed flushes and damage to the journal.

@@ -3,9 +3,9 @@ package dev.weir.sim;
 
 import dev.weir.common.Endpoint;
 import dev.weir.common.TimelineRelation;
-import dev.weir.log.LogException;
 import dev.weir.log.checkpoint.BootId;
 import dev.weir.log.checkpoint.LogDirectoryIdentity;
+import dev.weir.log.error.LogException;
 import dev.weir.log.sim.CrashPolicy;
 import dev.weir.log.sim.SimulatedDisk;
 import dev.weir.metadata.image.ClusterImage;

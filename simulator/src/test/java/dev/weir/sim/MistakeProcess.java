@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.sim;
 
-import dev.weir.common.FeatureLevels;
 import dev.weir.broker.admin.RetentionWarningMonitor;
 import dev.weir.broker.config.BrokerConfig;
 import dev.weir.broker.lifecycle.core.BrokerLifecycle;
@@ -13,12 +12,13 @@ import dev.weir.broker.metadata.ReplicaAssignmentApplier;
 import dev.weir.broker.problem.NodeProblemRegistry;
 import dev.weir.broker.problem.core.NodeProblem;
 import dev.weir.common.Endpoint;
+import dev.weir.common.FeatureLevels;
 import dev.weir.common.TimelinePosition;
 import dev.weir.common.TimelineRelation;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.log.LogDirectoryConfig;
-import dev.weir.log.LogException;
 import dev.weir.log.disk.Disk;
+import dev.weir.log.error.LogException;
 import dev.weir.log.journal.JournalConfig;
 import dev.weir.metadata.config.TopicDefaults;
 import dev.weir.metadata.controller.core.ControllerCommand;

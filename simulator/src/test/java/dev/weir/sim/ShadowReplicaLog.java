@@ -1,20 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.sim;
 
-import dev.weir.log.LogException;
 import dev.weir.log.PartitionLog;
 import dev.weir.log.ReadResult;
+import dev.weir.log.error.LogException;
 import dev.weir.record.BatchValidationResult;
 import dev.weir.record.BatchValidator;
 import dev.weir.record.RecordBatch;
 import dev.weir.record.RecordBatches;
 import dev.weir.record.RecordReader;
 import dev.weir.replica.shell.LocalPartition;
-
-import org.jspecify.annotations.Nullable;
-
 import java.nio.ByteBuffer;
 import java.util.Arrays;
+import org.jspecify.annotations.Nullable;
 
 /// The invariant checker's copy of one replica's log, indexed by offset, together with the
 /// replica's last reported state. It survives restarts of the node.

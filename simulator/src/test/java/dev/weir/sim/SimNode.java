@@ -2,8 +2,8 @@
 package dev.weir.sim;
 
 import dev.weir.common.Endpoint;
-import dev.weir.log.LogException;
 import dev.weir.log.checkpoint.DiskFailureMarker;
+import dev.weir.log.error.LogException;
 import dev.weir.log.sim.CrashPolicy;
 import dev.weir.log.sim.DiskFault;
 import dev.weir.log.sim.DiskOperation;

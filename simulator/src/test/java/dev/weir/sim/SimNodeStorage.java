@@ -5,7 +5,6 @@ import dev.weir.common.TopicIdPartition;
 import dev.weir.log.LogConfig;
 import dev.weir.log.LogDirectory;
 import dev.weir.log.LogDirectoryConfig;
-import dev.weir.log.LogException;
 import dev.weir.log.PartitionLog;
 import dev.weir.log.RetentionPolicy;
 import dev.weir.log.checkpoint.BootId;
@@ -13,6 +12,7 @@ import dev.weir.log.checkpoint.LogDirectoryIdentity;
 import dev.weir.log.checkpoint.OffsetCheckpoint;
 import dev.weir.log.checkpoint.ShutdownStateMarker;
 import dev.weir.log.compaction.CompactionConfig;
+import dev.weir.log.error.LogException;
 import dev.weir.log.recovery.RecoveryMode;
 import dev.weir.log.recovery.TornTailException;
 import dev.weir.log.sim.SimulatedDisk;
@@ -31,9 +31,6 @@ import dev.weir.replica.shell.PartitionExecutors;
 import dev.weir.replica.storage.PartitionRegistry;
 import dev.weir.replica.storage.ReplicaAssignmentChange;
 import dev.weir.time.Clock;
-
-import org.jspecify.annotations.Nullable;
-
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -47,6 +44,7 @@ import java.util.TreeSet;
 import java.util.UUID;
 import java.util.concurrent.Executor;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /// The data directory of one simulated broker process. Runs the real log engine and partitions on
 /// the simulated disk, with executors that schedule simulation events.

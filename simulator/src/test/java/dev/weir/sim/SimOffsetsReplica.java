@@ -4,7 +4,7 @@ package dev.weir.sim;
 import dev.weir.broker.group.core.GroupStateRecord;
 import dev.weir.broker.group.wire.GroupStateRecordCodec;
 import dev.weir.common.TopicIdPartition;
-import dev.weir.log.LogSlice;
+import dev.weir.log.segment.LogSlice;
 import dev.weir.record.Compression;
 import dev.weir.record.Record;
 import dev.weir.record.RecordBatch;
@@ -20,7 +20,6 @@ import dev.weir.replica.ProduceParams;
 import dev.weir.replica.core.OffsetInspection;
 import dev.weir.replica.core.OffsetQuery;
 import dev.weir.replica.core.ReplicaDiagnostics;
-
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;

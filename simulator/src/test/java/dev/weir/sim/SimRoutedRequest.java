@@ -8,17 +8,15 @@ import dev.weir.broker.routing.LeaderRequest;
 import dev.weir.broker.routing.LeaderRequest.Retry;
 import dev.weir.broker.routing.LeaderRouter;
 import dev.weir.broker.routing.Route;
-import dev.weir.broker.routing.RouteTarget;
+import dev.weir.broker.routing.model.RouteTarget;
 import dev.weir.broker.security.Principal;
 import dev.weir.broker.security.RequestContext;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.mailbox.SerialExecutor;
-
-import org.jspecify.annotations.Nullable;
-
 import java.util.OptionalInt;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 
 /// One request or stream of [LeaderSearchSimulation] on one node's [LeaderRouter]. A stream is
 /// modeled as a request that never succeeds.

@@ -2,10 +2,9 @@
 package dev.weir.sim;
 
 import dev.weir.common.TopicIdPartition;
-import dev.weir.log.LogException;
+import dev.weir.log.error.LogException;
 import dev.weir.log.segment.SegmentFileNames;
 import dev.weir.replica.shell.LocalPartition;
-
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.Map;

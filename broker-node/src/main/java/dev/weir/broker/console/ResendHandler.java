@@ -5,19 +5,16 @@ import com.google.gson.JsonArray;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParseException;
 import com.google.gson.JsonParser;
-
 import dev.weir.broker.error.ApiError;
 import dev.weir.broker.error.ApiException;
-import dev.weir.broker.fetch.RecordSearchFilter;
+import dev.weir.broker.fetch.filter.RecordSearchFilter;
 import dev.weir.broker.resend.RecordResender;
 import dev.weir.broker.resend.ResendResult;
 import dev.weir.broker.security.RequestContext;
 import dev.weir.client.TopicPartition;
 import dev.weir.client.WeirClient;
-
-import org.jspecify.annotations.Nullable;
-
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /// Handles the console's `POST /resend` request, which copies matching records to another topic.
 /// Each request runs one step of a [RecordResender].

@@ -3,12 +3,11 @@ package dev.weir.broker.console;
 
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.util.JsonFormat;
-
 import dev.weir.api.v1.SearchResponse;
 import dev.weir.broker.error.ApiError;
 import dev.weir.broker.error.ApiException;
-import dev.weir.broker.fetch.RecordCopies;
-import dev.weir.broker.fetch.RecordSearchFilter;
+import dev.weir.broker.fetch.filter.RecordSearchFilter;
+import dev.weir.broker.fetch.model.RecordCopies;
 import dev.weir.broker.fetch.wire.RecordProtos;
 import dev.weir.client.FetchedBatch;
 import dev.weir.client.Reader;
@@ -19,7 +18,6 @@ import dev.weir.client.WeirClient;
 import dev.weir.record.RecordFormatException;
 import dev.weir.record.RecordReader;
 import dev.weir.time.Clock;
-
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

@@ -39,7 +39,7 @@ final class ReplicaQuarantiner {
     ///
     /// @param directories the data directories, the main one first
     /// @param name the name of the new subdirectories; begins with [#PREFIX]
-    /// @throws dev.weir.log.LogException if a directory is in use or cannot be written
+    /// @throws dev.weir.log.error.LogException if a directory is in use or cannot be written
     static void discard(List<Path> directories, String name, UUID clusterId, int nodeId) {
         var disk = new RealDisk();
         var locks = new ArrayList<Disk.Lock>();

@@ -2,7 +2,7 @@
 package dev.weir.cli.resend;
 
 import dev.weir.broker.error.ApiException;
-import dev.weir.broker.fetch.RecordSearchFilter;
+import dev.weir.broker.fetch.filter.RecordSearchFilter;
 import dev.weir.broker.resend.RecordResender;
 import dev.weir.cli.argument.PartitionArgumentResolver;
 import dev.weir.cli.argument.TimestampParser;

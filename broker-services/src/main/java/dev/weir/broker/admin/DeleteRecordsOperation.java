@@ -7,9 +7,9 @@ import dev.weir.broker.error.Failures;
 import dev.weir.broker.error.PartitionErrors;
 import dev.weir.broker.metadata.MetadataSource;
 import dev.weir.broker.routing.OffsetLookupService;
-import dev.weir.broker.routing.ReadStartPosition;
-import dev.weir.broker.routing.RouteTarget;
 import dev.weir.broker.routing.core.LeaderRetryPolicy;
+import dev.weir.broker.routing.model.ReadStartPosition;
+import dev.weir.broker.routing.model.RouteTarget;
 import dev.weir.broker.security.RequestContext;
 import dev.weir.common.DeletionBoundary;
 import dev.weir.common.TopicIdPartition;
@@ -18,16 +18,14 @@ import dev.weir.replica.ListOffsetsOutcome;
 import dev.weir.replica.core.IsolationLevel;
 import dev.weir.replica.core.OffsetQuery;
 import dev.weir.time.Clock;
-
-import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
-
 import java.time.Instant;
 import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /// Tracks one partition of a DeleteRecords request: resolves the target offset with the partition's
 /// leader, waits for the leader to apply the committed deletion, and holds the outcome.

@@ -8,7 +8,7 @@ import dev.weir.broker.error.MessageSanitizer;
 import dev.weir.broker.limits.ApiLimits;
 import dev.weir.broker.metadata.MetadataSource;
 import dev.weir.broker.routing.OffsetLookupService;
-import dev.weir.broker.routing.ReadStartPosition;
+import dev.weir.broker.routing.model.ReadStartPosition;
 import dev.weir.broker.security.AccessControl;
 import dev.weir.broker.security.Authorizer.Operation;
 import dev.weir.broker.security.RequestContext;
@@ -19,7 +19,6 @@ import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.controller.core.CommandResult;
 import dev.weir.metadata.controller.core.ControllerCommand;
 import dev.weir.time.Clock;
-
 import java.util.HashSet;
 import java.util.List;
 import java.util.TreeMap;

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.admin;
 
+import dev.weir.broker.admin.model.RetentionImpactEstimate;
+import dev.weir.broker.admin.model.RetentionImpactQuery;
 import dev.weir.broker.admin.wire.NodeStorageCodec;
 import dev.weir.broker.metadata.MetadataSource;
 import dev.weir.broker.net.PeerClient;
@@ -11,7 +13,6 @@ import dev.weir.replica.ListOffsetsOutcome;
 import dev.weir.replica.core.IsolationLevel;
 import dev.weir.replica.core.OffsetQuery;
 import dev.weir.replica.storage.DataDirectories;
-
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;

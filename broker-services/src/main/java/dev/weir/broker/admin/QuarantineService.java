@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.admin;
 
+import dev.weir.broker.admin.model.QuarantineListing;
 import dev.weir.broker.admin.wire.QuarantineCodec;
 import dev.weir.broker.error.ApiError;
 import dev.weir.broker.error.ApiException;
@@ -13,17 +14,13 @@ import dev.weir.broker.net.PeerClient;
 import dev.weir.broker.security.AccessControl;
 import dev.weir.broker.security.Authorizer.Operation;
 import dev.weir.broker.security.RequestContext;
-import dev.weir.log.LogException;
+import dev.weir.log.error.LogException;
 import dev.weir.log.quarantine.QuarantineEntry.Reason;
 import dev.weir.log.quarantine.QuarantineReader;
 import dev.weir.metadata.image.BrokerState;
 import dev.weir.metadata.image.TopicImage;
 import dev.weir.replica.storage.NodeQuarantine;
 import dev.weir.time.Clock;
-
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
-
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -37,6 +34,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /// Lists, reads and discards quarantined records on any node. These are records that were removed
 /// from a replica, but kept on disk because they may be the last copy (ADR 0044).

@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.admin;
 
+import dev.weir.broker.admin.model.DeletionPlan;
+import dev.weir.broker.admin.model.RetentionImpactEstimate;
+import dev.weir.broker.admin.model.RetentionImpactQuery;
 import dev.weir.broker.metadata.MetadataSource;
 import dev.weir.broker.metadata.TopicSettings;
 import dev.weir.broker.security.core.Visibility;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.admin;
 
-import dev.weir.common.FeatureLevels;
+import dev.weir.broker.admin.model.SalvageOutcome;
 import dev.weir.broker.admin.wire.RemoteReplicaSalvage;
 import dev.weir.broker.error.ApiError;
 import dev.weir.broker.error.ApiException;
@@ -14,6 +14,7 @@ import dev.weir.broker.security.Authorizer.Operation;
 import dev.weir.broker.security.RequestContext;
 import dev.weir.broker.security.RequestedPartition;
 import dev.weir.broker.security.RequestedTopic;
+import dev.weir.common.FeatureLevels;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.log.salvage.SalvagePlan;
 import dev.weir.metadata.controller.core.CommandResult;
@@ -25,10 +26,6 @@ import dev.weir.metadata.image.TopicImage;
 import dev.weir.metadata.record.PartitionState;
 import dev.weir.replica.ReplicaSalvage;
 import dev.weir.time.Clock;
-
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
-
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -44,6 +41,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.IntFunction;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /// Recovers a partition whose replicas have all lost files (ADR 0026). It scans the replicas,
 /// records the possible loss in the metadata, has one replica rebuild its log from all intact

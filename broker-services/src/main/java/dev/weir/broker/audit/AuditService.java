@@ -2,8 +2,8 @@
 package dev.weir.broker.audit;
 
 import dev.weir.broker.fetch.FetchService;
-import dev.weir.broker.fetch.ReadTarget;
-import dev.weir.broker.fetch.SearchQuery;
+import dev.weir.broker.fetch.model.ReadTarget;
+import dev.weir.broker.fetch.model.SearchQuery;
 import dev.weir.broker.limits.RequestResources;
 import dev.weir.broker.metadata.MetadataSource;
 import dev.weir.broker.security.AccessControl;
@@ -11,7 +11,6 @@ import dev.weir.broker.security.Authorizer.Operation;
 import dev.weir.broker.security.RequestContext;
 import dev.weir.broker.security.RequestedTopic;
 import dev.weir.replica.core.IsolationLevel;
-
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;

@@ -1,16 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.consume;
 
-import dev.weir.broker.fetch.RecordCopies;
+import dev.weir.broker.fetch.model.RecordCopies;
 import dev.weir.client.ClientException;
 import dev.weir.client.FetchedBatch;
 import dev.weir.client.TopicPartition;
 import dev.weir.record.Record;
 import dev.weir.record.RecordFormatException;
 import dev.weir.record.RecordReader;
-
-import org.jspecify.annotations.Nullable;
-
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -18,6 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /// Buffers the record batches that a `Consume` stream has fetched but not yet delivered, in arrival
 /// order, and splits them into deliveries.

@@ -3,15 +3,14 @@ package dev.weir.broker.consume;
 
 import dev.weir.broker.error.ApiError;
 import dev.weir.broker.error.ApiException;
-import dev.weir.broker.group.GroupApiErrors;
 import dev.weir.broker.group.core.GroupSubscription;
+import dev.weir.broker.group.model.GroupApiErrors;
 import dev.weir.broker.limits.core.BoundedRegex;
 import dev.weir.client.Assignor;
 import dev.weir.client.ConsumerConfig;
 import dev.weir.client.ReaderConfig;
 import dev.weir.client.StartPosition;
 import dev.weir.replica.core.IsolationLevel;
-
 import java.time.Duration;
 
 /// The validated options of a [ConsumeStream]. Immutable.

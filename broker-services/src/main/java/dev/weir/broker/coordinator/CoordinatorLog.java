@@ -2,7 +2,7 @@
 package dev.weir.broker.coordinator;
 
 import dev.weir.log.DiskHeadroom;
-import dev.weir.log.LogSlice;
+import dev.weir.log.segment.LogSlice;
 import dev.weir.record.Compression;
 import dev.weir.record.RecordBatchBuilder;
 import dev.weir.record.RecordBatches;
@@ -16,16 +16,14 @@ import dev.weir.replica.core.Acks;
 import dev.weir.replica.core.IsolationLevel;
 import dev.weir.replica.core.OffsetQuery;
 import dev.weir.replica.core.ProduceOutcome;
-
-import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
-
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalInt;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /// Reads and writes one partition of a coordinator's internal topic, such as `__consumer_offsets`,
 /// during one leader epoch. It first replays the whole log and then appends records to it.

@@ -10,7 +10,7 @@ import dev.weir.broker.metadata.MetadataSource;
 import dev.weir.broker.routing.LeaderRequest;
 import dev.weir.broker.routing.LeaderRequest.Retry;
 import dev.weir.broker.routing.LeaderRouter;
-import dev.weir.broker.routing.RouteTarget;
+import dev.weir.broker.routing.model.RouteTarget;
 import dev.weir.broker.security.RequestContext;
 import dev.weir.broker.security.ResolvedTopic;
 import dev.weir.metadata.controller.core.CommandOutcome;
@@ -18,7 +18,6 @@ import dev.weir.metadata.controller.core.CommandRejection;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.TopicImage;
 import dev.weir.metadata.record.PartitionState;
-
 import java.time.Duration;
 import java.util.Optional;
 import java.util.OptionalInt;

@@ -2,6 +2,10 @@
 package dev.weir.broker.fetch;
 
 import dev.weir.broker.error.ApiException;
+import dev.weir.broker.fetch.filter.RecordSearchFilter;
+import dev.weir.broker.fetch.model.ReadQuery;
+import dev.weir.broker.fetch.model.ReadTarget;
+import dev.weir.broker.fetch.model.SearchQuery;
 import dev.weir.broker.fetch.wire.ReadCodec;
 import dev.weir.broker.fetch.wire.SearchCodec;
 import dev.weir.broker.limits.ApiLimits;
@@ -17,7 +21,7 @@ import dev.weir.broker.routing.LeaderRouter;
 import dev.weir.broker.routing.OffsetLookupService;
 import dev.weir.broker.routing.PartitionCountNotifier;
 import dev.weir.broker.routing.RequestPartitionResolver;
-import dev.weir.broker.routing.RouteTarget;
+import dev.weir.broker.routing.model.RouteTarget;
 import dev.weir.broker.security.AccessControl;
 import dev.weir.broker.security.Authorizer.Operation;
 import dev.weir.broker.security.RequestContext;

@@ -4,10 +4,12 @@ package dev.weir.broker.fetch;
 import dev.weir.broker.error.ApiError;
 import dev.weir.broker.error.ApiException;
 import dev.weir.broker.error.PartitionErrors;
+import dev.weir.broker.fetch.model.ReadBounds;
+import dev.weir.broker.fetch.model.SubscriptionRequest;
 import dev.weir.broker.fetch.wire.UpstreamFetchStream;
-import dev.weir.broker.routing.ReadStartPosition;
 import dev.weir.broker.routing.Route;
-import dev.weir.broker.routing.RouteTarget;
+import dev.weir.broker.routing.model.ReadStartPosition;
+import dev.weir.broker.routing.model.RouteTarget;
 import dev.weir.broker.security.RequestContext;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.record.RecordBatches;
@@ -18,12 +20,10 @@ import dev.weir.replica.Partition;
 import dev.weir.replica.PendingFetch;
 import dev.weir.replica.core.IsolationLevel;
 import dev.weir.replica.core.OffsetQuery;
-
-import org.jspecify.annotations.Nullable;
-
 import java.nio.ByteBuffer;
 import java.util.Objects;
 import java.util.OptionalInt;
+import org.jspecify.annotations.Nullable;
 
 /// One partition's subscription in a [FetchStream]: its read position, and its [Route] to the
 /// replica that serves it.

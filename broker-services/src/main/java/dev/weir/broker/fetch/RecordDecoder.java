@@ -3,13 +3,15 @@ package dev.weir.broker.fetch;
 
 import dev.weir.broker.error.ApiException;
 import dev.weir.broker.error.PartitionErrors;
+import dev.weir.broker.fetch.model.ReadBounds;
+import dev.weir.broker.fetch.model.ReadQuery;
+import dev.weir.broker.fetch.model.RecordCopies;
 import dev.weir.record.Record;
 import dev.weir.record.RecordBatch;
 import dev.weir.record.RecordBatches;
 import dev.weir.record.RecordFormatException;
 import dev.weir.record.RecordReader;
 import dev.weir.replica.FetchOutcome;
-
 import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalLong;

@@ -6,14 +6,10 @@ import dev.weir.broker.net.PeerUnavailableException;
 import dev.weir.broker.routing.LeaderRequest;
 import dev.weir.broker.routing.LeaderRequest.Retry;
 import dev.weir.broker.routing.LeaderRouter;
-import dev.weir.broker.routing.RouteTarget;
+import dev.weir.broker.routing.model.RouteTarget;
 import dev.weir.broker.security.RequestContext;
-
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.EventLoop;
-
-import org.jspecify.annotations.Nullable;
-
 import java.nio.ByteBuffer;
 import java.util.HashMap;
 import java.util.List;
@@ -23,6 +19,7 @@ import java.util.function.BiFunction;
 import java.util.function.IntFunction;
 import java.util.function.IntPredicate;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /// Relays the requests of one client connection to leaders and coordinators on other nodes. Each
 /// session has its own connections to those nodes, and sends the client's identity when it opens

@@ -16,6 +16,7 @@ import dev.weir.broker.group.core.GroupEvent;
 import dev.weir.broker.group.core.GroupSnapshot;
 import dev.weir.broker.group.core.GroupStateRecord;
 import dev.weir.broker.group.core.NodeGroupMemory;
+import dev.weir.broker.group.model.GroupApiErrors;
 import dev.weir.broker.group.wire.GroupStateRecordCodec;
 import dev.weir.broker.metadata.MetadataSource;
 import dev.weir.common.ResourceOwner;

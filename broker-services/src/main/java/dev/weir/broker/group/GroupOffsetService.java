@@ -14,6 +14,10 @@ import dev.weir.broker.group.core.GroupEffect;
 import dev.weir.broker.group.core.GroupError;
 import dev.weir.broker.group.core.GroupEvent;
 import dev.weir.broker.group.core.GroupSnapshot;
+import dev.weir.broker.group.model.FetchedOffset;
+import dev.weir.broker.group.model.GroupApiErrors;
+import dev.weir.broker.group.model.OffsetToSet;
+import dev.weir.broker.group.model.TransactionalOffsetCommit;
 import dev.weir.broker.group.wire.RemoteGroupClient;
 import dev.weir.broker.routing.LeaderRequest;
 import dev.weir.broker.routing.LeaderRequest.Retry;
@@ -24,9 +28,6 @@ import dev.weir.broker.security.RequestedTopic;
 import dev.weir.broker.security.ResolvedTopic;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.image.TopicImage;
-
-import org.jspecify.annotations.Nullable;
-
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.Collection;
@@ -49,6 +50,7 @@ import java.util.function.BiFunction;
 import java.util.function.LongFunction;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /// Reads, commits and deletes the offsets of consumer groups, for all protocols. As in Kafka,
 /// reading an offset requires DESCRIBE on its topic, and changing one requires READ. gRPC callers

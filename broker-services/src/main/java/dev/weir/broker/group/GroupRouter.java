@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.group;
 
-import dev.weir.common.FeatureLevels;
 import static dev.weir.broker.group.GroupCoordinator.OFFSETS_TOPIC;
 
 import dev.weir.broker.coordinator.CoordinatorListener;
@@ -13,15 +12,16 @@ import dev.weir.broker.group.core.GroupEffect;
 import dev.weir.broker.group.core.GroupError;
 import dev.weir.broker.group.core.GroupEvent;
 import dev.weir.broker.group.core.GroupSnapshot;
+import dev.weir.broker.group.model.GroupApiErrors;
 import dev.weir.broker.metadata.MetadataSource;
 import dev.weir.broker.routing.LeaderRequest;
 import dev.weir.broker.routing.LeaderRequest.Retry;
 import dev.weir.broker.routing.LeaderRouter;
-import dev.weir.broker.routing.RouteTarget;
+import dev.weir.broker.routing.model.RouteTarget;
 import dev.weir.broker.security.AccessControl;
 import dev.weir.broker.security.Authorizer.Operation;
 import dev.weir.broker.security.RequestContext;
-
+import dev.weir.common.FeatureLevels;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;

@@ -11,6 +11,9 @@ import dev.weir.broker.group.core.GroupEvent;
 import dev.weir.broker.group.core.GroupSnapshot;
 import dev.weir.broker.group.core.GroupSummary;
 import dev.weir.broker.group.core.VisibleGroup;
+import dev.weir.broker.group.model.GroupApiErrors;
+import dev.weir.broker.group.model.GroupDetails;
+import dev.weir.broker.group.model.MemberStream;
 import dev.weir.broker.group.wire.RemoteGroupClient;
 import dev.weir.broker.net.PeerClient;
 import dev.weir.broker.routing.LeaderRequest;
@@ -19,7 +22,6 @@ import dev.weir.broker.routing.OffsetLookupService;
 import dev.weir.broker.security.Authorizer.Operation;
 import dev.weir.broker.security.Authorizer.Resource;
 import dev.weir.broker.security.RequestContext;
-
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;

@@ -8,13 +8,13 @@ import dev.weir.broker.error.ErrorReason;
 import dev.weir.broker.group.core.CommittedOffset;
 import dev.weir.broker.group.core.GroupEffect;
 import dev.weir.broker.group.core.GroupEvent;
+import dev.weir.broker.group.model.MemberStream;
 import dev.weir.broker.security.Authorizer.Operation;
 import dev.weir.broker.security.RequestContext;
 import dev.weir.broker.security.RequestedTopic;
 import dev.weir.common.ResourceOwner;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.image.TopicImage;
-
 import java.util.List;
 import java.util.Optional;
 import java.util.StringJoiner;

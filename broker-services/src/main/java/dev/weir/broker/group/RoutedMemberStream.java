@@ -9,21 +9,21 @@ import dev.weir.broker.error.StreamErrors;
 import dev.weir.broker.error.TopicErrors;
 import dev.weir.broker.group.core.GroupEffect;
 import dev.weir.broker.group.core.MemberClientInfo;
+import dev.weir.broker.group.model.GroupApiErrors;
+import dev.weir.broker.group.model.MemberStream;
 import dev.weir.broker.group.wire.RemoteGroupClient;
 import dev.weir.broker.routing.LeaderErrors;
 import dev.weir.broker.routing.Route;
-import dev.weir.broker.routing.RouteTarget;
 import dev.weir.broker.routing.core.LeaderRetryPolicy;
+import dev.weir.broker.routing.model.RouteTarget;
 import dev.weir.broker.security.Authorizer.Operation;
 import dev.weir.broker.security.RequestContext;
 import dev.weir.mailbox.SerialExecutor;
 import dev.weir.metadata.image.BrokerState;
-
-import org.jspecify.annotations.Nullable;
-
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.BiConsumer;
+import org.jspecify.annotations.Nullable;
 
 /// Authorizes a member's stream and connects it to the group's coordinator, on this node or
 /// another.

@@ -6,7 +6,7 @@ import dev.weir.broker.lifecycle.core.LifecycleEffect;
 import dev.weir.broker.lifecycle.core.LifecycleEvent;
 import dev.weir.broker.lifecycle.core.RecentWrites;
 import dev.weir.common.TopicIdPartition;
-import dev.weir.log.LogException;
+import dev.weir.log.error.LogException;
 import dev.weir.mailbox.NamedThreadFactory;
 import dev.weir.mailbox.ScanPacer;
 import dev.weir.metadata.controller.BrokerSession;
@@ -21,11 +21,6 @@ import dev.weir.replica.PartitionStatus;
 import dev.weir.replica.core.AlterIsrOutcome;
 import dev.weir.replica.shell.LocalPartition;
 import dev.weir.replica.storage.PartitionRegistry;
-
-import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
-
 import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
@@ -44,6 +39,9 @@ import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /// Registers this process with the controller as a broker, sends its heartbeats and reports, and
 /// runs the controlled shutdown. It executes the effects that the [BrokerLifecycle] state machine

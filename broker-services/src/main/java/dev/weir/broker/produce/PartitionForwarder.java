@@ -8,10 +8,9 @@ import dev.weir.broker.produce.core.ForwardQueue;
 import dev.weir.broker.produce.core.ForwardQueue.Rejection;
 import dev.weir.broker.routing.LeaderErrors;
 import dev.weir.broker.routing.Route;
-import dev.weir.broker.routing.RouteTarget;
+import dev.weir.broker.routing.model.RouteTarget;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.replica.core.ProduceReceipt;
-
 import org.jspecify.annotations.Nullable;
 
 /// Forwards the batches that one client produces to one partition, when the leader is on another

@@ -5,7 +5,7 @@ import dev.weir.broker.error.ApiError;
 import dev.weir.broker.produce.wire.UpstreamProduceStream;
 import dev.weir.broker.routing.LeaderRouter;
 import dev.weir.broker.routing.Route;
-import dev.weir.broker.routing.RouteTarget;
+import dev.weir.broker.routing.model.RouteTarget;
 import dev.weir.broker.security.RequestContext;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.mailbox.SerialExecutor;
@@ -13,11 +13,6 @@ import dev.weir.replica.Partition;
 import dev.weir.replica.core.ProduceOutcome;
 import dev.weir.replica.core.ProduceReceipt;
 import dev.weir.replica.storage.PartitionRegistry;
-
-import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
-
 import java.nio.ByteBuffer;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -27,6 +22,9 @@ import java.util.Map;
 import java.util.OptionalInt;
 import java.util.Set;
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /// Forwards one produce session's batches to the leaders of partitions that this node does not
 /// lead.

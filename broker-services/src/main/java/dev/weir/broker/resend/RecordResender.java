@@ -3,7 +3,7 @@ package dev.weir.broker.resend;
 
 import dev.weir.broker.error.ApiError;
 import dev.weir.broker.error.ApiException;
-import dev.weir.broker.fetch.RecordSearchFilter;
+import dev.weir.broker.fetch.filter.RecordSearchFilter;
 import dev.weir.broker.resend.wire.CleanupPolicyLookup;
 import dev.weir.client.ClientException;
 import dev.weir.client.Producer;

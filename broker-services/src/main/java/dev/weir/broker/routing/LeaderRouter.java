@@ -4,12 +4,12 @@ package dev.weir.broker.routing;
 import dev.weir.broker.routing.LeaderRequest.Retry;
 import dev.weir.broker.routing.core.LeaderRetryPolicy;
 import dev.weir.broker.routing.core.Leadership;
+import dev.weir.broker.routing.model.RouteTarget;
 import dev.weir.broker.security.RequestContext;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.mailbox.SerialExecutor;
 import dev.weir.time.Clock;
 import dev.weir.time.Scheduler;
-
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;

@@ -5,6 +5,7 @@ import dev.weir.broker.error.ApiException;
 import dev.weir.broker.error.PartitionErrors;
 import dev.weir.broker.net.PeerClient;
 import dev.weir.broker.routing.LeaderRequest.Retry;
+import dev.weir.broker.routing.model.RouteTarget;
 import dev.weir.broker.routing.wire.ListOffsetsCodec;
 import dev.weir.broker.security.RequestContext;
 import dev.weir.common.TopicIdPartition;
@@ -13,7 +14,6 @@ import dev.weir.replica.core.IsolationLevel;
 import dev.weir.replica.core.LogBounds;
 import dev.weir.replica.core.OffsetQuery;
 import dev.weir.time.Scheduler;
-
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Map;

@@ -6,11 +6,10 @@ import dev.weir.broker.error.TopicErrors;
 import dev.weir.broker.routing.core.LeaderRetryPolicy;
 import dev.weir.broker.routing.core.LeaderRetryPolicy.Step;
 import dev.weir.broker.routing.core.Leadership;
+import dev.weir.broker.routing.model.RouteTarget;
 import dev.weir.broker.security.RequestContext;
-
-import org.jspecify.annotations.Nullable;
-
 import java.util.concurrent.Executor;
+import org.jspecify.annotations.Nullable;
 
 /// Finds the partition leader for one request or stream, and follows it across any number of leader
 /// changes. It makes one [Attempt] at a time, until it is closed or fails.

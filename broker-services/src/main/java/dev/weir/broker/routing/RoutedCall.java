@@ -7,12 +7,11 @@ import dev.weir.broker.error.ErrorReason;
 import dev.weir.broker.error.Failures;
 import dev.weir.broker.net.PeerUnavailableException;
 import dev.weir.broker.routing.LeaderRequest.Retry;
+import dev.weir.broker.routing.model.RouteTarget;
 import dev.weir.broker.security.RequestContext;
-
-import org.jspecify.annotations.Nullable;
-
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import org.jspecify.annotations.Nullable;
 
 /// Sends one [LeaderRequest] to its partition's leader, using a [Route] to find that leader and to
 /// retry.

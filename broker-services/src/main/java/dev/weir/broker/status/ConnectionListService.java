@@ -11,10 +11,11 @@ import dev.weir.broker.net.PeerClient;
 import dev.weir.broker.security.AccessControl;
 import dev.weir.broker.security.Authorizer.Operation;
 import dev.weir.broker.security.RequestContext;
+import dev.weir.broker.status.model.ConnectionListing;
+import dev.weir.broker.status.model.ConnectionQuery;
 import dev.weir.broker.status.wire.ListConnectionsCodec;
 import dev.weir.metadata.image.BrokerState;
 import dev.weir.time.Clock;
-
 import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;

@@ -4,7 +4,7 @@ package dev.weir.broker.transact;
 import dev.weir.broker.error.ApiError;
 import dev.weir.broker.error.ApiException;
 import dev.weir.broker.error.ErrorReason;
-import dev.weir.broker.group.TransactionalOffsetCommit;
+import dev.weir.broker.group.model.TransactionalOffsetCommit;
 import dev.weir.broker.produce.ProduceBatchListener;
 import dev.weir.broker.produce.ProduceSession;
 import dev.weir.broker.security.Authorizer.Operation;
@@ -17,7 +17,6 @@ import dev.weir.replica.core.ProduceReceipt;
 import dev.weir.replica.core.ProducerIdentity;
 import dev.weir.time.Clock;
 import dev.weir.time.Scheduler;
-
 import java.nio.ByteBuffer;
 import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;

@@ -2,13 +2,12 @@
 package dev.weir.broker.transact;
 
 import dev.weir.broker.error.ApiError;
-import dev.weir.broker.group.OffsetToSet;
+import dev.weir.broker.group.model.OffsetToSet;
 import dev.weir.broker.limits.ParsedRequestLimits;
 import dev.weir.broker.security.RequestedTopic;
-import dev.weir.broker.transaction.TransactionErrors;
+import dev.weir.broker.transaction.model.TransactionErrors;
 import dev.weir.record.Compression;
 import dev.weir.replica.core.ProducerIdentity;
-
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.transaction;
 
-import dev.weir.common.FeatureLevels;
 import dev.weir.broker.coordinator.CoordinatorRouter;
 import dev.weir.broker.coordinator.CoordinatorTopic;
 import dev.weir.broker.error.ApiError;
@@ -17,6 +16,10 @@ import dev.weir.broker.transaction.core.ProducerConnection;
 import dev.weir.broker.transaction.core.TransactionEvent;
 import dev.weir.broker.transaction.core.TransactionResult;
 import dev.weir.broker.transaction.core.TransactionSnapshot;
+import dev.weir.broker.transaction.model.TransactionDetails;
+import dev.weir.broker.transaction.model.TransactionErrors;
+import dev.weir.broker.transaction.model.TransactionFilter;
+import dev.weir.common.FeatureLevels;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.common.validation.GroupIdValidator;
 import dev.weir.metadata.controller.core.FeatureGate;

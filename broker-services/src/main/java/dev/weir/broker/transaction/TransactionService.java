@@ -13,10 +13,13 @@ import dev.weir.broker.security.RequestContext;
 import dev.weir.broker.transaction.core.DecisionCause;
 import dev.weir.broker.transaction.core.ProducerConnection;
 import dev.weir.broker.transaction.core.TransactionResult;
+import dev.weir.broker.transaction.model.TransactionDetails;
+import dev.weir.broker.transaction.model.TransactionErrors;
+import dev.weir.broker.transaction.model.TransactionFilter;
+import dev.weir.broker.transaction.model.TransactionListMemory;
 import dev.weir.broker.transaction.wire.RemoteTransactionClient;
 import dev.weir.replica.core.ProducerIdentity;
 import dev.weir.replica.core.TransactionalProducerIds;
-
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.admin;
 
-import dev.weir.common.FeatureLevels;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.weir.broker.admin.model.SalvageOutcome;
 import dev.weir.broker.error.ApiException;
 import dev.weir.broker.metadata.AppliedOffsetTracker;
 import dev.weir.broker.net.PeerChannels;
@@ -15,6 +15,7 @@ import dev.weir.broker.security.RequestedPartition;
 import dev.weir.broker.security.RequestedTopic;
 import dev.weir.broker.security.TestCallers;
 import dev.weir.common.Endpoint;
+import dev.weir.common.FeatureLevels;
 import dev.weir.log.epoch.LeaderEpochHistory;
 import dev.weir.log.salvage.IntactOffsetsSummary;
 import dev.weir.log.salvage.OffsetRange;

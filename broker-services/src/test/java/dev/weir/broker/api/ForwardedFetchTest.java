@@ -4,7 +4,6 @@ package dev.weir.broker.api;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-
 import dev.weir.api.v1.FetchRequest;
 import dev.weir.api.v1.FetchResponse;
 import dev.weir.api.v1.FetchServiceGrpc;
@@ -13,25 +12,24 @@ import dev.weir.broker.EmptyPartitionRegistry;
 import dev.weir.broker.error.ApiError;
 import dev.weir.broker.error.ErrorReason;
 import dev.weir.broker.fetch.FetchStream;
-import dev.weir.broker.fetch.ReadBounds;
-import dev.weir.broker.fetch.ReadTarget;
-import dev.weir.broker.fetch.SubscriptionRequest;
 import dev.weir.broker.fetch.TestFetchService;
+import dev.weir.broker.fetch.model.ReadBounds;
+import dev.weir.broker.fetch.model.ReadTarget;
+import dev.weir.broker.fetch.model.SubscriptionRequest;
 import dev.weir.broker.limits.FetchMemoryLimiter;
 import dev.weir.broker.net.ApiErrorMapper;
-import dev.weir.broker.routing.PartitionCount;
-import dev.weir.broker.routing.ReadStartPosition;
 import dev.weir.broker.routing.core.Leadership;
+import dev.weir.broker.routing.model.PartitionCount;
+import dev.weir.broker.routing.model.ReadStartPosition;
 import dev.weir.broker.security.RequestedTopic;
 import dev.weir.broker.security.TestCallers;
 import dev.weir.common.ResourceOwner;
-import dev.weir.log.LogSlice;
+import dev.weir.log.segment.LogSlice;
 import dev.weir.metadata.record.BrokerRegistration;
 import dev.weir.record.RecordBatch;
 import dev.weir.replica.core.IsolationLevel;
 import dev.weir.replica.core.OffsetQuery;
 import dev.weir.time.Clock;
-
 import io.grpc.Channel;
 import io.grpc.ManagedChannel;
 import io.grpc.Server;
@@ -39,11 +37,6 @@ import io.grpc.Status;
 import io.grpc.inprocess.InProcessChannelBuilder;
 import io.grpc.inprocess.InProcessServerBuilder;
 import io.grpc.stub.StreamObserver;
-
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Test;
-
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Map;
@@ -52,6 +45,9 @@ import java.util.OptionalInt;
 import java.util.UUID;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
 
 /// Tests how a node forwards fetch subscriptions to the partition leader. Two fake leaders run on
 /// in-process gRPC servers, and the test moves leadership between them.

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.weir.broker.coordinator.core.CoordinatorTimestamp;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.log.DiskHeadroom;
-import dev.weir.log.LogSlice;
+import dev.weir.log.segment.LogSlice;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.record.Compression;
 import dev.weir.record.RecordBatch;
@@ -22,7 +22,6 @@ import dev.weir.replica.ProduceParams;
 import dev.weir.replica.core.Durability;
 import dev.weir.replica.core.ProduceOutcome;
 import dev.weir.replica.core.ProduceReceipt;
-
 import java.lang.reflect.Proxy;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;

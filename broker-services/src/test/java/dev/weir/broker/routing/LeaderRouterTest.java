@@ -11,20 +11,19 @@ import dev.weir.broker.net.PeerUnavailableException;
 import dev.weir.broker.routing.LeaderRequest.Retry;
 import dev.weir.broker.routing.core.LeaderRetryPolicy;
 import dev.weir.broker.routing.core.Leadership;
+import dev.weir.broker.routing.model.RouteTarget;
 import dev.weir.broker.security.RequestContext;
 import dev.weir.broker.security.TestCallers;
 import dev.weir.common.TopicIdPartition;
-
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
-
 import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalInt;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /// Tests how [LeaderRouter] sends a request to a partition's leader and retries it. The test
 /// supplies the leaders' responses.

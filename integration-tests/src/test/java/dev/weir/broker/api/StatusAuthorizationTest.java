@@ -24,7 +24,7 @@ import dev.weir.api.v1.ReassignPartitionsRequest;
 import dev.weir.api.v1.ReassignmentServiceGrpc;
 import dev.weir.api.v1.SearchGroupsRequest;
 import dev.weir.broker.TestCluster;
-import dev.weir.broker.admin.QuarantineListing;
+import dev.weir.broker.admin.model.QuarantineListing;
 import dev.weir.broker.admin.wire.NodeStorageCodec;
 import dev.weir.broker.admin.wire.QuarantineCodec;
 import dev.weir.broker.admin.wire.RemoteReplicaSalvage;

@@ -16,7 +16,7 @@ import dev.weir.api.v1.Subscription;
 import dev.weir.broker.TestCluster;
 import dev.weir.broker.api.TestApiClient;
 import dev.weir.broker.error.ErrorReason;
-import dev.weir.broker.fetch.RecordSearchFilter;
+import dev.weir.broker.fetch.filter.RecordSearchFilter;
 import dev.weir.broker.kafka.protocol.KafkaApi;
 import dev.weir.broker.resend.RecordResender;
 import dev.weir.client.ConnectionConfig;

@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.log.checkpoint;
 
-import dev.weir.log.LogException;
 import dev.weir.log.disk.Disk;
-
+import dev.weir.log.error.LogException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.log.compaction;
 
-import dev.weir.log.LogException;
 import dev.weir.log.disk.DiskFile;
+import dev.weir.log.error.LogException;
 import dev.weir.log.segment.LogSegment;
 import dev.weir.log.segment.PartitionFiles;
 import dev.weir.log.segment.SegmentIdentity;
@@ -10,11 +10,9 @@ import dev.weir.log.segment.SegmentIndex;
 import dev.weir.log.segment.SegmentSidecar;
 import dev.weir.log.segment.SidecarContent;
 import dev.weir.record.RecordBatch;
-
-import org.jspecify.annotations.Nullable;
-
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import org.jspecify.annotations.Nullable;
 
 /// A new segment that compaction writes to replace one or more old segments. Its files have
 /// temporary `.cleaned` names until it is installed.

@@ -1,19 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.log.compaction;
 
-import dev.weir.log.LogException;
 import dev.weir.log.checkpoint.CheckpointFile;
 import dev.weir.log.compaction.CompactionState.Pass;
 import dev.weir.log.compaction.CompactionState.Swap;
 import dev.weir.log.disk.Disk;
+import dev.weir.log.error.LogException;
 import dev.weir.log.segment.PartitionFiles;
 import dev.weir.log.segment.SegmentFileNames;
-
-import org.jspecify.annotations.Nullable;
-
 import java.nio.file.Path;
 import java.util.Optional;
 import java.util.concurrent.locks.ReentrantLock;
+import org.jspecify.annotations.Nullable;
 
 /// Persists the compaction progress of a log, and makes the replacement of old segments by a
 /// compacted segment (a swap) atomic across crashes.

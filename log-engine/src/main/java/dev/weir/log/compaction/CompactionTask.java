@@ -1,19 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.log.compaction;
 
-import dev.weir.log.LogException;
 import dev.weir.log.compaction.CompactionState.Pass;
 import dev.weir.log.compaction.CompactionState.Swap;
 import dev.weir.log.disk.WritePriority;
+import dev.weir.log.error.LogException;
 import dev.weir.log.producer.AbortedIndex;
 import dev.weir.log.segment.LogSegment;
 import dev.weir.log.segment.PartitionFiles;
 import dev.weir.record.RecordBatch;
 import dev.weir.record.RecordBatchFilter;
 import dev.weir.record.RecordFormatException;
-
-import org.jspecify.annotations.Nullable;
-
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.Iterator;
@@ -24,6 +21,7 @@ import java.util.OptionalLong;
 import java.util.function.Consumer;
 import java.util.function.IntConsumer;
 import java.util.function.LongPredicate;
+import org.jspecify.annotations.Nullable;
 
 /// Runs one compaction pass over the sealed segments of a log, in steps. Each [#run] produces one
 /// compacted segment, which the log's writer swaps in before the next step.

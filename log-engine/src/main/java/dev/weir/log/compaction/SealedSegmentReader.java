@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.log.compaction;
 
-import dev.weir.log.LogException;
+import dev.weir.log.error.LogException;
 import dev.weir.log.segment.BufferedBatchReader;
 import dev.weir.log.segment.ChainedChecksum;
 import dev.weir.log.segment.ChecksummedBatchRange;

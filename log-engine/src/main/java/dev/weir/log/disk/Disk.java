@@ -23,10 +23,10 @@ import java.util.concurrent.Executor;
 /// Thread-safe; calls on different files run in parallel. A calling thread must never be
 /// interrupted, because that would close the file channel for all threads.
 ///
-/// Methods throw [dev.weir.log.LogException.DiskFullException] if disk space runs out,
-/// [dev.weir.log.LogException.ResourcesExhaustedException] if file descriptors or memory run out,
-/// [dev.weir.log.LogException.MissingFileException] if a file or directory does not exist, and
-/// [dev.weir.log.LogException.DiskFailedException] for every other I/O error.
+/// Methods throw [dev.weir.log.error.LogException.DiskFullException] if disk space runs out,
+/// [dev.weir.log.error.LogException.ResourcesExhaustedException] if file descriptors or memory run out,
+/// [dev.weir.log.error.LogException.MissingFileException] if a file or directory does not exist, and
+/// [dev.weir.log.error.LogException.DiskFailedException] for every other I/O error.
 public interface Disk {
 
     /// Creates an empty file and opens it for reading and writing.
@@ -179,7 +179,7 @@ public interface Disk {
     /// Locks the directory for this process, using a lock file that is created if necessary. The
     /// operating system releases the lock when the process exits.
     ///
-    /// @throws dev.weir.log.LogException.DirectoryLockedException if the directory is already
+    /// @throws dev.weir.log.error.LogException.DirectoryLockedException if the directory is already
     ///   locked
     Lock lock(Path directory);
 

@@ -11,7 +11,7 @@ import java.util.function.LongConsumer;
 /// with writes, but covers only those that returned before it began.
 ///
 /// Methods throw the exceptions described in [Disk], and
-/// [dev.weir.log.LogException.LogClosedException] after [#close].
+/// [dev.weir.log.error.LogException.LogClosedException] after [#close].
 public interface DiskFile extends AutoCloseable {
 
     /// The unit in which reads fail. A write that covers only a part of a page has to read the rest
@@ -31,7 +31,7 @@ public interface DiskFile extends AutoCloseable {
     ///
     /// @param fromBytes the current [#sizeBytes]
     /// @param toBytes the new size, above `fromBytes`
-    /// @throws dev.weir.log.LogException.DiskFullException if the disk is full; the size is then
+    /// @throws dev.weir.log.error.LogException.DiskFullException if the disk is full; the size is then
     ///   unchanged
     void allocate(long fromBytes, long toBytes);
 

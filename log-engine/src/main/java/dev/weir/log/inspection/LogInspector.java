@@ -2,12 +2,11 @@
 package dev.weir.log.inspection;
 
 import dev.weir.common.TopicIdPartition;
-import dev.weir.log.LogException;
 import dev.weir.log.disk.Disk;
+import dev.weir.log.error.LogException;
 import dev.weir.log.journal.JournalFile;
 import dev.weir.log.segment.SegmentFileNames;
 import dev.weir.record.RecordBatch;
-
 import java.nio.file.Path;
 import java.util.HashSet;
 import java.util.List;

@@ -1,11 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.log.journal;
 
-import dev.weir.log.LogException;
 import dev.weir.log.checkpoint.LogDirectoryIdentity;
 import dev.weir.log.disk.Disk;
 import dev.weir.log.disk.DiskFile;
-
+import dev.weir.log.error.LogException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.List;

@@ -1,14 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.log.quarantine;
 
-import dev.weir.log.LogException;
 import dev.weir.log.disk.Disk;
 import dev.weir.log.disk.DiskFile;
+import dev.weir.log.error.LogException;
 import dev.weir.log.segment.BufferedBatchReader;
 import dev.weir.log.segment.SegmentFileNames;
 import dev.weir.log.segment.SegmentInfo;
 import dev.weir.record.BatchValidationResult;
-
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.List;

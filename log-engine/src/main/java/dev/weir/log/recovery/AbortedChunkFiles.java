@@ -1,13 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.log.recovery;
 
-import dev.weir.log.LogException;
 import dev.weir.log.checkpoint.CheckpointFile;
+import dev.weir.log.error.LogException;
 import dev.weir.log.producer.AbortedChunk;
 import dev.weir.log.producer.AbortedIndex;
 import dev.weir.log.segment.PartitionFiles;
 import dev.weir.log.segment.SegmentFileNames;
-
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.Optional;

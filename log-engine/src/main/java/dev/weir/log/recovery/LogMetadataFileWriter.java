@@ -1,19 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.log.recovery;
 
-import dev.weir.log.LogException;
 import dev.weir.log.epoch.LeaderEpochHistory;
+import dev.weir.log.error.LogException;
 import dev.weir.log.producer.AbortedIndex;
 import dev.weir.log.producer.ProducerStates;
 import dev.weir.log.segment.PartitionFiles;
-
-import org.jspecify.annotations.Nullable;
-
 import java.util.List;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /// Writes the metadata files of a partition's log: the leader epoch history, producer snapshots and
 /// the log start offset.

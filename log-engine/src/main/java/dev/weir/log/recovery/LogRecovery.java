@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.log.recovery;
 
-import dev.weir.log.LogException;
 import dev.weir.log.checkpoint.CheckpointFile;
 import dev.weir.log.compaction.CompactionCheckpoint;
 import dev.weir.log.disk.Disk;
 import dev.weir.log.disk.DiskFile;
 import dev.weir.log.epoch.LeaderEpochHistory;
+import dev.weir.log.error.LogException;
 import dev.weir.log.recovery.RecoveryReport.Finding;
 import dev.weir.log.recovery.SegmentRecoveryPolicy.Action;
 import dev.weir.log.recovery.SegmentRecoveryPolicy.Gap;
@@ -18,7 +18,6 @@ import dev.weir.log.segment.PartitionFiles;
 import dev.weir.log.segment.SegmentFileNames;
 import dev.weir.log.segment.SegmentSidecar;
 import dev.weir.log.segment.SidecarContent;
-
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;

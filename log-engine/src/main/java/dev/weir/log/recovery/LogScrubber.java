@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.log.recovery;
 
-import dev.weir.log.LogException;
 import dev.weir.log.disk.DiskFile;
+import dev.weir.log.error.LogException;
 import dev.weir.log.producer.AbortedChunkRebuilder;
 import dev.weir.log.producer.AbortedIndex;
 import dev.weir.log.segment.ChecksummedBatchRange;
@@ -12,7 +12,6 @@ import dev.weir.log.segment.SegmentList;
 import dev.weir.log.segment.VerifiedBatchScan;
 import dev.weir.record.BatchValidationResult;
 import dev.weir.record.BatchValidator;
-
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.HashSet;

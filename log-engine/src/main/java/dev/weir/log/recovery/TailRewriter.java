@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.log.recovery;
 
-import dev.weir.log.LogException;
 import dev.weir.log.checkpoint.CheckpointFile;
 import dev.weir.log.disk.Disk;
 import dev.weir.log.disk.DiskFile;
+import dev.weir.log.error.LogException;
 import dev.weir.log.segment.BufferedBatchReader;
 import dev.weir.log.segment.LogSegment;
 import dev.weir.log.segment.PartitionFiles;
@@ -13,7 +13,6 @@ import dev.weir.log.segment.SegmentIndex.Entry;
 import dev.weir.log.segment.SegmentSidecar;
 import dev.weir.record.BatchValidationResult;
 import dev.weir.record.RecordBatch;
-
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;

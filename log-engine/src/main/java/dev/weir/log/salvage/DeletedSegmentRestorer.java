@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.log.salvage;
 
-import dev.weir.log.LogException;
+import dev.weir.log.error.LogException;
 import dev.weir.log.segment.BufferedBatchReader;
 import dev.weir.log.segment.LogSegment;
 import dev.weir.log.segment.PartitionFiles;

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.log.salvage;
 
-import dev.weir.log.LogException;
 import dev.weir.log.compaction.CompactionCheckpoint;
+import dev.weir.log.error.LogException;
 import dev.weir.log.producer.ProducerStates;
 import dev.weir.log.segment.PartitionFiles;
 import dev.weir.record.BatchValidationResult;

@@ -1,12 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.log.salvage;
 
-import dev.weir.log.LogException;
 import dev.weir.log.epoch.LeaderEpochHistory;
+import dev.weir.log.error.LogException;
 import dev.weir.log.segment.PartitionFiles;
 import dev.weir.record.BatchValidationResult;
 import dev.weir.record.BatchValidator;
-
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;

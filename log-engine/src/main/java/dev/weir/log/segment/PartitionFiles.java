@@ -2,13 +2,12 @@
 package dev.weir.log.segment;
 
 import dev.weir.common.TopicIdPartition;
-import dev.weir.log.LogException;
 import dev.weir.log.checkpoint.CheckpointFile;
 import dev.weir.log.disk.Disk;
 import dev.weir.log.disk.DiskFile;
 import dev.weir.log.epoch.LeaderEpochHistory;
+import dev.weir.log.error.LogException;
 import dev.weir.log.producer.ProducerStates;
-
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.List;

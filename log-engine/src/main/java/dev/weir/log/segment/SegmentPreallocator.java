@@ -2,10 +2,8 @@
 package dev.weir.log.segment;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-
-import dev.weir.log.LogException;
 import dev.weir.log.disk.DiskFile;
-
+import dev.weir.log.error.LogException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicLong;

@@ -1,17 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.log.segment;
 
-import dev.weir.log.LogException;
+import dev.weir.log.error.LogException;
 import dev.weir.record.BatchValidationResult;
 import dev.weir.record.BatchValidator;
 import dev.weir.record.RecordBatch;
 import dev.weir.record.RecordBatchFilter;
 import dev.weir.record.RecordBatchFormat;
-
-import org.jspecify.annotations.Nullable;
-
 import java.nio.ByteBuffer;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /// Reads the batches of a segment for a caller that must be able to rely on their headers, and on
 /// the content of transaction markers, even if the segment is corrupt.

@@ -4,14 +4,12 @@ package dev.weir.log.disk;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.weir.log.LogException;
+import dev.weir.log.error.LogException;
 import dev.weir.log.sim.SimulatedDisk;
-
-import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Test;
-
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
 
 /// Tests that a [ReservedSpaceDisk] keeps segment files out of the reserved space and lets other
 /// files use it.

@@ -8,22 +8,20 @@ import dev.weir.common.TopicIdPartition;
 import dev.weir.log.LogConfig;
 import dev.weir.log.LogDirectory;
 import dev.weir.log.LogDirectoryConfig;
-import dev.weir.log.LogException;
 import dev.weir.log.PartitionLog;
 import dev.weir.log.checkpoint.LogDirectoryIdentity;
+import dev.weir.log.error.LogException;
 import dev.weir.log.sim.SimulatedDisk;
 import dev.weir.record.Compression;
 import dev.weir.record.RecordBatch;
 import dev.weir.record.RecordBatchBuilder;
-
-import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Test;
-
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
 
 /// Tests what [LogInspector] reports for healthy, truncated and corrupt logs.
 class LogInspectorTest {

@@ -4,21 +4,17 @@ package dev.weir.log.recovery;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.weir.log.LogException;
 import dev.weir.log.LogFixture;
 import dev.weir.log.PartitionLog;
 import dev.weir.log.ReadResult;
 import dev.weir.log.disk.Disk;
+import dev.weir.log.error.LogException;
 import dev.weir.log.segment.SegmentFileNames;
 import dev.weir.log.sim.CrashPolicy;
 import dev.weir.log.sim.SimulatedDisk;
 import dev.weir.record.RecordBatch;
 import dev.weir.record.RecordBatchFormat;
 import dev.weir.record.RecordBatches;
-
-import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Test;
-
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -27,6 +23,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
 
 /// Corrupts segments on a simulated disk and checks that reads and the scrubber detect the
 /// corruption, and that the scrubber repairs it from an intact replica.

@@ -3,28 +3,25 @@ package dev.weir.log.recovery;
 
 import static dev.weir.log.LogFixture.batch;
 import static dev.weir.log.LogFixture.flush;
-
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.weir.log.FlushResult;
-import dev.weir.log.LogException;
 import dev.weir.log.LogFixture;
 import dev.weir.log.PartitionLog;
 import dev.weir.log.checkpoint.DiskFailureMarker;
+import dev.weir.log.error.LogException;
 import dev.weir.log.segment.SegmentFileNames;
 import dev.weir.log.sim.CrashPolicy;
 import dev.weir.log.sim.DiskFault;
 import dev.weir.log.sim.DiskOperation;
 import dev.weir.log.sim.SimulatedDisk;
-
-import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
-
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// Tests recovery after failed flushes, which leave the pages above the recovery point marked clean
 /// in the page cache although they never reached the disk.

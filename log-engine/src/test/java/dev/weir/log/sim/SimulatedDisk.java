@@ -1,10 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.log.sim;
 
-import dev.weir.log.LogException;
 import dev.weir.log.disk.Disk;
 import dev.weir.log.disk.DiskFile;
-
+import dev.weir.log.error.LogException;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.HashMap;

@@ -1,11 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.log.sim;
 
-import dev.weir.log.LogException;
 import dev.weir.log.disk.DiskFile;
 import dev.weir.log.disk.FileBoundsChecks;
 import dev.weir.log.disk.MappedBytes;
-
+import dev.weir.log.error.LogException;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;

@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica.recovery;
 
-import dev.weir.log.LogException;
+import dev.weir.log.error.LogException;
 import dev.weir.replica.core.PartitionAssignment;
-
 import java.util.HashSet;
 import java.util.Set;
 

@@ -11,14 +11,12 @@ import dev.weir.log.quarantine.QuarantineEntry.Reason;
 import dev.weir.log.quarantine.ReplacedLog;
 import dev.weir.log.salvage.LogRebuilder;
 import dev.weir.replica.core.ReplicaMessage;
-
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
-
 import java.nio.file.Path;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /// Removes records from a replica without destroying what may be their last copy (ADR 0044).
 /// Records are deleted only if [DeletionEvidence] shows that they are no longer needed. Otherwise
@@ -26,7 +24,7 @@ import java.util.concurrent.TimeUnit;
 /// other class may truncate, reset, replace or delete a log.
 ///
 /// Stateless. All methods block on the disk, are durable on return, and throw
-/// [dev.weir.log.LogException] if it fails. After a `DiskFullException`, a call may be repeated.
+/// [dev.weir.log.error.LogException] if it fails. After a `DiskFullException`, a call may be repeated.
 /// `uncleanEpoch` is the partition's last unclean leader epoch, or 0, and `nowMs` the wall-clock
 /// time.
 public final class RecordDisposer {

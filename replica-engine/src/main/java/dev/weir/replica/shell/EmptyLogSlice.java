@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica.shell;
 
-import dev.weir.log.LogSlice;
-
+import dev.weir.log.segment.LogSlice;
 import java.nio.ByteBuffer;
 
 /// A log slice without batches, returned by a fetch that finds no records.

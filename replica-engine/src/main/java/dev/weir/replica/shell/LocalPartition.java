@@ -4,10 +4,10 @@ package dev.weir.replica.shell;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.log.DiskHeadroom;
 import dev.weir.log.LogConfig;
-import dev.weir.log.LogException;
 import dev.weir.log.PartitionLog;
 import dev.weir.log.compaction.CompactionBacklog;
 import dev.weir.log.compaction.CompactionConfig;
+import dev.weir.log.error.LogException;
 import dev.weir.log.producer.ActiveProducer;
 import dev.weir.log.recovery.LogScrubber;
 import dev.weir.log.segment.SegmentInfo;
@@ -45,10 +45,6 @@ import dev.weir.replica.core.ReplicaStateSnapshot;
 import dev.weir.replica.core.ReplicationLane;
 import dev.weir.replica.core.TransactionMessage;
 import dev.weir.replica.core.TransactionalProducerIds;
-
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
-
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
@@ -56,6 +52,8 @@ import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.IntConsumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /// The [Partition] implementation for a replica whose log is open on this node. Connects the log,
 /// the replica state machine, and the mailbox that serializes the partition's events.

@@ -1,10 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica.shell;
 
-import dev.weir.log.LogException;
 import dev.weir.log.LogStartCheckpoint;
 import dev.weir.log.PartitionLog;
-
+import dev.weir.log.error.LogException;
 import java.util.OptionalLong;
 import java.util.function.Consumer;
 

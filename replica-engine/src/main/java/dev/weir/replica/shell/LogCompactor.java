@@ -1,18 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica.shell;
 
-import dev.weir.log.LogException;
 import dev.weir.log.PartitionLog;
 import dev.weir.log.compaction.CompactionTask;
+import dev.weir.log.error.LogException;
 import dev.weir.replica.CompactionScheduler;
-
-import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
-
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import java.util.function.IntConsumer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /// Compacts one partition's log in the background, one step at a time. The [CompactionScheduler]'s
 /// thread reads and rewrites segments, and the partition's mailbox thread only swaps them in.

@@ -1,14 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica.shell;
 
-import dev.weir.log.LogException;
 import dev.weir.log.PartitionLog;
 import dev.weir.log.ReadResult;
+import dev.weir.log.error.LogException;
 import dev.weir.record.RecordBatch;
 import dev.weir.replica.core.LogFingerprint;
 import dev.weir.replica.core.ReplicaEffect;
 import dev.weir.replica.core.ReplicaEvent;
-
 import java.nio.ByteBuffer;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Consumer;

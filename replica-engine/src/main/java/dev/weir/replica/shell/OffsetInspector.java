@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica.shell;
 
-import dev.weir.log.LogException;
 import dev.weir.log.PartitionLog;
 import dev.weir.log.ReadResult;
+import dev.weir.log.error.LogException;
 import dev.weir.log.producer.AbortedIndex;
 import dev.weir.record.CorruptBatchException;
 import dev.weir.record.RecordBatch;

@@ -1,13 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica.shell;
 
-import dev.weir.log.LogException;
+import dev.weir.log.error.LogException;
 import dev.weir.replica.Clocks;
 import dev.weir.replica.FlushScheduler;
 import dev.weir.replica.PartitionDependencies;
 import dev.weir.replica.core.ReplicaIdentity;
 import dev.weir.replica.core.ReplicaLimits;
-
 import java.util.function.Consumer;
 
 /// The dependencies and limits shared by all partitions of one data directory. Partitions get even

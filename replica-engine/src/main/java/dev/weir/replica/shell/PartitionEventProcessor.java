@@ -5,8 +5,8 @@ import dev.weir.log.DiskHeadroom;
 import dev.weir.log.FlushResult;
 import dev.weir.log.FlushTicket;
 import dev.weir.log.LogConfig;
-import dev.weir.log.LogException;
 import dev.weir.log.PartitionLog;
+import dev.weir.log.error.LogException;
 import dev.weir.log.producer.ProducerOwner;
 import dev.weir.mailbox.Mailbox;
 import dev.weir.mailbox.MailboxHandler;
@@ -20,12 +20,6 @@ import dev.weir.replica.core.ReplicaEvent;
 import dev.weir.replica.core.ReplicaMessage;
 import dev.weir.replica.core.ReplicaStateMachine;
 import dev.weir.replica.core.ReplicaStateSnapshot;
-
-import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
-import org.slf4j.event.Level;
-
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -36,6 +30,10 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
 
 /// Processes the events in one partition's mailbox: passes each to the [ReplicaStateMachine] and
 /// executes the resulting effects, such as appends, flushes and responses.

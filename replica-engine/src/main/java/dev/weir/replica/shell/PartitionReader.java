@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica.shell;
 
-import dev.weir.log.LogException;
-import dev.weir.log.LogSlice;
 import dev.weir.log.PartitionLog;
 import dev.weir.log.ReadResult;
 import dev.weir.log.epoch.LeaderEpochHistory.EpochEnd;
+import dev.weir.log.error.LogException;
 import dev.weir.log.producer.AbortedIndex;
 import dev.weir.log.producer.AbortedTransaction;
 import dev.weir.log.recovery.AbortedChunkFiles;
+import dev.weir.log.segment.LogSlice;
 import dev.weir.record.RecordFormatException;
 import dev.weir.replica.FetchOutcome;
 import dev.weir.replica.FetchParams;
@@ -20,10 +20,6 @@ import dev.weir.replica.core.IsolationLevel;
 import dev.weir.replica.core.OffsetQuery;
 import dev.weir.replica.core.ReplicaRole;
 import dev.weir.replica.core.ReplicaStateSnapshot;
-
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
-
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
@@ -33,6 +29,8 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /// Serves fetch and list-offsets requests for one partition. Uses the published state snapshot and
 /// the log's thread-safe reads, so a fetch goes through the partition's mailbox only if it has to

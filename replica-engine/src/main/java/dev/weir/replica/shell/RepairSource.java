@@ -2,14 +2,13 @@
 package dev.weir.replica.shell;
 
 import dev.weir.common.TopicIdPartition;
-import dev.weir.log.LogSlice;
 import dev.weir.log.recovery.LogScrubber;
+import dev.weir.log.segment.LogSlice;
 import dev.weir.record.BatchValidationResult;
 import dev.weir.record.BatchValidator;
 import dev.weir.replica.ReplicaLinks;
 import dev.weir.replica.core.IsolationLevel;
 import dev.weir.replica.core.ReplicaStateSnapshot;
-
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.ArrayList;

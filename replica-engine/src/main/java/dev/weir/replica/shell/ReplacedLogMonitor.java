@@ -1,14 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica.shell;
 
-import dev.weir.log.LogException;
 import dev.weir.log.PartitionLog;
+import dev.weir.log.error.LogException;
 import dev.weir.log.quarantine.ReplacedLog;
 import dev.weir.replica.core.ReplicaRole;
 import dev.weir.replica.core.ReplicaStateMachine;
 import dev.weir.replica.core.ReplicaStateSnapshot;
 import dev.weir.replica.recovery.RecordDisposer;
-
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;

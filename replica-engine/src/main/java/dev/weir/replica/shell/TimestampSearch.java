@@ -6,7 +6,6 @@ import dev.weir.log.ReadResult;
 import dev.weir.log.segment.SegmentInfo;
 import dev.weir.record.RecordBatch;
 import dev.weir.record.RecordReader;
-
 import java.util.Optional;
 
 /// Looks up offsets by record timestamp within a range of a log, for list-offsets requests.
@@ -23,7 +22,7 @@ record TimestampSearch(PartitionLog log, long startOffset, long endOffset) {
     /// Returns the first record whose timestamp is at least `timestampMs`, or empty if there is
     /// none.
     ///
-    /// @throws dev.weir.log.LogException if the log cannot be read
+    /// @throws dev.weir.log.error.LogException if the log cannot be read
     /// @throws dev.weir.record.RecordFormatException if a batch cannot be decoded
     Optional<Hit> firstAtOrAfter(long timestampMs) {
         var from = startOffset;

@@ -7,7 +7,6 @@ import dev.weir.diskspace.Ballast;
 import dev.weir.log.DirectoryShortage;
 import dev.weir.log.FlushTicket;
 import dev.weir.log.LogDirectory;
-import dev.weir.log.LogException;
 import dev.weir.log.checkpoint.BootId;
 import dev.weir.log.checkpoint.CheckpointFile;
 import dev.weir.log.checkpoint.CheckpointedOffsets;
@@ -20,6 +19,7 @@ import dev.weir.log.disk.Disk;
 import dev.weir.log.disk.RealDisk;
 import dev.weir.log.disk.ReservedSpaceDisk;
 import dev.weir.log.disk.WritePriority;
+import dev.weir.log.error.LogException;
 import dev.weir.log.journal.Journal;
 import dev.weir.log.journal.JournalFile;
 import dev.weir.log.journal.LostJournalMarker;
@@ -41,10 +41,6 @@ import dev.weir.replica.shell.PartitionContext;
 import dev.weir.replica.shell.PartitionExecutors;
 import dev.weir.replica.storage.DirectoryStartupState.LastShutdown;
 import dev.weir.time.Clock;
-
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
-
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.security.SecureRandom;
@@ -62,6 +58,8 @@ import java.util.concurrent.atomic.LongAdder;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /// One open, locked data directory of a node. Owns the partitions in it, their threads, and the
 /// periodic checkpoint, retention and scrubbing tasks.

@@ -2,13 +2,9 @@
 package dev.weir.replica.storage;
 
 import dev.weir.log.DirectoryShortage;
-import dev.weir.log.LogException;
 import dev.weir.log.checkpoint.DiskFailureMarker;
 import dev.weir.log.checkpoint.LogDirectoryIdentity;
-
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
-
+import dev.weir.log.error.LogException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -18,6 +14,8 @@ import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.UUID;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /// Opens the directories in `data.extra.dirs` at startup. A directory that cannot be opened does
 /// not affect the others.

@@ -4,7 +4,6 @@ package dev.weir.replica.storage;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.log.LogDirectory;
 import dev.weir.log.checkpoint.CheckpointFile;
-
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 
@@ -12,7 +11,7 @@ import java.nio.file.Path;
 /// not been in sync yet. It holds the leader epoch in which the copy began, and is deleted
 /// atomically with the log. See [InitialCopyTracker].
 ///
-/// All methods block on the disk and throw [dev.weir.log.LogException] if it fails.
+/// All methods block on the disk and throw [dev.weir.log.error.LogException] if it fails.
 final class InitialCopyMarker {
 
     private final LogDirectory directory;

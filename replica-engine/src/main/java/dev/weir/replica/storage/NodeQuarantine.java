@@ -4,11 +4,10 @@ package dev.weir.replica.storage;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.weir.common.TopicIdPartition;
-import dev.weir.log.LogException;
+import dev.weir.log.error.LogException;
 import dev.weir.log.quarantine.QuarantineEntry;
 import dev.weir.log.quarantine.QuarantineReader;
 import dev.weir.replica.recovery.RecordDisposer;
-
 import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalInt;

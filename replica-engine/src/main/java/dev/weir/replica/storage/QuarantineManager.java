@@ -3,8 +3,8 @@ package dev.weir.replica.storage;
 
 import dev.weir.common.TopicIdPartition;
 import dev.weir.log.LogDirectory;
-import dev.weir.log.LogException;
 import dev.weir.log.PartitionLog;
+import dev.weir.log.error.LogException;
 import dev.weir.log.recovery.RecoveryMode;
 import dev.weir.replica.core.PartitionAssignment;
 import dev.weir.replica.recovery.QuarantinePolicy;
@@ -12,13 +12,11 @@ import dev.weir.replica.recovery.RecordDisposer;
 import dev.weir.replica.recovery.SoleReplicaLossPolicy;
 import dev.weir.replica.shell.LocalPartition;
 import dev.weir.replica.shell.PartitionContext;
-
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
-
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /// Moves corrupt logs aside (quarantines them) and replaces them with empty logs that are refilled
 /// by replication from the leader. The quarantined files are kept at least until the refill is

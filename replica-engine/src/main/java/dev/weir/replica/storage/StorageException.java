@@ -2,12 +2,11 @@
 package dev.weir.replica.storage;
 
 import dev.weir.common.ExpectedFailure;
-
 import java.nio.file.Path;
 
 /// Thrown when a data directory cannot be used or formatted because of its contents, for example
 /// because it belongs to another node. I/O errors and a directory locked by another process are
-/// reported as [dev.weir.log.LogException] instead.
+/// reported as [dev.weir.log.error.LogException] instead.
 public abstract sealed class StorageException extends RuntimeException implements ExpectedFailure {
 
     private static final long serialVersionUID = 1L;

@@ -5,14 +5,9 @@ import dev.weir.common.TimelineHistory;
 import dev.weir.common.TimelineRelation;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.log.LogDirectory;
-import dev.weir.log.LogException;
+import dev.weir.log.error.LogException;
 import dev.weir.replica.Clocks;
 import dev.weir.replica.recovery.RecordDisposer;
-
-import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
-
 import java.util.HashMap;
 import java.util.List;
 import java.util.Optional;
@@ -22,6 +17,9 @@ import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /// Finds and deletes stray partitions: those that have files in this data directory but are not
 /// assigned to this node, because they were deleted or reassigned while it was down.

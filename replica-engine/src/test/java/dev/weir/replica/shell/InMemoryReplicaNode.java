@@ -3,10 +3,10 @@ package dev.weir.replica.shell;
 
 import dev.weir.log.LogConfig;
 import dev.weir.log.LogDirectory;
-import dev.weir.log.LogException;
 import dev.weir.log.PartitionLog;
 import dev.weir.log.ReadResult;
 import dev.weir.log.checkpoint.LogDirectoryIdentity;
+import dev.weir.log.error.LogException;
 import dev.weir.log.sim.SimulatedDisk;
 import dev.weir.replica.Clocks;
 import dev.weir.replica.CompactionScheduler;
@@ -17,7 +17,6 @@ import dev.weir.replica.core.AssignedReplica;
 import dev.weir.replica.core.ProduceOutcome;
 import dev.weir.replica.core.ReplicaIdentity;
 import dev.weir.replica.core.ReplicaLimits;
-
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayDeque;

@@ -4,9 +4,9 @@ package dev.weir.replica.shell;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.log.LogConfig;
-import dev.weir.log.LogException;
 import dev.weir.log.RetentionPolicy;
 import dev.weir.log.compaction.CompactionConfig;
+import dev.weir.log.error.LogException;
 import dev.weir.log.sim.DiskFault;
 import dev.weir.log.sim.DiskOperation;
 import dev.weir.log.sim.SimulatedDisk;
@@ -24,9 +24,6 @@ import dev.weir.replica.core.NotLeaderHint;
 import dev.weir.replica.core.OffsetQuery;
 import dev.weir.replica.core.PartitionConfig;
 import dev.weir.replica.core.ProduceOutcome;
-
-import org.junit.jupiter.api.Test;
-
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
@@ -35,6 +32,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
+import org.junit.jupiter.api.Test;
 
 /// Tests produce, fetch, offset lookup, disk faults and shutdown on a single-replica
 /// [LocalPartition], using a [PartitionFixture].

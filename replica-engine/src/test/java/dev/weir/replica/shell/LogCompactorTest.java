@@ -4,16 +4,14 @@ package dev.weir.replica.shell;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.log.LogConfig;
-import dev.weir.log.LogException;
 import dev.weir.log.RetentionPolicy;
 import dev.weir.log.WellCompressedBatch;
 import dev.weir.log.compaction.CompactionConfig;
+import dev.weir.log.error.LogException;
 import dev.weir.replica.core.Acks;
-
+import java.io.IOException;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-
-import java.io.IOException;
 
 class LogCompactorTest {
 

@@ -5,9 +5,9 @@ import dev.weir.common.TopicIdPartition;
 import dev.weir.log.LogConfig;
 import dev.weir.log.LogDirectory;
 import dev.weir.log.LogDirectoryConfig;
-import dev.weir.log.LogException;
 import dev.weir.log.PartitionLog;
 import dev.weir.log.checkpoint.LogDirectoryIdentity;
+import dev.weir.log.error.LogException;
 import dev.weir.log.sim.SimulatedDisk;
 import dev.weir.replica.Clocks;
 import dev.weir.replica.CompactionScheduler;
@@ -27,7 +27,6 @@ import dev.weir.replica.core.ProduceReceipt;
 import dev.weir.replica.core.ReplicaIdentity;
 import dev.weir.replica.core.ReplicaLimits;
 import dev.weir.time.Clock;
-
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayDeque;

@@ -6,13 +6,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.weir.common.TimelineHistory;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.log.LogConfig;
-import dev.weir.log.LogException;
 import dev.weir.log.checkpoint.BootId;
 import dev.weir.log.checkpoint.DiskFailureMarker;
 import dev.weir.log.checkpoint.LogDirectoryIdentity;
 import dev.weir.log.disk.DiskFile;
 import dev.weir.log.disk.ForwardingDisk;
 import dev.weir.log.disk.RealDisk;
+import dev.weir.log.error.LogException;
 import dev.weir.log.sim.DiskFault;
 import dev.weir.log.sim.SimulatedDisk;
 import dev.weir.replica.Clocks;
@@ -25,11 +25,6 @@ import dev.weir.replica.core.PartitionConfig;
 import dev.weir.replica.core.ProduceOutcome;
 import dev.weir.replica.shell.TestBatches;
 import dev.weir.time.Clock;
-
-import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
-
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -40,6 +35,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 /// Tests a node with two data directories (JBOD). Partition 0 is in the main directory, and
 /// partition 1 in the additional one.

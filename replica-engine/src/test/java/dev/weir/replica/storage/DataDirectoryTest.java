@@ -2,7 +2,6 @@
 package dev.weir.replica.storage;
 
 import static dev.weir.testkit.Await.await;
-
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -11,7 +10,6 @@ import dev.weir.common.TopicIdPartition;
 import dev.weir.log.LogConfig;
 import dev.weir.log.LogDirectory;
 import dev.weir.log.LogDirectoryConfig;
-import dev.weir.log.LogException;
 import dev.weir.log.PartitionLog;
 import dev.weir.log.checkpoint.BootId;
 import dev.weir.log.checkpoint.LogDirectoryIdentity;
@@ -19,6 +17,7 @@ import dev.weir.log.disk.Disk;
 import dev.weir.log.disk.DiskFile;
 import dev.weir.log.disk.ForwardingDisk;
 import dev.weir.log.disk.RealDisk;
+import dev.weir.log.error.LogException;
 import dev.weir.log.producer.AbortedChunk;
 import dev.weir.log.quarantine.QuarantinedLogs;
 import dev.weir.log.recovery.AbortedChunkFiles;
@@ -53,13 +52,6 @@ import dev.weir.replica.shell.LocalPartition;
 import dev.weir.replica.shell.TestBatches;
 import dev.weir.replica.storage.DirectoryStartupState.LastShutdown;
 import dev.weir.time.Clock;
-
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.ValueSource;
-
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.ByteBuffer;
@@ -74,6 +66,11 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// Tests the life cycle of a [DataDirectory] with real threads: formatting, restarts, partition
 /// removal, and stray and orphaned partitions.

@@ -5,21 +5,19 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.diskspace.DiskShortage;
 import dev.weir.log.LogDirectoryConfig;
-import dev.weir.log.LogException;
 import dev.weir.log.LogFixture;
 import dev.weir.log.checkpoint.BootId;
+import dev.weir.log.error.LogException;
 import dev.weir.log.journal.JournalFile;
 import dev.weir.log.sim.CrashPolicy;
 import dev.weir.log.sim.SimulatedDisk;
 import dev.weir.replica.Clocks;
-
-import org.junit.jupiter.api.Test;
-
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicBoolean;
+import org.junit.jupiter.api.Test;
 
 /// Tests the start of a data directory whose disk has space only at the third attempt.
 class SpaceAwaitingOpenerTest {

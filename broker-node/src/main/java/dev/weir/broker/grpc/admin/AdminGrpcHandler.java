@@ -68,7 +68,7 @@ import dev.weir.broker.error.MessageSanitizer;
 import dev.weir.broker.grpc.UnaryCallExecutor;
 import dev.weir.broker.net.ApiErrorMapper;
 import dev.weir.broker.net.TopicRefs;
-import dev.weir.broker.routing.ReadStartPosition;
+import dev.weir.broker.routing.model.ReadStartPosition;
 import dev.weir.broker.security.RequestContext;
 import dev.weir.broker.security.RequestedPartition;
 import dev.weir.broker.security.RequestedTopic;
@@ -76,9 +76,7 @@ import dev.weir.metadata.controller.core.CommandResult.VotersUpdated;
 import dev.weir.metadata.controller.core.ControllerCommand.ElectionKind;
 import dev.weir.replica.core.IsolationLevel;
 import dev.weir.replica.core.OffsetQuery;
-
 import io.grpc.stub.StreamObserver;
-
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;

@@ -12,15 +12,13 @@ import dev.weir.api.v1.ExplainRecordResponse;
 import dev.weir.api.v1.ExplainServiceGrpc;
 import dev.weir.api.v1.TopicRef;
 import dev.weir.broker.explain.ExplainService;
-import dev.weir.broker.explain.PartitionExplanation;
+import dev.weir.broker.explain.model.PartitionExplanation;
 import dev.weir.broker.grpc.UnaryCallExecutor;
 import dev.weir.broker.health.HealthService;
 import dev.weir.broker.net.TopicRefs;
 import dev.weir.broker.security.RequestContext;
 import dev.weir.broker.security.RequestedPartition;
-
 import io.grpc.stub.StreamObserver;
-
 import java.util.OptionalLong;
 import java.util.concurrent.CompletionStage;
 

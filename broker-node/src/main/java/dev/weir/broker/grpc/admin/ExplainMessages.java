@@ -15,9 +15,9 @@ import dev.weir.api.v1.RelevantConfig;
 import dev.weir.api.v1.Severity;
 import dev.weir.api.v1.StoredBatch;
 import dev.weir.broker.admin.wire.ElectionPreviewCodec;
-import dev.weir.broker.explain.GroupExplanation;
-import dev.weir.broker.explain.PartitionExplanation;
 import dev.weir.broker.explain.core.Finding;
+import dev.weir.broker.explain.model.GroupExplanation;
+import dev.weir.broker.explain.model.PartitionExplanation;
 import dev.weir.broker.group.wire.GroupDescriptionMessages;
 import dev.weir.broker.health.core.ClusterHealth;
 import dev.weir.broker.health.core.FaultTolerance;
@@ -25,7 +25,6 @@ import dev.weir.broker.health.core.QuorumHealth;
 import dev.weir.replica.core.OffsetInspection;
 import dev.weir.replica.core.OffsetInspection.BatchHeader;
 import dev.weir.replica.core.ReplicaProgress;
-
 import java.util.List;
 
 /// Builds the protobuf responses of `weir.v1.ExplainService`.

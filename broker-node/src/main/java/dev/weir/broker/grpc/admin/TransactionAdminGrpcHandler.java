@@ -9,14 +9,12 @@ import dev.weir.api.v1.ListTransactionsRequest;
 import dev.weir.api.v1.ListTransactionsResponse;
 import dev.weir.api.v1.TransactionServiceGrpc;
 import dev.weir.broker.grpc.UnaryCallExecutor;
-import dev.weir.broker.transaction.TransactionDetails;
-import dev.weir.broker.transaction.TransactionFilter;
 import dev.weir.broker.transaction.TransactionService;
+import dev.weir.broker.transaction.model.TransactionDetails;
+import dev.weir.broker.transaction.model.TransactionFilter;
 import dev.weir.broker.transaction.wire.TransactionDescriptionMessages;
 import dev.weir.replica.core.ProducerIdentity;
-
 import io.grpc.stub.StreamObserver;
-
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;

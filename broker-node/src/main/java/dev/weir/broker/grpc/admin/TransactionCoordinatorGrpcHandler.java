@@ -19,20 +19,18 @@ import dev.weir.broker.grpc.CallerInterceptor;
 import dev.weir.broker.grpc.UnaryCallExecutor;
 import dev.weir.broker.net.TopicRefs;
 import dev.weir.broker.transaction.LocalTransactionService;
-import dev.weir.broker.transaction.TransactionFilter;
 import dev.weir.broker.transaction.TransactionMessageRouter;
 import dev.weir.broker.transaction.core.DecisionCause;
 import dev.weir.broker.transaction.core.ProducerConnection;
+import dev.weir.broker.transaction.model.TransactionFilter;
 import dev.weir.broker.transaction.wire.TransactionDescriptionMessages;
 import dev.weir.broker.transaction.wire.TransactionMessageCodec;
 import dev.weir.broker.transaction.wire.TransactionProtos;
 import dev.weir.replica.core.ProducerIdentity;
 import dev.weir.replica.core.TransactionMessage;
-
 import io.grpc.ServerServiceDefinition;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
-
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.function.Consumer;

@@ -2,7 +2,6 @@
 package dev.weir.broker.grpc.fetch;
 
 import com.google.protobuf.MessageLite;
-
 import dev.weir.api.v1.FetchRequest;
 import dev.weir.api.v1.FetchServiceGrpc;
 import dev.weir.api.v1.ListOffsetsRequest;
@@ -15,7 +14,7 @@ import dev.weir.api.v1.TopicRef;
 import dev.weir.broker.error.ApiException;
 import dev.weir.broker.error.Failures;
 import dev.weir.broker.fetch.FetchService;
-import dev.weir.broker.fetch.ReadTarget;
+import dev.weir.broker.fetch.model.ReadTarget;
 import dev.weir.broker.fetch.wire.ReadCodec;
 import dev.weir.broker.fetch.wire.SearchCodec;
 import dev.weir.broker.grpc.CallerInterceptor;
@@ -25,10 +24,8 @@ import dev.weir.broker.net.ApiErrorMapper;
 import dev.weir.broker.net.TopicRefs;
 import dev.weir.broker.routing.wire.ListOffsetsCodec;
 import dev.weir.broker.security.RequestContext;
-
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
-
 import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;

@@ -2,7 +2,6 @@
 package dev.weir.broker.grpc.fetch;
 
 import com.google.protobuf.UnsafeByteOperations;
-
 import dev.weir.api.v1.FetchRequest;
 import dev.weir.api.v1.FetchResponse;
 import dev.weir.api.v1.PreferredReadReplica;
@@ -11,30 +10,27 @@ import dev.weir.broker.error.ApiError;
 import dev.weir.broker.error.ApiException;
 import dev.weir.broker.fetch.FetchService;
 import dev.weir.broker.fetch.FetchStream;
-import dev.weir.broker.fetch.ReadBounds;
-import dev.weir.broker.fetch.ReadTarget;
-import dev.weir.broker.fetch.SubscriptionRequest;
+import dev.weir.broker.fetch.model.ReadBounds;
+import dev.weir.broker.fetch.model.ReadTarget;
+import dev.weir.broker.fetch.model.SubscriptionRequest;
 import dev.weir.broker.grpc.ExpiringStream;
 import dev.weir.broker.net.ApiErrorMapper;
 import dev.weir.broker.net.TopicRefs;
-import dev.weir.broker.routing.PartitionCount;
+import dev.weir.broker.routing.model.PartitionCount;
 import dev.weir.broker.routing.wire.IsolationLevelProtos;
 import dev.weir.broker.routing.wire.PartitionCountProtos;
 import dev.weir.broker.routing.wire.StartPositionProtos;
 import dev.weir.broker.security.RequestContext;
-import dev.weir.log.LogSlice;
+import dev.weir.log.segment.LogSlice;
 import dev.weir.metadata.record.BrokerRegistration;
-
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
-
+import java.nio.ByteBuffer;
+import java.util.OptionalInt;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-
-import java.nio.ByteBuffer;
-import java.util.OptionalInt;
 
 /// Connects one gRPC `Fetch` call to a [FetchStream], which serves the records: decodes its
 /// requests and encodes its responses.

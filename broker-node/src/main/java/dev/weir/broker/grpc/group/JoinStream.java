@@ -7,18 +7,16 @@ import dev.weir.broker.error.ApiError;
 import dev.weir.broker.error.ApiException;
 import dev.weir.broker.error.StreamErrors;
 import dev.weir.broker.group.GroupService;
-import dev.weir.broker.group.MemberStream;
 import dev.weir.broker.group.core.GroupEffect;
+import dev.weir.broker.group.model.MemberStream;
 import dev.weir.broker.group.wire.GroupMembershipMessages;
 import dev.weir.broker.grpc.ExpiringStream;
 import dev.weir.broker.limits.OpenStreamRegistry;
 import dev.weir.broker.metrics.RequestMeters;
 import dev.weir.broker.net.ApiErrorMapper;
 import dev.weir.broker.security.RequestContext;
-
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
-
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 

@@ -18,16 +18,15 @@ import dev.weir.broker.error.ApiError;
 import dev.weir.broker.error.ApiException;
 import dev.weir.broker.grpc.UnaryCallExecutor;
 import dev.weir.broker.health.HealthService;
-import dev.weir.broker.status.ChangeQuery;
 import dev.weir.broker.status.ClusterStatusService;
 import dev.weir.broker.status.ConnectionListService;
-import dev.weir.broker.status.ConnectionQuery;
 import dev.weir.broker.status.GroupSearch;
 import dev.weir.broker.status.SearchQuery;
 import dev.weir.broker.status.TopicSearch;
+import dev.weir.broker.status.model.ChangeQuery;
+import dev.weir.broker.status.model.ConnectionQuery;
 import dev.weir.broker.status.wire.ListChangesCodec;
 import dev.weir.broker.status.wire.ListConnectionsCodec;
-
 import io.grpc.stub.StreamObserver;
 
 /// Implements the `weir.v1.ClusterStatusService` gRPC API: node descriptions, topic and group

@@ -3,19 +3,21 @@ package dev.weir.broker.kafka.group;
 
 import dev.weir.broker.error.ApiError;
 import dev.weir.broker.error.ErrorReason;
-import dev.weir.broker.group.GroupApiErrors;
 import dev.weir.broker.group.GroupOffsetService.CommitResult;
 import dev.weir.broker.group.GroupService;
-import dev.weir.broker.group.OffsetToSet;
 import dev.weir.broker.group.classic.core.ClassicGroupError;
 import dev.weir.broker.group.core.CommittedOffset;
+import dev.weir.broker.group.model.GroupApiErrors;
+import dev.weir.broker.group.model.OffsetToSet;
 import dev.weir.broker.kafka.KafkaApiHandler;
 import dev.weir.broker.kafka.KafkaCall;
 import dev.weir.broker.kafka.KafkaErrors;
 import dev.weir.broker.kafka.KafkaUuids;
 import dev.weir.broker.security.RequestedPartition;
 import dev.weir.broker.security.RequestedTopic;
-
+import java.util.ArrayList;
+import java.util.OptionalInt;
+import java.util.function.BiFunction;
 import org.apache.kafka.common.message.OffsetCommitRequestData;
 import org.apache.kafka.common.message.OffsetCommitRequestData.OffsetCommitRequestPartition;
 import org.apache.kafka.common.message.OffsetCommitRequestData.OffsetCommitRequestTopic;
@@ -24,10 +26,6 @@ import org.apache.kafka.common.message.OffsetCommitResponseData.OffsetCommitResp
 import org.apache.kafka.common.message.OffsetCommitResponseData.OffsetCommitResponseTopic;
 import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
-
-import java.util.ArrayList;
-import java.util.OptionalInt;
-import java.util.function.BiFunction;
 
 /// Handles `OffsetCommit`: stores a group's offsets on behalf of a member, or of a client that is
 /// not a member, such as an admin tool.

@@ -5,15 +5,16 @@ import dev.weir.broker.error.ApiError;
 import dev.weir.broker.error.ApiException;
 import dev.weir.broker.error.Failures;
 import dev.weir.broker.group.GroupService;
-import dev.weir.broker.group.OffsetToSet;
-import dev.weir.broker.group.TransactionalOffsetCommit;
+import dev.weir.broker.group.model.OffsetToSet;
+import dev.weir.broker.group.model.TransactionalOffsetCommit;
 import dev.weir.broker.kafka.KafkaApiHandler;
 import dev.weir.broker.kafka.KafkaCall;
 import dev.weir.broker.kafka.KafkaErrors;
 import dev.weir.broker.security.RequestedPartition;
 import dev.weir.broker.security.RequestedTopic;
 import dev.weir.replica.core.ProducerIdentity;
-
+import java.util.ArrayList;
+import java.util.function.BiFunction;
 import org.apache.kafka.common.message.TxnOffsetCommitRequestData;
 import org.apache.kafka.common.message.TxnOffsetCommitRequestData.TxnOffsetCommitRequestPartition;
 import org.apache.kafka.common.message.TxnOffsetCommitRequestData.TxnOffsetCommitRequestTopic;
@@ -22,9 +23,6 @@ import org.apache.kafka.common.message.TxnOffsetCommitResponseData.TxnOffsetComm
 import org.apache.kafka.common.message.TxnOffsetCommitResponseData.TxnOffsetCommitResponseTopic;
 import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
-
-import java.util.ArrayList;
-import java.util.function.BiFunction;
 
 /// Handles `TxnOffsetCommit`: adds a group's offsets to a transaction. Versions before 3 name no
 /// member, so only the producer can be fenced.

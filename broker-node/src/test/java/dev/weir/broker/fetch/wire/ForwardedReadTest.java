@@ -4,7 +4,6 @@ package dev.weir.broker.fetch.wire;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-
 import dev.weir.api.v1.FetchServiceGrpc;
 import dev.weir.api.v1.FoundRecord;
 import dev.weir.api.v1.Header;
@@ -17,25 +16,22 @@ import dev.weir.api.v1.StartPosition;
 import dev.weir.api.v1.StoredRecord;
 import dev.weir.api.v1.TopicRef;
 import dev.weir.broker.EmptyPartitionRegistry;
-import dev.weir.broker.fetch.ReadTarget;
 import dev.weir.broker.fetch.TestFetchService;
+import dev.weir.broker.fetch.model.ReadTarget;
 import dev.weir.broker.grpc.InProcessGrpcServer;
 import dev.weir.broker.limits.FetchMemoryLimiter;
 import dev.weir.broker.net.TopicRefs;
 import dev.weir.broker.security.RequestContext;
 import dev.weir.broker.security.TestCallers;
 import dev.weir.common.ResourceOwner;
-
 import io.grpc.ManagedChannel;
 import io.grpc.stub.StreamObserver;
-
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Test;
-
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
 
 /// Tests that reads and searches are unchanged when a node decodes them and forwards them to a
 /// leader, and that the leader's responses are unchanged on the way back.

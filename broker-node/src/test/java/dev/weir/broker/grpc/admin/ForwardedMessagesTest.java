@@ -4,7 +4,6 @@ package dev.weir.broker.grpc.admin;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
 import com.google.rpc.Status;
-
 import dev.weir.api.v1.CommitOffsetsRequest;
 import dev.weir.api.v1.CommitOffsetsResponse;
 import dev.weir.api.v1.DeleteGroupRequest;
@@ -50,12 +49,12 @@ import dev.weir.broker.catalog.wire.MetadataPeers;
 import dev.weir.broker.error.ApiError;
 import dev.weir.broker.error.ErrorReason;
 import dev.weir.broker.error.PartitionErrors;
-import dev.weir.broker.explain.PartitionExplanation;
+import dev.weir.broker.explain.model.PartitionExplanation;
 import dev.weir.broker.explain.wire.ExplainCodec;
 import dev.weir.broker.fetch.wire.ReadCodec;
 import dev.weir.broker.fetch.wire.SearchCodec;
-import dev.weir.broker.group.MemberStream;
 import dev.weir.broker.group.core.GroupEffect;
+import dev.weir.broker.group.model.MemberStream;
 import dev.weir.broker.group.wire.GroupDescriptionMessages;
 import dev.weir.broker.group.wire.GroupMembershipMessages;
 import dev.weir.broker.group.wire.RemoteGroupClient;
@@ -64,30 +63,20 @@ import dev.weir.broker.grpc.status.ClusterStatusGrpcHandler;
 import dev.weir.broker.net.ApiErrorMapper;
 import dev.weir.broker.net.PeerClient;
 import dev.weir.broker.net.TopicRefs;
-import dev.weir.broker.routing.RouteTarget;
+import dev.weir.broker.routing.model.RouteTarget;
 import dev.weir.broker.routing.wire.ListOffsetsCodec;
 import dev.weir.broker.security.RequestContext;
 import dev.weir.broker.security.TestCallers;
-import dev.weir.broker.status.ChangeQuery;
+import dev.weir.broker.status.model.ChangeQuery;
 import dev.weir.broker.status.wire.ListChangesCodec;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.replica.core.IsolationLevel;
 import dev.weir.replica.core.OffsetQuery;
-
 import io.grpc.CallOptions;
 import io.grpc.Channel;
 import io.grpc.ClientCall;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
-
-import org.assertj.core.api.SoftAssertions;
-import org.jspecify.annotations.Nullable;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
-import org.junit.platform.commons.support.ReflectionSupport;
-
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -102,6 +91,13 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import org.assertj.core.api.SoftAssertions;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.platform.commons.support.ReflectionSupport;
 
 /// Tests that a node which forwards a request loses no field when it decodes a protobuf message to
 /// plain values and encodes it again. The messages are filled through their descriptors, so a field

@@ -6,15 +6,14 @@ import dev.weir.api.internal.v1.EstimateDeletionResponse;
 import dev.weir.api.internal.v1.NodeStorageServiceGrpc;
 import dev.weir.api.internal.v1.RetentionQuery;
 import dev.weir.api.v1.DeletionEstimate;
-import dev.weir.broker.admin.DeletionPlan;
-import dev.weir.broker.admin.RetentionImpactEstimate;
-import dev.weir.broker.admin.RetentionImpactQuery;
+import dev.weir.broker.admin.model.DeletionPlan;
+import dev.weir.broker.admin.model.RetentionImpactEstimate;
+import dev.weir.broker.admin.model.RetentionImpactQuery;
 import dev.weir.broker.net.PeerClient;
 import dev.weir.broker.net.TopicRefs;
 import dev.weir.broker.security.RequestContext;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.log.RetentionPolicy;
-
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

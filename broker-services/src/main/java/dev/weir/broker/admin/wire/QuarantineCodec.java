@@ -2,7 +2,6 @@
 package dev.weir.broker.admin.wire;
 
 import com.google.protobuf.UnsafeByteOperations;
-
 import dev.weir.api.internal.v1.NodeStorageServiceGrpc;
 import dev.weir.api.v1.DiscardQuarantineRequest;
 import dev.weir.api.v1.ListQuarantineRequest;
@@ -10,7 +9,7 @@ import dev.weir.api.v1.ListQuarantineResponse;
 import dev.weir.api.v1.QuarantineEntry;
 import dev.weir.api.v1.ReadQuarantineRequest;
 import dev.weir.api.v1.ReadQuarantineResponse;
-import dev.weir.broker.admin.QuarantineListing;
+import dev.weir.broker.admin.model.QuarantineListing;
 import dev.weir.broker.error.ApiError;
 import dev.weir.broker.error.ApiException;
 import dev.weir.broker.net.PeerClient;
@@ -18,7 +17,6 @@ import dev.weir.broker.security.RequestContext;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.log.quarantine.QuarantineReader.Cursor;
 import dev.weir.log.quarantine.QuarantineReader.Page;
-
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.UUID;

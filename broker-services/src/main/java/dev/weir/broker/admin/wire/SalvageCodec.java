@@ -2,7 +2,6 @@
 package dev.weir.broker.admin.wire;
 
 import com.google.protobuf.ByteString;
-
 import dev.weir.api.internal.v1.ReadIntactResponse;
 import dev.weir.api.internal.v1.RebuildReplicaRequest;
 import dev.weir.api.internal.v1.SalvagePiece;
@@ -10,7 +9,7 @@ import dev.weir.api.internal.v1.SalvagedPartition;
 import dev.weir.api.internal.v1.ScanReplicaResponse;
 import dev.weir.api.internal.v1.ScannedLog;
 import dev.weir.api.v1.SalvagePartitionResponse;
-import dev.weir.broker.admin.SalvageOutcome;
+import dev.weir.broker.admin.model.SalvageOutcome;
 import dev.weir.broker.net.TopicRefs;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.log.epoch.LeaderEpochHistory;
@@ -18,7 +17,6 @@ import dev.weir.log.salvage.IntactOffsetsSummary;
 import dev.weir.log.salvage.OffsetRange;
 import dev.weir.log.salvage.SalvagePlan;
 import dev.weir.replica.ReplicaSalvage;
-
 import java.nio.ByteBuffer;
 
 /// Converts the scan results and plans of a partition salvage (rebuilding a replica from the intact

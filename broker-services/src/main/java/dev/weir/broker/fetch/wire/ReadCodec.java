@@ -4,15 +4,14 @@ package dev.weir.broker.fetch.wire;
 import dev.weir.api.v1.FetchServiceGrpc;
 import dev.weir.api.v1.ReadRequest;
 import dev.weir.api.v1.ReadResponse;
-import dev.weir.broker.fetch.ReadBounds;
-import dev.weir.broker.fetch.ReadQuery;
+import dev.weir.broker.fetch.model.ReadBounds;
+import dev.weir.broker.fetch.model.ReadQuery;
 import dev.weir.broker.net.PeerClient;
 import dev.weir.broker.net.TopicRefs;
-import dev.weir.broker.routing.RouteTarget;
+import dev.weir.broker.routing.model.RouteTarget;
 import dev.weir.broker.routing.wire.IsolationLevelProtos;
 import dev.weir.broker.routing.wire.StartPositionProtos;
 import dev.weir.broker.security.RequestContext;
-
 import java.util.concurrent.CompletableFuture;
 
 /// Converts single reads to and from the `Read` RPC.

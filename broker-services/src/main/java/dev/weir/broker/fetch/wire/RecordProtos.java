@@ -3,19 +3,16 @@ package dev.weir.broker.fetch.wire;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
-
 import dev.weir.api.v1.FoundRecord;
 import dev.weir.api.v1.Header;
 import dev.weir.api.v1.StoredRecord;
-import dev.weir.broker.fetch.RecordCopies;
+import dev.weir.broker.fetch.model.RecordCopies;
 import dev.weir.broker.net.WritableBytes;
 import dev.weir.record.Record;
 import dev.weir.record.RecordHeader;
-
-import org.jspecify.annotations.Nullable;
-
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import org.jspecify.annotations.Nullable;
 
 /// Converts individual records to and from protobuf messages. Stateless.
 public final class RecordProtos {

@@ -4,19 +4,17 @@ package dev.weir.broker.fetch.wire;
 import dev.weir.api.v1.FetchRequest;
 import dev.weir.api.v1.FetchResponse;
 import dev.weir.broker.net.PeerClient;
-import dev.weir.broker.routing.ReadStartPosition;
+import dev.weir.broker.routing.model.ReadStartPosition;
 import dev.weir.broker.security.RequestContext;
 import dev.weir.client.net.ActivityInterceptor;
 import dev.weir.client.net.TransferProgress;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.replica.core.IsolationLevel;
 import dev.weir.time.Clock;
-
 import io.grpc.CallOptions;
 import io.grpc.ClientInterceptors;
 import io.grpc.stub.ClientCalls;
 import io.grpc.stub.StreamObserver;
-
 import java.nio.ByteBuffer;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;

@@ -4,13 +4,12 @@ package dev.weir.broker.fetch.wire;
 import dev.weir.api.v1.FetchServiceGrpc;
 import dev.weir.api.v1.SearchRequest;
 import dev.weir.api.v1.SearchResponse;
-import dev.weir.broker.fetch.SearchQuery;
+import dev.weir.broker.fetch.model.SearchQuery;
 import dev.weir.broker.net.PeerClient;
 import dev.weir.broker.net.TopicRefs;
-import dev.weir.broker.routing.RouteTarget;
+import dev.weir.broker.routing.model.RouteTarget;
 import dev.weir.broker.routing.wire.IsolationLevelProtos;
 import dev.weir.broker.security.RequestContext;
-
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 

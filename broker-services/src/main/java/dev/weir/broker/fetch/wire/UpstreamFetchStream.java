@@ -7,30 +7,24 @@ import dev.weir.api.v1.FetchServiceGrpc;
 import dev.weir.api.v1.Subscribe;
 import dev.weir.api.v1.Unsubscribe;
 import dev.weir.broker.error.ApiError;
-import dev.weir.broker.fetch.ReadBounds;
+import dev.weir.broker.fetch.model.ReadBounds;
 import dev.weir.broker.limits.FetchMemoryLimiter;
 import dev.weir.broker.net.ApiErrorMapper;
 import dev.weir.broker.net.PeerClient;
 import dev.weir.broker.net.TopicRefs;
 import dev.weir.broker.net.WritableBytes;
-import dev.weir.broker.routing.ReadStartPosition;
+import dev.weir.broker.routing.model.ReadStartPosition;
 import dev.weir.broker.routing.wire.IsolationLevelProtos;
 import dev.weir.broker.routing.wire.StartPositionProtos;
 import dev.weir.broker.security.RequestContext;
 import dev.weir.client.net.SingleCopyMarshaller;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.replica.core.IsolationLevel;
-
 import io.grpc.CallOptions;
 import io.grpc.MethodDescriptor;
 import io.grpc.stub.ClientCallStreamObserver;
 import io.grpc.stub.ClientCalls;
 import io.grpc.stub.ClientResponseObserver;
-
-import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
-
 import java.nio.ByteBuffer;
 import java.util.HashMap;
 import java.util.List;
@@ -38,6 +32,9 @@ import java.util.Map;
 import java.util.OptionalInt;
 import java.util.concurrent.Executor;
 import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /// A fetch stream from this node to a remote leader, opened on behalf of one client's fetch stream.
 /// It buffers at most one response and requests the next only after that one has been consumed.

@@ -8,14 +8,13 @@ import dev.weir.api.v1.GroupMember;
 import dev.weir.api.v1.GroupPartition;
 import dev.weir.api.v1.GroupState;
 import dev.weir.api.v1.Subscription;
-import dev.weir.broker.group.GroupDetails;
-import dev.weir.broker.group.GroupDetails.Member;
-import dev.weir.broker.group.GroupDetails.PartitionProgress;
-import dev.weir.broker.group.GroupProtocolInfo;
 import dev.weir.broker.group.core.AssignmentStrategy;
 import dev.weir.broker.group.core.GroupSubscription;
 import dev.weir.broker.group.core.GroupSummary;
-
+import dev.weir.broker.group.model.GroupDetails;
+import dev.weir.broker.group.model.GroupDetails.Member;
+import dev.weir.broker.group.model.GroupDetails.PartitionProgress;
+import dev.weir.broker.group.model.GroupProtocolInfo;
 import java.util.OptionalLong;
 import java.util.TreeSet;
 

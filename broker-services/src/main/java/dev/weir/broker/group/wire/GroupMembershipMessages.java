@@ -2,7 +2,6 @@
 package dev.weir.broker.group.wire;
 
 import com.google.protobuf.ByteString;
-
 import dev.weir.api.v1.AssignedPartition;
 import dev.weir.api.v1.Assignment;
 import dev.weir.api.v1.CommitResult;
@@ -15,13 +14,13 @@ import dev.weir.api.v1.TopicRef;
 import dev.weir.broker.error.ApiError;
 import dev.weir.broker.error.ApiException;
 import dev.weir.broker.error.TopicErrors;
-import dev.weir.broker.group.GroupApiErrors;
-import dev.weir.broker.group.MemberStream;
-import dev.weir.broker.group.OffsetToSet;
 import dev.weir.broker.group.core.CommittedOffset;
 import dev.weir.broker.group.core.GroupEffect;
 import dev.weir.broker.group.core.GroupSubscription;
 import dev.weir.broker.group.core.MemberClientInfo;
+import dev.weir.broker.group.model.GroupApiErrors;
+import dev.weir.broker.group.model.MemberStream;
+import dev.weir.broker.group.model.OffsetToSet;
 import dev.weir.broker.limits.core.BoundedRegex;
 import dev.weir.broker.limits.core.PatternCompileResult;
 import dev.weir.broker.net.ApiErrorMapper;
@@ -30,7 +29,6 @@ import dev.weir.broker.security.RequestedPartition;
 import dev.weir.broker.security.RequestedTopic;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.codec.MetadataProtoConverter;
-
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;

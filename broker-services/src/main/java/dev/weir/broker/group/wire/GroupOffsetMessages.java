@@ -3,13 +3,12 @@ package dev.weir.broker.group.wire;
 
 import dev.weir.api.internal.v1.CommitInTransactionRequest;
 import dev.weir.api.v1.FetchOffsetsResponse;
-import dev.weir.broker.group.FetchedOffset;
-import dev.weir.broker.group.TransactionalOffsetCommit;
 import dev.weir.broker.group.core.CommittedOffset;
+import dev.weir.broker.group.model.FetchedOffset;
+import dev.weir.broker.group.model.TransactionalOffsetCommit;
 import dev.weir.broker.net.TopicRefs;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.replica.core.ProducerIdentity;
-
 import java.util.List;
 import java.util.Map;
 

@@ -12,22 +12,20 @@ import dev.weir.api.v1.JoinResponse;
 import dev.weir.api.v1.ListGroupsRequest;
 import dev.weir.broker.error.ApiError;
 import dev.weir.broker.error.ApiException;
-import dev.weir.broker.group.FetchedOffset;
-import dev.weir.broker.group.GroupApiErrors;
-import dev.weir.broker.group.GroupDetails;
-import dev.weir.broker.group.MemberStream;
-import dev.weir.broker.group.TransactionalOffsetCommit;
 import dev.weir.broker.group.core.CommittedOffset;
 import dev.weir.broker.group.core.GroupSummary;
+import dev.weir.broker.group.model.FetchedOffset;
+import dev.weir.broker.group.model.GroupApiErrors;
+import dev.weir.broker.group.model.GroupDetails;
+import dev.weir.broker.group.model.MemberStream;
+import dev.weir.broker.group.model.TransactionalOffsetCommit;
 import dev.weir.broker.net.ApiErrorMapper;
 import dev.weir.broker.net.PeerClient;
 import dev.weir.broker.net.TopicRefs;
 import dev.weir.broker.security.RequestContext;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.time.Clock;
-
 import io.grpc.stub.StreamObserver;
-
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;

@@ -8,12 +8,11 @@ import dev.weir.broker.error.ApiError;
 import dev.weir.broker.error.ApiException;
 import dev.weir.broker.net.PeerClient;
 import dev.weir.broker.net.TopicRefs;
-import dev.weir.broker.routing.ReadStartPosition;
-import dev.weir.broker.routing.RouteTarget;
+import dev.weir.broker.routing.model.ReadStartPosition;
+import dev.weir.broker.routing.model.RouteTarget;
 import dev.weir.broker.security.RequestContext;
 import dev.weir.replica.ListOffsetsOutcome;
 import dev.weir.replica.core.OffsetQuery;
-
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 

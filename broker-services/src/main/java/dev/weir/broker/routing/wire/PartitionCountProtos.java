@@ -3,7 +3,7 @@ package dev.weir.broker.routing.wire;
 
 import dev.weir.api.v1.TopicPartitions;
 import dev.weir.broker.net.TopicRefs;
-import dev.weir.broker.routing.PartitionCount;
+import dev.weir.broker.routing.model.PartitionCount;
 
 /// Encodes the partition count updates of produce and fetch streams.
 public final class PartitionCountProtos {

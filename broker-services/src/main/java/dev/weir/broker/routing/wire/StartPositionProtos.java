@@ -4,7 +4,7 @@ package dev.weir.broker.routing.wire;
 import dev.weir.api.v1.StartPosition;
 import dev.weir.broker.error.ApiError;
 import dev.weir.broker.error.ApiException;
-import dev.weir.broker.routing.ReadStartPosition;
+import dev.weir.broker.routing.model.ReadStartPosition;
 import dev.weir.replica.core.IsolationLevel;
 import dev.weir.replica.core.OffsetQuery;
 

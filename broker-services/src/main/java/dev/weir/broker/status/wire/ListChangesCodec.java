@@ -8,11 +8,10 @@ import dev.weir.api.v1.ListChangesResponse;
 import dev.weir.broker.explain.core.ChangeDescription;
 import dev.weir.broker.net.PeerClient;
 import dev.weir.broker.security.RequestContext;
-import dev.weir.broker.status.ChangePage;
-import dev.weir.broker.status.ChangeQuery;
-import dev.weir.broker.status.ClusterChange;
+import dev.weir.broker.status.model.ChangePage;
+import dev.weir.broker.status.model.ChangeQuery;
+import dev.weir.broker.status.model.ClusterChange;
 import dev.weir.metadata.record.MetadataChangeAuthor;
-
 import java.util.Locale;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;

@@ -7,9 +7,8 @@ import dev.weir.api.v1.ListConnectionsResponse;
 import dev.weir.broker.net.ClientConnection;
 import dev.weir.broker.net.PeerClient;
 import dev.weir.broker.security.RequestContext;
-import dev.weir.broker.status.ConnectionListing;
-import dev.weir.broker.status.ConnectionQuery;
-
+import dev.weir.broker.status.model.ConnectionListing;
+import dev.weir.broker.status.model.ConnectionQuery;
 import java.util.concurrent.CompletableFuture;
 
 /// Converts lists of client connections to and from the `ListConnections` RPC.

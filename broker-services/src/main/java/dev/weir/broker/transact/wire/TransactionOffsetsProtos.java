@@ -3,7 +3,7 @@ package dev.weir.broker.transact.wire;
 
 import dev.weir.api.v1.TransactionOffsets;
 import dev.weir.broker.error.ApiException;
-import dev.weir.broker.group.GroupApiErrors;
+import dev.weir.broker.group.model.GroupApiErrors;
 import dev.weir.broker.group.wire.GroupMembershipMessages;
 import dev.weir.broker.transact.SessionRequest;
 

@@ -4,9 +4,8 @@ package dev.weir.broker.transaction.wire;
 import dev.weir.api.v1.ListTransactionsResponse;
 import dev.weir.api.v1.TransactionDescription;
 import dev.weir.api.v1.TransactionState;
-import dev.weir.broker.transaction.TransactionDetails;
+import dev.weir.broker.transaction.model.TransactionDetails;
 import dev.weir.replica.core.ProducerIdentity;
-
 import java.util.Arrays;
 import java.util.List;
 import java.util.OptionalLong;

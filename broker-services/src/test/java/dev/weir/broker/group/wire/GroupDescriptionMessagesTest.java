@@ -3,22 +3,20 @@ package dev.weir.broker.group.wire;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.weir.broker.group.GroupDetails;
-import dev.weir.broker.group.GroupDetails.Member;
-import dev.weir.broker.group.GroupDetails.PartitionProgress;
-import dev.weir.broker.group.GroupProtocolInfo;
 import dev.weir.broker.group.core.AssignmentStrategy;
 import dev.weir.broker.group.core.GroupSubscription;
 import dev.weir.broker.group.core.GroupSummary;
+import dev.weir.broker.group.model.GroupDetails;
+import dev.weir.broker.group.model.GroupDetails.Member;
+import dev.weir.broker.group.model.GroupDetails.PartitionProgress;
+import dev.weir.broker.group.model.GroupProtocolInfo;
 import dev.weir.replica.core.LogBounds;
-
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
-
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.TreeSet;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /// Tests the conversion of group summaries and descriptions to and from protobuf messages.
 class GroupDescriptionMessagesTest {

@@ -29,7 +29,7 @@ import dev.weir.broker.security.Authorizer;
 import dev.weir.broker.security.Principal;
 import dev.weir.broker.security.RequestContext;
 import dev.weir.broker.security.TestAcls;
-import dev.weir.broker.transaction.TransactionDetails;
+import dev.weir.broker.transaction.model.TransactionDetails;
 import dev.weir.common.security.Acl;
 import dev.weir.testkit.FreePorts;
 import java.net.InetAddress;
