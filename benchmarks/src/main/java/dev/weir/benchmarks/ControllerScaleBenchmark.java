@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.benchmarks;
 
-import dev.weir.broker.lifecycle.core.LifecycleSettings;
-import dev.weir.broker.reassignment.core.ClusterUsage;
-import dev.weir.broker.reassignment.core.NodeUsage;
-import dev.weir.broker.reassignment.core.ReassignmentPlanner;
-import dev.weir.broker.security.core.Visibility;
+import dev.weir.broker.cluster.lifecycle.core.LifecycleSettings;
+import dev.weir.broker.foundation.security.core.Visibility;
+import dev.weir.broker.operations.reassignment.core.ClusterUsage;
+import dev.weir.broker.operations.reassignment.core.NodeUsage;
+import dev.weir.broker.operations.reassignment.core.ReassignmentPlanner;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.config.LeaderBalanceConfig;
 import dev.weir.metadata.controller.core.ControllerCommand;
@@ -14,7 +14,6 @@ import dev.weir.metadata.controller.core.ControllerCommand.TopicRef;
 import dev.weir.metadata.image.ImageSnapshotCodec;
 import dev.weir.metadata.image.TopicsImage;
 import dev.weir.metadata.record.PartitionState;
-
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;

@@ -1,19 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker;
 
-import dev.weir.broker.config.BrokerConfig;
-import dev.weir.broker.config.BrokerConfigKey;
-import dev.weir.broker.config.Listener;
-import dev.weir.broker.metadata.MetadataSource;
-import dev.weir.broker.metrics.NodeMetric;
-import dev.weir.broker.metrics.NodeMetrics;
-import dev.weir.broker.security.AccessControl;
-import dev.weir.broker.security.AclAuthorizer;
-import dev.weir.broker.security.AuditLog;
-import dev.weir.broker.security.Authorizer;
-import dev.weir.broker.security.Principal;
-import dev.weir.broker.security.RequestContext;
-
+import dev.weir.broker.foundation.config.BrokerConfig;
+import dev.weir.broker.foundation.config.BrokerConfigKey;
+import dev.weir.broker.foundation.config.Listener;
+import dev.weir.broker.foundation.metadata.MetadataSource;
+import dev.weir.broker.foundation.metrics.NodeMetric;
+import dev.weir.broker.foundation.metrics.NodeMetrics;
+import dev.weir.broker.foundation.security.AccessControl;
+import dev.weir.broker.foundation.security.AclAuthorizer;
+import dev.weir.broker.foundation.security.AuditLog;
+import dev.weir.broker.foundation.security.Authorizer;
+import dev.weir.broker.foundation.security.Principal;
+import dev.weir.broker.foundation.security.RequestContext;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.stream.Stream;
 

@@ -2,19 +2,19 @@
 package dev.weir.broker;
 
 import dev.weir.broker.ShutdownSequence.Component;
-import dev.weir.broker.config.BrokerConfig;
-import dev.weir.broker.config.BrokerConfigKey;
-import dev.weir.broker.config.LoopbackCheck;
-import dev.weir.broker.lifecycle.DuplicateNodeMarker;
-import dev.weir.broker.lifecycle.RegistrationException;
-import dev.weir.broker.limits.NodeReadiness;
-import dev.weir.broker.limits.ResourceUsageRegistry;
-import dev.weir.broker.logging.Logging;
-import dev.weir.broker.net.EventLoops;
-import dev.weir.broker.problem.NodeProblemRegistry;
-import dev.weir.broker.security.Authenticator;
-import dev.weir.broker.security.Authorizer;
-import dev.weir.broker.transaction.TransactionService;
+import dev.weir.broker.cluster.lifecycle.DuplicateNodeMarker;
+import dev.weir.broker.cluster.lifecycle.RegistrationException;
+import dev.weir.broker.foundation.config.BrokerConfig;
+import dev.weir.broker.foundation.config.BrokerConfigKey;
+import dev.weir.broker.foundation.config.LoopbackCheck;
+import dev.weir.broker.foundation.limits.NodeReadiness;
+import dev.weir.broker.foundation.limits.ResourceUsageRegistry;
+import dev.weir.broker.foundation.logging.Logging;
+import dev.weir.broker.foundation.net.EventLoops;
+import dev.weir.broker.foundation.problem.NodeProblemRegistry;
+import dev.weir.broker.foundation.security.Authenticator;
+import dev.weir.broker.foundation.security.Authorizer;
+import dev.weir.broker.service.transaction.TransactionService;
 import dev.weir.log.disk.RealDisk;
 import dev.weir.metadata.HaltCallback;
 import dev.weir.replica.Partition;
@@ -22,17 +22,15 @@ import dev.weir.replica.storage.DataDirectories;
 import dev.weir.replica.storage.DataDirectory;
 import dev.weir.replica.storage.DirectoryOpener;
 import dev.weir.replica.storage.SpaceAwaitingOpener;
-
-import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
-
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /// A running Weir node. Creates all of its components, starts them in order, and shuts them down in
 /// order.

@@ -1,22 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker;
 
-import dev.weir.broker.health.HealthService;
-import dev.weir.broker.health.core.ClusterFinding;
-import dev.weir.broker.health.core.ClusterFinding.Subject;
-import dev.weir.broker.health.core.ClusterHealth;
-import dev.weir.broker.health.core.ClusterHealth.Counts;
-import dev.weir.broker.health.core.ClusterHealth.Lag;
-import dev.weir.broker.health.core.QuorumHealth;
-import dev.weir.broker.metadata.MetadataSource;
-import dev.weir.broker.metrics.NodeMetric;
-import dev.weir.broker.metrics.NodeMetrics;
-import dev.weir.broker.status.DiskSpaceReader;
-import dev.weir.broker.status.core.NodeReport.Directory;
-
+import dev.weir.broker.foundation.metadata.MetadataSource;
+import dev.weir.broker.foundation.metrics.NodeMetric;
+import dev.weir.broker.foundation.metrics.NodeMetrics;
+import dev.weir.broker.operations.diagnostics.health.HealthService;
+import dev.weir.broker.operations.diagnostics.health.core.ClusterFinding;
+import dev.weir.broker.operations.diagnostics.health.core.ClusterFinding.Subject;
+import dev.weir.broker.operations.diagnostics.health.core.ClusterHealth;
+import dev.weir.broker.operations.diagnostics.health.core.ClusterHealth.Counts;
+import dev.weir.broker.operations.diagnostics.health.core.ClusterHealth.Lag;
+import dev.weir.broker.operations.diagnostics.health.core.QuorumHealth;
+import dev.weir.broker.operations.diagnostics.status.DiskSpaceReader;
+import dev.weir.broker.operations.diagnostics.status.core.NodeReport.Directory;
 import io.micrometer.core.instrument.MultiGauge;
 import io.micrometer.core.instrument.Tags;
-
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.Locale;

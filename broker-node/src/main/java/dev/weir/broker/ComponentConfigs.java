@@ -1,16 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker;
 
-import dev.weir.common.FeatureLevels;
-import dev.weir.broker.config.BrokerConfig;
-import dev.weir.broker.config.BrokerConfigKey;
-import dev.weir.broker.config.ConfigException;
-import dev.weir.broker.group.core.GroupCoordinatorSettings;
+import dev.weir.broker.foundation.config.BrokerConfig;
+import dev.weir.broker.foundation.config.BrokerConfigKey;
+import dev.weir.broker.foundation.config.ConfigException;
+import dev.weir.broker.foundation.limits.ApiLimits;
+import dev.weir.broker.foundation.limits.HeapScale;
+import dev.weir.broker.foundation.net.NodeChannels;
+import dev.weir.broker.foundation.security.authn.AuthenticationService;
 import dev.weir.broker.grpc.GrpcServer;
-import dev.weir.broker.limits.ApiLimits;
-import dev.weir.broker.limits.HeapScale;
-import dev.weir.broker.net.NodeChannels;
-import dev.weir.broker.security.authn.AuthenticationService;
+import dev.weir.broker.service.group.core.GroupCoordinatorSettings;
+import dev.weir.common.FeatureLevels;
 import dev.weir.common.config.ConfigKeys;
 import dev.weir.log.LogDirectoryConfig;
 import dev.weir.metadata.controller.core.ControllerCommand;

@@ -2,19 +2,19 @@
 package dev.weir.broker;
 
 import dev.weir.address.HostPort;
-import dev.weir.broker.catalog.MetadataReadService;
-import dev.weir.broker.config.BrokerConfig;
-import dev.weir.broker.config.BrokerConfigKey;
-import dev.weir.broker.config.Listener;
 import dev.weir.broker.console.ConsoleLogin;
 import dev.weir.broker.console.ConsoleServer;
 import dev.weir.broker.console.HttpListener;
 import dev.weir.broker.console.OriginValidator;
+import dev.weir.broker.foundation.config.BrokerConfig;
+import dev.weir.broker.foundation.config.BrokerConfigKey;
+import dev.weir.broker.foundation.config.Listener;
+import dev.weir.broker.foundation.limits.NodeReadiness;
+import dev.weir.broker.foundation.security.RequestContext;
+import dev.weir.broker.foundation.security.authn.AuthenticationService;
+import dev.weir.broker.foundation.security.tls.NodeTls;
 import dev.weir.broker.grpc.InProcessGrpcServer;
-import dev.weir.broker.limits.NodeReadiness;
-import dev.weir.broker.security.RequestContext;
-import dev.weir.broker.security.authn.AuthenticationService;
-import dev.weir.broker.tls.NodeTls;
+import dev.weir.broker.service.catalog.MetadataReadService;
 import io.grpc.ManagedChannel;
 import io.grpc.ServerServiceDefinition;
 import java.io.UncheckedIOException;

@@ -2,9 +2,7 @@
 package dev.weir.broker;
 
 import com.sun.management.UnixOperatingSystemMXBean;
-
-import dev.weir.broker.limits.HeapScale;
-
+import dev.weir.broker.foundation.limits.HeapScale;
 import java.lang.management.ManagementFactory;
 
 /// Divides the process's file descriptor limit (`ulimit -n`) among log files, connections from

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker;
 
-import dev.weir.broker.admission.ConnectionAdmission;
-import dev.weir.broker.config.BrokerConfig;
-import dev.weir.broker.limits.ResourceUsageRegistry;
-import dev.weir.broker.limits.SegmentMemory;
-import dev.weir.broker.limits.TopicMemory;
+import dev.weir.broker.foundation.config.BrokerConfig;
+import dev.weir.broker.foundation.limits.ResourceUsageRegistry;
+import dev.weir.broker.foundation.limits.SegmentMemory;
+import dev.weir.broker.foundation.limits.TopicMemory;
+import dev.weir.broker.foundation.limits.connection.ConnectionAdmission;
 import dev.weir.common.LimitUsage;
 import dev.weir.metadata.config.GroupConfigPolicy;
 import dev.weir.metadata.image.ClusterImage;
@@ -13,7 +13,6 @@ import dev.weir.metadata.image.SecurityImage;
 import dev.weir.metadata.image.TopicLimits;
 import dev.weir.metadata.image.TopicsImage;
 import dev.weir.replica.storage.DataDirectories;
-
 import java.util.function.IntSupplier;
 import java.util.function.Supplier;
 import java.util.function.ToIntFunction;

@@ -2,17 +2,15 @@
 package dev.weir.broker;
 
 import dev.weir.broker.ShutdownSequence.Component;
-import dev.weir.broker.controller.IncarnationProbe;
+import dev.weir.broker.cluster.controller.IncarnationProbe;
+import dev.weir.broker.foundation.limits.NodeProbes;
+import dev.weir.broker.foundation.problem.RejectedRegistrationReporter;
+import dev.weir.broker.foundation.security.Authenticator;
+import dev.weir.broker.foundation.security.authn.AuthenticationService;
 import dev.weir.broker.grpc.GrpcServer;
-import dev.weir.broker.limits.NodeProbes;
-import dev.weir.broker.problem.RejectedRegistrationReporter;
-import dev.weir.broker.security.Authenticator;
-import dev.weir.broker.security.authn.AuthenticationService;
 import dev.weir.replica.storage.DataDirectories;
-
 import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
-
 import java.util.ArrayList;
 import java.util.List;
 

@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker;
 
-import dev.weir.broker.limits.HeapScale;
+import dev.weir.broker.foundation.limits.HeapScale;
 import dev.weir.log.LogDirectoryConfig;
-
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -2,27 +2,25 @@
 package dev.weir.broker;
 
 import com.sun.management.OperatingSystemMXBean;
-
-import dev.weir.broker.config.BrokerConfig;
-import dev.weir.broker.config.BrokerConfigKey;
-import dev.weir.broker.coordinator.core.ShardMemoryLimit;
-import dev.weir.broker.group.GroupCoordinator;
-import dev.weir.broker.group.core.GroupMemoryBudget;
-import dev.weir.broker.group.core.NodeGroupMemory;
+import dev.weir.broker.foundation.config.BrokerConfig;
+import dev.weir.broker.foundation.config.BrokerConfigKey;
+import dev.weir.broker.foundation.limits.FetchMemoryLimiter;
+import dev.weir.broker.foundation.limits.ListenerMemoryBudgets;
+import dev.weir.broker.foundation.limits.MemoryBudget;
+import dev.weir.broker.foundation.limits.ParentMemoryBudget;
+import dev.weir.broker.foundation.limits.ResourceUsageRegistry;
+import dev.weir.broker.foundation.limits.ResponseMemoryLimiter;
+import dev.weir.broker.foundation.limits.TopicMemory;
+import dev.weir.broker.foundation.net.NodeChannels;
 import dev.weir.broker.grpc.GrpcReceiveBudgets;
-import dev.weir.broker.limits.FetchMemoryLimiter;
-import dev.weir.broker.limits.ListenerMemoryBudgets;
-import dev.weir.broker.limits.MemoryBudget;
-import dev.weir.broker.limits.ParentMemoryBudget;
-import dev.weir.broker.limits.ResourceUsageRegistry;
-import dev.weir.broker.limits.ResponseMemoryLimiter;
-import dev.weir.broker.limits.TopicMemory;
-import dev.weir.broker.net.NodeChannels;
+import dev.weir.broker.service.coordinator.core.ShardMemoryLimit;
+import dev.weir.broker.service.group.GroupCoordinator;
+import dev.weir.broker.service.group.core.GroupMemoryBudget;
+import dev.weir.broker.service.group.core.NodeGroupMemory;
 import dev.weir.log.producer.ProducerStateBudget;
 import dev.weir.replica.core.ReplicationLane;
 import dev.weir.replica.core.TransactionalProducerIds;
 import dev.weir.time.Clock;
-
 import java.lang.management.ManagementFactory;
 import java.util.EnumMap;
 import java.util.Map;

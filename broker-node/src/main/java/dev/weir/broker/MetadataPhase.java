@@ -2,23 +2,21 @@
 package dev.weir.broker;
 
 import dev.weir.broker.ShutdownSequence.Component;
-import dev.weir.broker.lifecycle.DataRollbackDetector;
-import dev.weir.broker.lifecycle.StallMonitor;
-import dev.weir.broker.limits.RequestScheduler;
-import dev.weir.broker.metadata.DirectoryOriginCheck;
-import dev.weir.broker.metadata.MetadataSource;
-import dev.weir.broker.net.EventLoops;
-import dev.weir.broker.peer.PeerSecurity;
+import dev.weir.broker.cluster.lifecycle.DataRollbackDetector;
+import dev.weir.broker.cluster.lifecycle.StallMonitor;
+import dev.weir.broker.cluster.peertls.PeerSecurity;
+import dev.weir.broker.foundation.limits.RequestScheduler;
+import dev.weir.broker.foundation.metadata.DirectoryOriginCheck;
+import dev.weir.broker.foundation.metadata.MetadataSource;
+import dev.weir.broker.foundation.net.EventLoops;
 import dev.weir.log.producer.ProducerStateBudget;
 import dev.weir.metadata.timing.PauseDetector;
 import dev.weir.replica.CatchUpThrottles;
 import dev.weir.replica.storage.DataDirectories;
 import dev.weir.time.Clock;
-
+import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-
-import java.util.concurrent.TimeUnit;
 
 /// The startup phase that starts the event loops, and joins the metadata quorum as a voter or an
 /// observer. It does not wait for the metadata to be current.

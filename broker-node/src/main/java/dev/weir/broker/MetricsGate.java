@@ -2,23 +2,20 @@
 package dev.weir.broker;
 
 import com.sun.net.httpserver.HttpExchange;
-
 import dev.weir.broker.MetricsEndpoint.Refusal;
 import dev.weir.broker.console.HttpListener;
 import dev.weir.broker.console.OriginValidator;
-import dev.weir.broker.error.ApiException;
-import dev.weir.broker.security.AccessControl;
-import dev.weir.broker.security.Authorizer;
-import dev.weir.broker.security.Principal;
-import dev.weir.broker.security.RequestContext;
-import dev.weir.broker.security.authn.AuthenticationService;
-import dev.weir.broker.security.authn.ClientInfo;
-import dev.weir.broker.security.authn.ConnectionAuthenticator;
-import dev.weir.broker.security.authn.LoginFailure;
-import dev.weir.broker.security.authn.LoginResult;
-
+import dev.weir.broker.foundation.error.ApiException;
+import dev.weir.broker.foundation.security.AccessControl;
+import dev.weir.broker.foundation.security.Authorizer;
+import dev.weir.broker.foundation.security.Principal;
+import dev.weir.broker.foundation.security.RequestContext;
+import dev.weir.broker.foundation.security.authn.AuthenticationService;
+import dev.weir.broker.foundation.security.authn.ClientInfo;
+import dev.weir.broker.foundation.security.authn.ConnectionAuthenticator;
+import dev.weir.broker.foundation.security.authn.LoginFailure;
+import dev.weir.broker.foundation.security.authn.LoginResult;
 import java.util.Optional;
-
 import javax.net.ssl.SSLSession;
 
 /// Decides who may read `/metrics`. Over TLS, the caller needs credentials with `DESCRIBE` on the

@@ -2,19 +2,18 @@
 package dev.weir.broker;
 
 import dev.weir.broker.ShutdownSequence.Component;
-import dev.weir.broker.audit.AuditRecorder;
-import dev.weir.broker.config.BrokerConfig;
-import dev.weir.broker.config.BrokerConfigKey;
-import dev.weir.broker.lifecycle.GcMonitor;
-import dev.weir.broker.limits.NodeReadiness;
-import dev.weir.broker.limits.ResourceUsageRegistry;
-import dev.weir.broker.metadata.AppliedOffsetTracker;
-import dev.weir.broker.metrics.NodeMetrics;
-import dev.weir.broker.problem.NodeProblemRegistry;
-import dev.weir.broker.tls.CertificateMonitor;
-import dev.weir.broker.tls.NodeTls;
+import dev.weir.broker.cluster.lifecycle.GcMonitor;
+import dev.weir.broker.foundation.config.BrokerConfig;
+import dev.weir.broker.foundation.config.BrokerConfigKey;
+import dev.weir.broker.foundation.limits.NodeReadiness;
+import dev.weir.broker.foundation.limits.ResourceUsageRegistry;
+import dev.weir.broker.foundation.metadata.AppliedOffsetTracker;
+import dev.weir.broker.foundation.metrics.NodeMetrics;
+import dev.weir.broker.foundation.problem.NodeProblemRegistry;
+import dev.weir.broker.foundation.security.tls.CertificateMonitor;
+import dev.weir.broker.foundation.security.tls.NodeTls;
+import dev.weir.broker.service.audit.AuditRecorder;
 import dev.weir.metadata.HaltCallback;
-
 import org.jspecify.annotations.Nullable;
 
 /// The configuration of a node, and the registries that all phases of its startup share.

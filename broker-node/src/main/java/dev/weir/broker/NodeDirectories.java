@@ -2,9 +2,9 @@
 package dev.weir.broker;
 
 import dev.weir.address.VoterConfig;
-import dev.weir.broker.config.BrokerConfig;
-import dev.weir.broker.config.ConfigException;
-import dev.weir.broker.controller.KnownNodeAddresses;
+import dev.weir.broker.cluster.controller.KnownNodeAddresses;
+import dev.weir.broker.foundation.config.BrokerConfig;
+import dev.weir.broker.foundation.config.ConfigException;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.diskspace.Ballast;
 import dev.weir.log.checkpoint.LogDirectoryIdentity;

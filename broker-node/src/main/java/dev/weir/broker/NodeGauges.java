@@ -1,17 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker;
 
-import dev.weir.broker.group.core.NodeGroupMemory;
-import dev.weir.broker.lifecycle.GcMonitor;
-import dev.weir.broker.limits.FetchMemoryLimiter;
-import dev.weir.broker.limits.MemoryBudget;
-import dev.weir.broker.limits.NodeReadiness;
-import dev.weir.broker.logging.Logging;
-import dev.weir.broker.metadata.AppliedOffsetTracker;
-import dev.weir.broker.metadata.MetadataSource;
-import dev.weir.broker.metrics.NodeMetric;
-import dev.weir.broker.metrics.NodeMetrics;
-import dev.weir.broker.status.LimitMonitor;
+import dev.weir.broker.cluster.lifecycle.GcMonitor;
+import dev.weir.broker.foundation.limits.FetchMemoryLimiter;
+import dev.weir.broker.foundation.limits.MemoryBudget;
+import dev.weir.broker.foundation.limits.NodeReadiness;
+import dev.weir.broker.foundation.logging.Logging;
+import dev.weir.broker.foundation.metadata.AppliedOffsetTracker;
+import dev.weir.broker.foundation.metadata.MetadataSource;
+import dev.weir.broker.foundation.metrics.NodeMetric;
+import dev.weir.broker.foundation.metrics.NodeMetrics;
+import dev.weir.broker.operations.diagnostics.status.LimitMonitor;
+import dev.weir.broker.service.group.core.NodeGroupMemory;
 import dev.weir.common.LimitUsage;
 import dev.weir.log.journal.Journal;
 import dev.weir.log.producer.ProducerStateBudget;
@@ -20,10 +20,8 @@ import dev.weir.replica.PartitionStatus;
 import dev.weir.replica.storage.CompactionStatus;
 import dev.weir.replica.storage.DataDirectories;
 import dev.weir.replica.storage.DirectoryScrubber;
-
 import io.micrometer.core.instrument.MultiGauge;
 import io.micrometer.core.instrument.Tags;
-
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;

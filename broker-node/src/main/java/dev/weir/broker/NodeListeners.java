@@ -2,41 +2,37 @@
 package dev.weir.broker;
 
 import com.sun.net.httpserver.HttpHandler;
-
-import dev.weir.broker.config.BrokerConfig;
-import dev.weir.broker.config.BrokerConfigKey;
-import dev.weir.broker.config.Listener;
 import dev.weir.broker.console.BrowserProtocol;
 import dev.weir.broker.console.ConsoleServer;
 import dev.weir.broker.console.HttpListener;
+import dev.weir.broker.foundation.config.BrokerConfig;
+import dev.weir.broker.foundation.config.BrokerConfigKey;
+import dev.weir.broker.foundation.config.Listener;
+import dev.weir.broker.foundation.limits.NodeProbes;
+import dev.weir.broker.foundation.limits.NodeReadiness;
+import dev.weir.broker.foundation.metrics.ConnectionRefusals;
+import dev.weir.broker.foundation.metrics.NodeMetrics;
+import dev.weir.broker.foundation.net.EventLoops;
+import dev.weir.broker.foundation.net.ProtocolDetector;
+import dev.weir.broker.foundation.security.AccessControl;
+import dev.weir.broker.foundation.security.AuditLog;
+import dev.weir.broker.foundation.security.Principal;
+import dev.weir.broker.foundation.security.authn.AuthenticationService;
+import dev.weir.broker.foundation.security.tls.NodeTls;
+import dev.weir.broker.foundation.security.tls.ServerTls;
+import dev.weir.broker.foundation.security.tls.TlsAcceptor;
 import dev.weir.broker.grpc.GrpcServer;
 import dev.weir.broker.grpc.ListenerSetup;
 import dev.weir.broker.grpc.ParsedRequestLimiter;
 import dev.weir.broker.grpc.ResponseSizeLimiter;
-import dev.weir.broker.limits.NodeProbes;
-import dev.weir.broker.limits.NodeReadiness;
-import dev.weir.broker.metrics.ConnectionRefusals;
-import dev.weir.broker.metrics.NodeMetrics;
-import dev.weir.broker.net.EventLoops;
-import dev.weir.broker.net.ProtocolDetector;
-import dev.weir.broker.security.AccessControl;
-import dev.weir.broker.security.AuditLog;
-import dev.weir.broker.security.Principal;
-import dev.weir.broker.security.authn.AuthenticationService;
-import dev.weir.broker.tls.NodeTls;
-import dev.weir.broker.tls.ServerTls;
-import dev.weir.broker.tls.TlsAcceptor;
-
 import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
-
-import org.jspecify.annotations.Nullable;
-
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /// Opens a node's network listeners: client, internal, console and metrics. If an address cannot be
 /// bound, throws a [BrokerStartException] that names its configuration key.

@@ -1,23 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker;
 
-import dev.weir.broker.problem.core.HealthCode;
-import dev.weir.broker.problem.core.NodeProblem;
-import dev.weir.broker.problem.core.Severity;
+import dev.weir.broker.foundation.problem.core.HealthCode;
+import dev.weir.broker.foundation.problem.core.NodeProblem;
+import dev.weir.broker.foundation.problem.core.Severity;
 import dev.weir.diskspace.DiskSpace;
 import dev.weir.log.DirectoryShortage;
 import dev.weir.log.disk.Disk;
 import dev.weir.log.disk.RealDisk;
 import dev.weir.replica.storage.DataDirectories;
-
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
-
 import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /// Runs a [BrokerNode], and restarts it within the process when a data directory that is offline
 /// for lack of space has space again (ADR 0047). The new node recovers its logs and registers as

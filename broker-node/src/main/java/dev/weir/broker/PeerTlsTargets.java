@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker;
 
-import dev.weir.broker.config.BrokerConfig;
-import dev.weir.broker.metadata.MetadataSource;
-import dev.weir.broker.peer.PeerTlsMonitor.Target;
+import dev.weir.broker.cluster.peertls.PeerTlsMonitor.Target;
+import dev.weir.broker.foundation.config.BrokerConfig;
+import dev.weir.broker.foundation.metadata.MetadataSource;
 import dev.weir.common.Endpoint;
 import dev.weir.metadata.image.BrokerState;
 import dev.weir.metadata.image.ClusterImage;

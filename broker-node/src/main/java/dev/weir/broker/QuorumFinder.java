@@ -2,11 +2,11 @@
 package dev.weir.broker;
 
 import dev.weir.address.HostPort;
-import dev.weir.broker.config.BrokerConfig;
-import dev.weir.broker.controller.KnownNodeAddresses;
-import dev.weir.broker.controller.QuorumRoleClient;
-import dev.weir.broker.metadata.MetadataSource;
-import dev.weir.broker.metadata.QuorumRole;
+import dev.weir.broker.cluster.controller.KnownNodeAddresses;
+import dev.weir.broker.cluster.controller.QuorumRoleClient;
+import dev.weir.broker.foundation.config.BrokerConfig;
+import dev.weir.broker.foundation.metadata.MetadataSource;
+import dev.weir.broker.foundation.metadata.QuorumRole;
 import dev.weir.common.Endpoint;
 import dev.weir.metadata.image.BrokersImage;
 import dev.weir.metadata.quorum.peer.BrokerAddressLookup;

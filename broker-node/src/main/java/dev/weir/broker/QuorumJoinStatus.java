@@ -3,12 +3,12 @@ package dev.weir.broker;
 
 import dev.weir.address.HostPort;
 import dev.weir.address.VoterConfig;
-import dev.weir.broker.config.BrokerConfig;
-import dev.weir.broker.config.LoopbackCheck;
-import dev.weir.broker.lifecycle.PeerConnectionDiagnostics;
-import dev.weir.broker.problem.core.HealthCode;
-import dev.weir.broker.problem.core.NodeProblem;
-import dev.weir.broker.problem.core.Severity;
+import dev.weir.broker.cluster.lifecycle.PeerConnectionDiagnostics;
+import dev.weir.broker.foundation.config.BrokerConfig;
+import dev.weir.broker.foundation.config.LoopbackCheck;
+import dev.weir.broker.foundation.problem.core.HealthCode;
+import dev.weir.broker.foundation.problem.core.NodeProblem;
+import dev.weir.broker.foundation.problem.core.Severity;
 import dev.weir.common.Endpoint;
 import dev.weir.metadata.quorum.MetadataQuorum;
 import dev.weir.metadata.quorum.QuorumStatus;

@@ -1,17 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker;
 
-import dev.weir.broker.admin.VoterChangeService;
-import dev.weir.broker.config.BrokerConfig;
-import dev.weir.broker.config.ConfigException;
-import dev.weir.broker.controller.ControllerChangeListener;
-import dev.weir.broker.controller.FormationClient;
-import dev.weir.broker.controller.ObserverMetadataReplica;
-import dev.weir.broker.controller.SwitchableMetadataSource;
-import dev.weir.broker.formation.ClusterFormation;
-import dev.weir.broker.metadata.QuorumRole;
-import dev.weir.broker.metadata.QuorumRoleAdmin;
-import dev.weir.broker.problem.core.NodeProblem;
+import dev.weir.broker.cluster.controller.ControllerChangeListener;
+import dev.weir.broker.cluster.controller.FormationClient;
+import dev.weir.broker.cluster.controller.ObserverMetadataReplica;
+import dev.weir.broker.cluster.controller.SwitchableMetadataSource;
+import dev.weir.broker.cluster.formation.ClusterFormation;
+import dev.weir.broker.foundation.config.BrokerConfig;
+import dev.weir.broker.foundation.config.ConfigException;
+import dev.weir.broker.foundation.metadata.QuorumRole;
+import dev.weir.broker.foundation.metadata.QuorumRoleAdmin;
+import dev.weir.broker.foundation.problem.core.NodeProblem;
+import dev.weir.broker.service.admin.VoterChangeService;
 import dev.weir.common.Endpoint;
 import dev.weir.common.TimelinePosition;
 import dev.weir.common.config.ConfigKeys;

@@ -2,20 +2,19 @@
 package dev.weir.broker;
 
 import dev.weir.broker.ShutdownSequence.Component;
-import dev.weir.broker.admin.RetentionWarningMonitor;
-import dev.weir.broker.config.BrokerConfigKey;
-import dev.weir.broker.lifecycle.BrokerLifecycleManager;
-import dev.weir.broker.lifecycle.core.BrokerLifecycle;
-import dev.weir.broker.lifecycle.core.LifecycleSettings;
-import dev.weir.broker.limits.TopicMemory;
-import dev.weir.broker.metadata.MetadataSource;
-import dev.weir.broker.metadata.ReplicaAssignmentApplier;
-import dev.weir.broker.metadata.ReplicaLimitReporter;
-import dev.weir.broker.metadata.TopicDefaultsReporter;
+import dev.weir.broker.cluster.lifecycle.BrokerLifecycleManager;
+import dev.weir.broker.cluster.lifecycle.core.BrokerLifecycle;
+import dev.weir.broker.cluster.lifecycle.core.LifecycleSettings;
+import dev.weir.broker.foundation.config.BrokerConfigKey;
+import dev.weir.broker.foundation.limits.TopicMemory;
+import dev.weir.broker.foundation.metadata.MetadataSource;
+import dev.weir.broker.foundation.metadata.ReplicaAssignmentApplier;
+import dev.weir.broker.foundation.metadata.ReplicaLimitReporter;
+import dev.weir.broker.foundation.metadata.TopicDefaultsReporter;
+import dev.weir.broker.service.admin.RetentionWarningMonitor;
 import dev.weir.metadata.controller.core.ControllerCommand;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.replica.storage.DataDirectories;
-
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 

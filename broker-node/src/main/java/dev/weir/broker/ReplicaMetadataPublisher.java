@@ -1,17 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker;
 
-import dev.weir.broker.metadata.DirectoryOriginCheck;
-import dev.weir.broker.metadata.LatestImageDispatcher;
-import dev.weir.broker.metadata.MetadataSource;
-import dev.weir.broker.metadata.ReplicaAssignmentApplier;
+import dev.weir.broker.foundation.metadata.DirectoryOriginCheck;
+import dev.weir.broker.foundation.metadata.LatestImageDispatcher;
+import dev.weir.broker.foundation.metadata.MetadataSource;
+import dev.weir.broker.foundation.metadata.ReplicaAssignmentApplier;
 import dev.weir.metadata.HaltCallback;
 import dev.weir.metadata.watch.ImageSubscription;
-
-import org.jspecify.annotations.Nullable;
-
 import java.util.function.Consumer;
 import java.util.function.LongFunction;
+import org.jspecify.annotations.Nullable;
 
 /// Applies metadata images to this node's replicas, on a dedicated thread. Images are ignored until
 /// the broker has registered and [#start] has been called.

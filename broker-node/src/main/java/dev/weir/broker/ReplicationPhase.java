@@ -2,23 +2,20 @@
 package dev.weir.broker;
 
 import dev.weir.broker.ShutdownSequence.Component;
-import dev.weir.broker.catalog.LeadershipConfirmer;
-import dev.weir.broker.catalog.wire.MetadataPeers;
+import dev.weir.broker.cluster.replication.ReplicationTransport;
 import dev.weir.broker.dns.PeerDnsPrefetcher;
-import dev.weir.broker.fetch.wire.RepairFetcher;
-import dev.weir.broker.metadata.MetadataSource;
-import dev.weir.broker.net.NodeChannels;
-import dev.weir.broker.net.PeerChannels;
-import dev.weir.broker.net.PeerClient;
-import dev.weir.broker.net.PeerEncryption;
-import dev.weir.broker.replication.ReplicationTransport;
-
+import dev.weir.broker.foundation.metadata.MetadataSource;
+import dev.weir.broker.foundation.net.NodeChannels;
+import dev.weir.broker.foundation.net.PeerChannels;
+import dev.weir.broker.foundation.net.PeerClient;
+import dev.weir.broker.foundation.net.PeerEncryption;
+import dev.weir.broker.service.catalog.LeadershipConfirmer;
+import dev.weir.broker.service.catalog.wire.MetadataPeers;
+import dev.weir.broker.service.fetch.wire.RepairFetcher;
 import io.grpc.Channel;
 import io.netty.channel.EventLoop;
-
-import org.jspecify.annotations.Nullable;
-
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /// The startup phase that connects this node's replicas to the replicas on other nodes.
 ///

@@ -1,22 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker;
 
-import dev.weir.broker.config.BrokerConfig;
-import dev.weir.broker.limits.MemoryBudget;
-import dev.weir.broker.metrics.NodeMetrics;
-import dev.weir.broker.net.NodeChannels;
-import dev.weir.broker.replication.DeferredReplicaLinks;
-import dev.weir.broker.replication.LocalReplicaInbox;
-import dev.weir.broker.replication.NodeIdentity;
-import dev.weir.broker.replication.ReplicationTransport;
+import dev.weir.broker.cluster.replication.DeferredReplicaLinks;
+import dev.weir.broker.cluster.replication.LocalReplicaInbox;
+import dev.weir.broker.cluster.replication.NodeIdentity;
+import dev.weir.broker.cluster.replication.ReplicationTransport;
+import dev.weir.broker.foundation.config.BrokerConfig;
+import dev.weir.broker.foundation.limits.MemoryBudget;
+import dev.weir.broker.foundation.metrics.NodeMetrics;
+import dev.weir.broker.foundation.net.NodeChannels;
 import dev.weir.metadata.image.BrokerState;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.timing.PauseDetector;
 import dev.weir.replica.core.ReplicationLane;
 import dev.weir.replica.storage.DataDirectories;
-
 import io.netty.channel.EventLoop;
-
 import java.util.EnumMap;
 import java.util.function.Supplier;
 

@@ -2,19 +2,18 @@
 package dev.weir.broker;
 
 import dev.weir.broker.ShutdownSequence.Component;
-import dev.weir.broker.admin.CompactionProblem;
-import dev.weir.broker.admin.RetentionWarningMonitor;
-import dev.weir.broker.catalog.ServerIdentity;
-import dev.weir.broker.coordinator.CoordinatorThreads;
-import dev.weir.broker.coordinator.ShardLoadLimiter;
-import dev.weir.broker.group.GroupCoordinator;
-import dev.weir.broker.lifecycle.StallMonitor;
-import dev.weir.broker.metadata.MetadataSource;
-import dev.weir.broker.metadata.ProducerIdAllocator;
-import dev.weir.broker.metrics.NodeMetric;
-import dev.weir.broker.net.PeerChannels;
-import dev.weir.broker.security.Authorizer;
-
+import dev.weir.broker.cluster.lifecycle.StallMonitor;
+import dev.weir.broker.foundation.metadata.MetadataSource;
+import dev.weir.broker.foundation.metadata.ProducerIdAllocator;
+import dev.weir.broker.foundation.metrics.NodeMetric;
+import dev.weir.broker.foundation.net.PeerChannels;
+import dev.weir.broker.foundation.security.Authorizer;
+import dev.weir.broker.service.admin.CompactionProblem;
+import dev.weir.broker.service.admin.RetentionWarningMonitor;
+import dev.weir.broker.service.catalog.ServerIdentity;
+import dev.weir.broker.service.coordinator.CoordinatorThreads;
+import dev.weir.broker.service.coordinator.ShardLoadLimiter;
+import dev.weir.broker.service.group.GroupCoordinator;
 import java.time.Duration;
 
 /// The startup phase that creates the coordinators and the services. A new service is added to

@@ -2,9 +2,9 @@
 package dev.weir.broker;
 
 import dev.weir.address.HostPort;
-import dev.weir.broker.config.ConfigException;
+import dev.weir.broker.cluster.lifecycle.RegistrationException;
+import dev.weir.broker.foundation.config.ConfigException;
 import dev.weir.broker.kafka.KeyedEntries;
-import dev.weir.broker.lifecycle.RegistrationException;
 import dev.weir.client.tls.TlsException;
 import dev.weir.log.checkpoint.ShutdownStateMarker;
 import dev.weir.log.disk.PermissionDiagnostics;

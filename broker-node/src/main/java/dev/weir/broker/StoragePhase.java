@@ -2,9 +2,9 @@
 package dev.weir.broker;
 
 import dev.weir.broker.ShutdownSequence.Component;
-import dev.weir.broker.lifecycle.ControllerRequestRelay;
-import dev.weir.broker.limits.MemoryBudget;
-import dev.weir.broker.replication.DeferredReplicaLinks;
+import dev.weir.broker.cluster.lifecycle.ControllerRequestRelay;
+import dev.weir.broker.cluster.replication.DeferredReplicaLinks;
+import dev.weir.broker.foundation.limits.MemoryBudget;
 import dev.weir.log.producer.ProducerStateBudget;
 import dev.weir.metadata.timing.PauseDetector;
 import dev.weir.replica.CatchUpThrottles;
@@ -12,7 +12,6 @@ import dev.weir.replica.PartitionDependencies;
 import dev.weir.replica.storage.DataDirectories;
 import dev.weir.replica.storage.DirectoryDependencies;
 import dev.weir.replica.storage.DirectoryOpener;
-
 import java.util.Optional;
 
 /// The startup phase that opens the data directories.

@@ -1,28 +1,26 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker;
 
-import dev.weir.broker.config.BrokerConfigKey;
-import dev.weir.broker.coordinator.CoordinatorRouter;
-import dev.weir.broker.group.GroupCoordinator;
+import dev.weir.broker.cluster.routing.LeaderRouter;
+import dev.weir.broker.foundation.config.BrokerConfigKey;
+import dev.weir.broker.foundation.limits.RequestResources;
+import dev.weir.broker.foundation.net.PeerClient;
 import dev.weir.broker.grpc.UnaryCallExecutor;
 import dev.weir.broker.grpc.admin.TransactionCoordinatorGrpcHandler;
-import dev.weir.broker.limits.RequestResources;
-import dev.weir.broker.net.PeerClient;
-import dev.weir.broker.routing.LeaderRouter;
-import dev.weir.broker.transaction.LocalTransactionService;
-import dev.weir.broker.transaction.TransactionCoordinator;
-import dev.weir.broker.transaction.TransactionMessageRouter;
-import dev.weir.broker.transaction.TransactionMonitor;
-import dev.weir.broker.transaction.TransactionService;
-import dev.weir.broker.transaction.core.TransactionSettings;
-import dev.weir.broker.transaction.wire.TransactionLinks;
+import dev.weir.broker.service.coordinator.CoordinatorRouter;
+import dev.weir.broker.service.group.GroupCoordinator;
+import dev.weir.broker.service.transaction.LocalTransactionService;
+import dev.weir.broker.service.transaction.TransactionCoordinator;
+import dev.weir.broker.service.transaction.TransactionMessageRouter;
+import dev.weir.broker.service.transaction.TransactionMonitor;
+import dev.weir.broker.service.transaction.TransactionService;
+import dev.weir.broker.service.transaction.core.TransactionSettings;
+import dev.weir.broker.service.transaction.wire.TransactionLinks;
 import dev.weir.metadata.watch.ImageSubscription;
 import dev.weir.replica.TransactionChannel;
 import dev.weir.replica.core.TransactionMessage;
 import dev.weir.time.Clock;
-
 import io.grpc.ServerServiceDefinition;
-
 import java.util.List;
 
 /// Creates a node's transaction coordinator, the transport of its messages, and the transaction

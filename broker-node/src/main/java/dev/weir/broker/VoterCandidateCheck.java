@@ -1,12 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker;
 
-import dev.weir.broker.config.BrokerConfig;
-import dev.weir.broker.metadata.QuorumRoleAdmin.RefusedException;
+import dev.weir.broker.foundation.config.BrokerConfig;
+import dev.weir.broker.foundation.metadata.QuorumRoleAdmin.RefusedException;
 import dev.weir.metadata.quorum.MetadataQuorum;
 import dev.weir.metadata.quorum.QuorumConfig;
 import dev.weir.metadata.record.QuorumVoter;
-
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.Socket;

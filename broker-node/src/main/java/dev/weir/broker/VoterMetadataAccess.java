@@ -1,19 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker;
 
-import dev.weir.broker.config.BrokerConfig;
-import dev.weir.broker.controller.MetadataFeedGrpcHandler;
-import dev.weir.broker.controller.ObserverTimelineTracker;
-import dev.weir.broker.metadata.TimelineMessages;
-import dev.weir.broker.metadata.VoterMetadataReplica;
-import dev.weir.broker.problem.core.HealthCode;
-import dev.weir.broker.problem.core.NodeProblem;
-import dev.weir.broker.problem.core.Severity;
+import dev.weir.broker.cluster.controller.MetadataFeedGrpcHandler;
+import dev.weir.broker.cluster.controller.ObserverTimelineTracker;
+import dev.weir.broker.foundation.config.BrokerConfig;
+import dev.weir.broker.foundation.metadata.TimelineMessages;
+import dev.weir.broker.foundation.metadata.VoterMetadataReplica;
+import dev.weir.broker.foundation.problem.core.HealthCode;
+import dev.weir.broker.foundation.problem.core.NodeProblem;
+import dev.weir.broker.foundation.problem.core.Severity;
 import dev.weir.common.TimelineRelation;
 import dev.weir.mailbox.NamedThreadFactory;
 import dev.weir.metadata.quorum.MetadataQuorum;
 import dev.weir.metadata.quorum.peer.VoterAdmissionGate;
-
 import java.util.Optional;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;

@@ -6,18 +6,16 @@ import dev.weir.api.internal.v1.FeedMetadataResponse;
 import dev.weir.api.internal.v1.MetadataFeedServiceGrpc;
 import dev.weir.api.internal.v1.ReadHistoricalImageRequest;
 import dev.weir.api.internal.v1.ReadHistoricalImageResponse;
-import dev.weir.broker.controller.ControllerGrpcHandler;
-import dev.weir.broker.controller.MetadataFeedGrpcHandler;
-import dev.weir.broker.metadata.MetadataSource;
+import dev.weir.broker.cluster.controller.ControllerGrpcHandler;
+import dev.weir.broker.cluster.controller.MetadataFeedGrpcHandler;
+import dev.weir.broker.foundation.metadata.MetadataSource;
 import dev.weir.metadata.controller.BrokerSession;
 import dev.weir.metadata.controller.ControllerGateway;
 import dev.weir.metadata.controller.core.CommandOutcome;
 import dev.weir.metadata.controller.core.ControllerCommand;
-
 import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
-
 import java.time.Duration;
 import java.util.Optional;
 import java.util.OptionalInt;

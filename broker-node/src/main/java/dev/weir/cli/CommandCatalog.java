@@ -2,7 +2,7 @@
 package dev.weir.cli;
 
 import dev.weir.broker.BuildInfo;
-import dev.weir.broker.config.BrokerConfigKey;
+import dev.weir.broker.foundation.config.BrokerConfigKey;
 import dev.weir.cli.backup.BackupCommand;
 import dev.weir.cli.bench.BenchCommand;
 import dev.weir.cli.cert.CertCommand;

@@ -4,9 +4,9 @@ package dev.weir.cli;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.weir.broker.BrokerNode;
-import dev.weir.broker.config.BrokerConfig;
-import dev.weir.broker.config.LoggingLevel;
-import dev.weir.broker.logging.Logging;
+import dev.weir.broker.foundation.config.BrokerConfig;
+import dev.weir.broker.foundation.config.LoggingLevel;
+import dev.weir.broker.foundation.logging.Logging;
 import dev.weir.cli.command.CliErrorHandler;
 import dev.weir.cli.dev.DevClusterDirectory;
 import dev.weir.client.NewTopic;

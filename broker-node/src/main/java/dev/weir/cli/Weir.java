@@ -3,9 +3,9 @@ package dev.weir.cli;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import dev.weir.broker.config.LoggingLevel;
-import dev.weir.broker.logging.ExitMessageStream;
-import dev.weir.broker.logging.Logging;
+import dev.weir.broker.foundation.config.LoggingLevel;
+import dev.weir.broker.foundation.logging.ExitMessageStream;
+import dev.weir.broker.foundation.logging.Logging;
 import dev.weir.cli.command.CliErrorHandler;
 import dev.weir.cli.command.Subcommand;
 import dev.weir.cli.server.ServerCommand;

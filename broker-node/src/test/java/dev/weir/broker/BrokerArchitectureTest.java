@@ -8,7 +8,6 @@ import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPac
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
-
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.tngtech.archunit.base.DescribedPredicate;
@@ -17,27 +16,23 @@ import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
-
-import dev.weir.broker.metadata.MetadataSource;
-import dev.weir.broker.net.NodeChannels;
-import dev.weir.broker.net.PeerChannels;
-import dev.weir.broker.net.PeerClient;
-import dev.weir.broker.routing.LeaderRouter;
-import dev.weir.broker.routing.Route;
-import dev.weir.broker.routing.core.LeaderRetryPolicy;
-import dev.weir.broker.security.AccessControl;
-import dev.weir.broker.security.Authorizer;
-
+import dev.weir.broker.cluster.routing.LeaderRouter;
+import dev.weir.broker.cluster.routing.Route;
+import dev.weir.broker.cluster.routing.core.LeaderRetryPolicy;
+import dev.weir.broker.foundation.metadata.MetadataSource;
+import dev.weir.broker.foundation.net.NodeChannels;
+import dev.weir.broker.foundation.net.PeerChannels;
+import dev.weir.broker.foundation.net.PeerClient;
+import dev.weir.broker.foundation.security.AccessControl;
+import dev.weir.broker.foundation.security.Authorizer;
 import io.grpc.netty.NettyChannelBuilder;
 import io.netty.bootstrap.Bootstrap;
-
-import org.junit.jupiter.api.Test;
-
 import java.net.Socket;
 import java.nio.channels.SocketChannel;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
 
 /// Enforces the dependency rules of the broker's packages with ArchUnit.
 class BrokerArchitectureTest {
@@ -57,10 +52,10 @@ class BrokerArchitectureTest {
 
     /// The codecs of the services, and the transports between nodes.
     private static final String[] WIRE_PACKAGES = {
-        "dev.weir.broker.*.wire",
-        "dev.weir.broker.net",
-        "dev.weir.broker.controller",
-        "dev.weir.broker.replication"
+        "dev.weir.broker..wire",
+        "dev.weir.broker.foundation.net",
+        "dev.weir.broker.cluster.controller",
+        "dev.weir.broker.cluster.replication"
     };
 
     @Test
@@ -159,8 +154,8 @@ class BrokerArchitectureTest {
                                 SocketChannel.class)
                         .or(
                                 resideInAnyPackage(
-                                        "dev.weir.broker.controller..",
-                                        "dev.weir.broker.replication..")),
+                                        "dev.weir.broker.cluster.controller..",
+                                        "dev.weir.broker.cluster.replication..")),
                 "only services communicate with other nodes");
     }
 

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker;
 
-import dev.weir.broker.metadata.MetadataSource;
-import dev.weir.broker.metadata.QuorumRoleAdmin;
+import dev.weir.broker.foundation.metadata.MetadataSource;
+import dev.weir.broker.foundation.metadata.QuorumRoleAdmin;
 import dev.weir.metadata.controller.ControllerGateway;
 import dev.weir.metadata.history.ImageLookupResult;
 import dev.weir.metadata.image.ClusterImage;
@@ -10,7 +10,6 @@ import dev.weir.metadata.quorum.QuorumStatus;
 import dev.weir.metadata.watch.ImageListener;
 import dev.weir.metadata.watch.ImageSubscription;
 import dev.weir.metadata.watch.ImageWatch;
-
 import java.util.List;
 import java.util.OptionalInt;
 import java.util.OptionalLong;

@@ -4,23 +4,21 @@ package dev.weir.broker;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.broker.MemoryLimits.Share;
-import dev.weir.broker.admission.ConnectionAdmission;
-import dev.weir.broker.group.GroupCoordinator;
-import dev.weir.broker.limits.MemoryBudget;
-import dev.weir.broker.limits.MemoryBudget.Admission;
-import dev.weir.broker.limits.ResourceUsageRegistry;
-import dev.weir.broker.limits.TopicMemory;
+import dev.weir.broker.foundation.limits.MemoryBudget;
+import dev.weir.broker.foundation.limits.MemoryBudget.Admission;
+import dev.weir.broker.foundation.limits.ResourceUsageRegistry;
+import dev.weir.broker.foundation.limits.TopicMemory;
+import dev.weir.broker.foundation.limits.connection.ConnectionAdmission;
+import dev.weir.broker.service.group.GroupCoordinator;
 import dev.weir.common.ResourceOwner;
 import dev.weir.replica.core.ReplicationLane;
-
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
-
-import java.util.ArrayList;
-import java.util.List;
-import java.util.stream.Stream;
 
 /// Tests that the shares and budgets of [MemoryLimits] fit the heap and the direct memory.
 class MemoryLimitsTest {

@@ -4,7 +4,7 @@ package dev.weir.broker;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.address.VoterConfig;
-import dev.weir.broker.config.BrokerConfig;
+import dev.weir.broker.foundation.config.BrokerConfig;
 import dev.weir.log.error.LogException;
 import dev.weir.metadata.QuorumException;
 import java.io.IOException;

@@ -31,10 +31,11 @@ class PackageDependenciesTest {
     private static final List<String> GRPC_PACKAGES =
             List.of("io.grpc", "dev.weir.api.v1", "com.google.rpc");
 
-    /// Maps each package directly below `dev.weir.broker`, including its subpackages, to the
-    /// packages that it may depend on. The root package wires them together and may depend on all
-    /// of them.
-    private static final Map<String, Set<String>> ALLOWED_DEPENDENCIES =
+    /// The layers of `broker-services`, from the lowest to the highest.
+private static final List<String> LAYERS = List.of("foundation", "cluster", "service", "operations");
+
+/// Maps each package, by the last part of its name, to the packages that it may depend on. A subpackage without a row belongs to its parent. The root package wires all of them together.
+private static final Map<String, Set<String>> ALLOWED_DEPENDENCIES =
             rows(
                     // Base packages.
                     "config:",
@@ -45,7 +46,7 @@ class PackageDependenciesTest {
                     "error: config",
                     "security: config error metadata metrics",
                     "tls: config error metrics problem security",
-                    "admission: limits metrics security tls",
+                    "connection: limits metrics security tls",
                     "limits: error metrics security",
                     "metadata:",
                     // Inter-node communication, which uses gRPC regardless of the client's
@@ -53,7 +54,7 @@ class PackageDependenciesTest {
                     "net: error security GRPC",
                     "formation: config",
                     "controller: formation metadata net GRPC",
-                    "peer: config metrics net problem security tls",
+                    "peertls: config metrics net problem security tls",
                     "lifecycle:",
                     "dns: metadata",
                     "replication: limits metrics net GRPC",
@@ -67,9 +68,9 @@ class PackageDependenciesTest {
                     "group: coordinator error limits metadata net routing security GRPC",
                     "transaction: coordinator error limits metadata metrics net problem routing"
                             + " security GRPC",
-                    "transact: error group limits metrics produce routing security transaction"
+                    "session: error group limits metrics produce routing security transaction"
                             + " GRPC",
-                    "consume: error fetch group limits metrics net security transact GRPC",
+                    "consume: error fetch group limits metrics net security session GRPC",
                     "catalog: admin coordinator error group limits metadata net security GRPC",
                     "gateway: coordinator error group limits metrics net routing security"
                             + " transaction",
@@ -82,12 +83,12 @@ class PackageDependenciesTest {
                     "health: admin explain group metadata problem security status",
                     "reassignment: admin error explain metadata net security status GRPC",
                     // Protocol adapters.
-                    "grpc: admission admin audit catalog config consume coordinator error explain"
+                    "grpc: connection admin audit catalog config consume coordinator error explain"
                             + " fetch group health limits metadata metrics net problem produce"
-                            + " reassignment routing security status tls transact transaction GRPC",
-                    "console: admission catalog error fetch limits metadata metrics net resend"
+                            + " reassignment routing security status tls session transaction GRPC",
+                    "console: connection catalog error fetch limits metadata metrics net resend"
                             + " security tls GRPC",
-                    "kafka: admission admin catalog config coordinator error explain fetch gateway"
+                    "kafka: connection admin catalog config coordinator error explain fetch gateway"
                         + " group limits metadata metrics net produce reassignment routing security"
                         + " transaction");
 
@@ -102,7 +103,7 @@ class PackageDependenciesTest {
     void packagesHaveOnlyAllowedDependencies() {
         var violations = new HashMap<String, Set<String>>();
         for (var each : BrokerArchitectureTest.CLASSES) {
-            var packageName = topLevelPackageOf(each);
+            var packageName = rowOf(each);
             if (packageName.isEmpty()) {
                 continue;
             }
@@ -123,7 +124,13 @@ class PackageDependenciesTest {
     }
 
     @Test
-    void allowedDependenciesHaveNoCycle() {
+void layersDependOnlyOnLowerLayers() {
+var dependencies = BrokerArchitectureTest.CLASSES.stream().filter(each -> layerOf(each) >= 0).flatMap(each -> each.getDirectDependenciesFromSelf().stream());
+
+assertThat(dependencies).isNotEmpty().filteredOn(each -> layerOf(each.getTargetClass()) > layerOf(each.getOriginClass())).isEmpty();
+}
+
+@Test void allowedDependenciesHaveNoCycle() {
         var remaining = new HashMap<>(ALLOWED_DEPENDENCIES);
         for (var size = -1; size != remaining.size(); ) {
             size = remaining.size();
@@ -143,15 +150,22 @@ class PackageDependenciesTest {
         var name = targetClass.getPackageName();
         return GRPC_PACKAGES.stream().anyMatch(name::startsWith)
                 ? GRPC
-                : topLevelPackageOf(targetClass);
+                : rowOf(targetClass);
     }
 
-    /// Returns the name of the package directly below `dev.weir.broker` that contains the class, or
-    /// an empty string if there is none.
-    private static String topLevelPackageOf(JavaClass each) {
-        var name = each.getPackageName();
-        return name.startsWith(NODE + ".")
-                ? name.substring(NODE.length() + 1).replaceFirst("\\..*", "")
-                : "";
-    }
+/// Returns the name of the class's row, or an empty string if it needs none.
+private static String rowOf(JavaClass each) {
+var path = pathOf(each);
+if (layerOf(each) < 0) { return path.getFirst(); }
+if (each.getSimpleName().equals("package-info")) { return ""; }
+return path.reversed().stream().filter(ALLOWED_DEPENDENCIES::containsKey).findFirst().orElse(each.getPackageName());
+}
+
+/// Returns the class's index in [#LAYERS], or -1 if it is in no layer.
+private static int layerOf(JavaClass each) { return LAYERS.indexOf(pathOf(each).getFirst()); }
+
+private static List<String> pathOf(JavaClass each) {
+var name = each.getPackageName();
+return name.startsWith(NODE + ".") ? List.of(name.substring(NODE.length() + 1).split("\\.")) : List.of("");
+}
 }

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.address.HostPort;
 import dev.weir.address.VoterConfig;
-import dev.weir.broker.problem.core.HealthCode;
+import dev.weir.broker.foundation.problem.core.HealthCode;
 import dev.weir.common.Endpoint;
 import dev.weir.metadata.quorum.QuorumStatus.VoterStatus;
 import java.util.List;

@@ -1,12 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker;
 
-import dev.weir.broker.security.CertificateIdentity;
-import dev.weir.broker.security.Principal;
-
+import dev.weir.broker.foundation.security.CertificateIdentity;
+import dev.weir.broker.foundation.security.Principal;
 import io.netty.pkitesting.CertificateBuilder;
 import io.netty.pkitesting.X509Bundle;
-
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -11,7 +11,6 @@ import com.nimbusds.jose.jwk.JWKSet;
 import com.nimbusds.jose.jwk.gen.ECKeyGenerator;
 import com.nimbusds.jwt.JWTClaimsSet;
 import com.nimbusds.jwt.SignedJWT;
-
 import dev.weir.api.v1.AclOperation;
 import dev.weir.api.v1.AclPatternType;
 import dev.weir.api.v1.AclPermission;
@@ -26,16 +25,14 @@ import dev.weir.api.v1.QuotaAlteration;
 import dev.weir.api.v1.QuotaEntity;
 import dev.weir.api.v1.SecurityServiceGrpc;
 import dev.weir.api.v1.SetPasswordRequest;
-import dev.weir.broker.security.Authorizer;
-import dev.weir.broker.security.Principal;
-import dev.weir.broker.security.RequestContext;
+import dev.weir.broker.foundation.security.Authorizer;
+import dev.weir.broker.foundation.security.Principal;
+import dev.weir.broker.foundation.security.RequestContext;
 import dev.weir.testkit.FreePorts;
-
 import io.grpc.ManagedChannel;
 import io.netty.handler.ssl.JdkSslContext;
 import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslProvider;
-
 import java.io.IOException;
 import java.net.Socket;
 import java.nio.file.Files;

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker;
 
-import dev.weir.broker.config.BrokerConfig;
-import dev.weir.broker.security.Authenticator;
-import dev.weir.broker.security.Authorizer;
+import dev.weir.broker.foundation.config.BrokerConfig;
+import dev.weir.broker.foundation.security.Authenticator;
+import dev.weir.broker.foundation.security.Authorizer;
 import dev.weir.log.checkpoint.BootId;
 import dev.weir.log.disk.Disk;
 import dev.weir.metadata.HaltCallback;

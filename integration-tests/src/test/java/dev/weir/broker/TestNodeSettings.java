@@ -1,12 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker;
 
-import dev.weir.broker.config.BrokerConfig;
+import dev.weir.broker.foundation.config.BrokerConfig;
 import dev.weir.log.checkpoint.LogDirectoryIdentity;
 import dev.weir.metadata.quorum.MetadataQuorum;
 import dev.weir.replica.storage.DataDirectory;
 import dev.weir.testkit.FreePorts;
-
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.List;

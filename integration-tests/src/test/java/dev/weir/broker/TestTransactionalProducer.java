@@ -2,28 +2,23 @@
 package dev.weir.broker;
 
 import static dev.weir.testkit.Await.await;
-
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import com.google.protobuf.ByteString;
-
 import dev.weir.api.v1.AppendRequest;
 import dev.weir.api.v1.ProduceServiceGrpc;
-import dev.weir.broker.error.ApiException;
-import dev.weir.broker.error.ErrorReason;
-import dev.weir.broker.net.PeerClient;
-import dev.weir.broker.security.Principal;
-import dev.weir.broker.security.RequestContext;
-import dev.weir.broker.transaction.TransactionService;
+import dev.weir.broker.foundation.error.ApiException;
+import dev.weir.broker.foundation.error.ErrorReason;
+import dev.weir.broker.foundation.net.PeerClient;
+import dev.weir.broker.foundation.security.Principal;
+import dev.weir.broker.foundation.security.RequestContext;
+import dev.weir.broker.service.transaction.TransactionService;
 import dev.weir.record.Compression;
 import dev.weir.record.RecordBatchBuilder;
 import dev.weir.replica.core.ProducerIdentity;
-
 import io.grpc.Channel;
 import io.grpc.StatusRuntimeException;
-
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;

@@ -7,9 +7,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.weir.api.v1.GetServerInfoRequest;
 import dev.weir.api.v1.MetadataServiceGrpc;
-import dev.weir.broker.controller.ObserverMetadataReplica;
-import dev.weir.broker.error.ErrorReason;
-import dev.weir.broker.net.StatusCodes;
+import dev.weir.broker.cluster.controller.ObserverMetadataReplica;
+import dev.weir.broker.foundation.error.ErrorReason;
+import dev.weir.broker.foundation.net.StatusCodes;
 import dev.weir.client.Acks;
 import dev.weir.client.AdminResults;
 import dev.weir.client.ConnectionConfig;

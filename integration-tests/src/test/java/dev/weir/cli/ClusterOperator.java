@@ -4,7 +4,7 @@ package dev.weir.cli;
 import dev.weir.address.HostPort;
 import dev.weir.broker.TestCluster;
 import dev.weir.broker.TestNodeSettings;
-import dev.weir.broker.config.Listener;
+import dev.weir.broker.foundation.config.Listener;
 import dev.weir.client.ConnectionConfig;
 import dev.weir.testkit.FreePorts;
 import java.io.IOException;

@@ -8,11 +8,17 @@ import dev.weir.broker.KafkaTlsSettings;
 import dev.weir.broker.TestCertificates;
 import dev.weir.broker.TestCluster;
 import dev.weir.broker.TestNode;
-import dev.weir.broker.security.TestAcls;
+import dev.weir.broker.foundation.security.TestAcls;
 import dev.weir.client.ConnectionConfig;
 import dev.weir.client.WeirClient;
 import dev.weir.testkit.Await;
-
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.clients.producer.KafkaProducer;
@@ -28,14 +34,6 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
-
-import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
-import java.time.Duration;
-import java.util.HashMap;
-import java.util.List;
-import java.util.Map;
 
 /// Tests the permissions that are narrower than `ALTER` on the cluster, and the protection of
 /// internal topics, against a node with `tls.dir`. Each test uses its own users.

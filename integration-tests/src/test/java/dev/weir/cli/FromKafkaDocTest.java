@@ -4,7 +4,7 @@ package dev.weir.cli;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.weir.broker.config.BrokerConfigKey;
+import dev.weir.broker.foundation.config.BrokerConfigKey;
 import dev.weir.client.ConnectionConfig;
 import dev.weir.client.ConsumerConfig;
 import dev.weir.client.ProducerConfig;

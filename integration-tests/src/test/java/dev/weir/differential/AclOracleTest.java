@@ -3,7 +3,7 @@ package dev.weir.differential;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.weir.broker.security.core.AclEvaluator;
+import dev.weir.broker.foundation.security.core.AclEvaluator;
 import dev.weir.common.security.Acl;
 import dev.weir.common.security.AclOperation;
 import dev.weir.common.security.AclPatternType;

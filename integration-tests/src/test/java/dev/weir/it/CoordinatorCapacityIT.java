@@ -6,11 +6,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
 
 import dev.weir.api.v1.PartitionDescription;
-import dev.weir.broker.coordinator.CoordinatorTopic;
-import dev.weir.broker.group.GroupCoordinator;
 import dev.weir.broker.kafka.RawKafkaClient;
 import dev.weir.broker.kafka.protocol.KafkaApi;
-import dev.weir.broker.transaction.TransactionCoordinator;
+import dev.weir.broker.service.coordinator.CoordinatorTopic;
+import dev.weir.broker.service.group.GroupCoordinator;
+import dev.weir.broker.service.transaction.TransactionCoordinator;
 import dev.weir.client.AdminResults;
 import dev.weir.client.ReaderConfig;
 import dev.weir.client.StartPosition;

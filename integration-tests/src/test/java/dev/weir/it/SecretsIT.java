@@ -15,7 +15,7 @@ import com.nimbusds.jose.jwk.gen.ECKeyGenerator;
 import com.nimbusds.jwt.JWTClaimsSet;
 import com.nimbusds.jwt.SignedJWT;
 import dev.weir.address.HostPort;
-import dev.weir.broker.config.Listener;
+import dev.weir.broker.foundation.config.Listener;
 import dev.weir.cli.cert.NodeHost;
 import dev.weir.client.tls.ReloadingTls;
 import dev.weir.client.tls.TlsMaterial;

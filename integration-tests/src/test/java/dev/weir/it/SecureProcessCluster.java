@@ -6,14 +6,11 @@ import static dev.weir.it.ClusterAwait.awaitCluster;
 import dev.weir.api.v1.ResourceUsage;
 import dev.weir.broker.KafkaTlsSettings;
 import dev.weir.broker.TestCertificates;
-import dev.weir.broker.security.TestAcls;
+import dev.weir.broker.foundation.security.TestAcls;
 import dev.weir.client.ConnectionConfig;
 import dev.weir.client.Credentials;
 import dev.weir.client.NewTopic;
 import dev.weir.client.WeirClient;
-
-import org.apache.kafka.clients.admin.Admin;
-
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Collection;
@@ -23,6 +20,7 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.stream.Stream;
+import org.apache.kafka.clients.admin.Admin;
 
 /// Runs three `weir server` processes with TLS, authentication, ACLs and a heap of 256 MB, and
 /// creates the credentials of their users.

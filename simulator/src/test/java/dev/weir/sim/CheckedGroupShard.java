@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.sim;
 
-import dev.weir.broker.group.core.GroupEvent;
-import dev.weir.broker.group.core.GroupStateRecord;
-
+import dev.weir.broker.service.group.core.GroupEvent;
+import dev.weir.broker.service.group.core.GroupStateRecord;
 import java.util.List;
 
 /// Wraps the group coordinator's state machine in a [GroupSimulation]. It checks that its state

@@ -1,18 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.sim;
 
-import dev.weir.broker.coordinator.CoordinatorListener;
-import dev.weir.broker.group.classic.core.ClassicResponse;
-import dev.weir.broker.group.core.CommittedOffset;
-import dev.weir.broker.group.core.GroupCoordinatorSettings;
-import dev.weir.broker.group.core.GroupEffect;
-import dev.weir.broker.group.core.GroupEvent;
-import dev.weir.broker.group.core.GroupSnapshot;
-import dev.weir.broker.group.core.GroupStateRecord;
+import dev.weir.broker.service.coordinator.CoordinatorListener;
+import dev.weir.broker.service.group.classic.core.ClassicResponse;
+import dev.weir.broker.service.group.core.CommittedOffset;
+import dev.weir.broker.service.group.core.GroupCoordinatorSettings;
+import dev.weir.broker.service.group.core.GroupEffect;
+import dev.weir.broker.service.group.core.GroupEvent;
+import dev.weir.broker.service.group.core.GroupSnapshot;
+import dev.weir.broker.service.group.core.GroupStateRecord;
 import dev.weir.common.TopicIdPartition;
-
-import org.jspecify.annotations.Nullable;
-
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -21,6 +18,7 @@ import java.util.TreeSet;
 import java.util.UUID;
 import java.util.function.Consumer;
 import java.util.function.LongFunction;
+import org.jspecify.annotations.Nullable;
 
 /// Simulates a consumer group that uses Kafka's classic rebalance protocol, for one seed. The real
 /// coordinator repeatedly fails over and reloads its log, while simulated members compute the

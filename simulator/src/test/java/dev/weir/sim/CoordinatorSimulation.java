@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.sim;
 
-import dev.weir.broker.group.core.GroupStateRecord;
-
+import dev.weir.broker.service.group.core.GroupStateRecord;
 import java.util.ArrayList;
 import java.util.List;
 

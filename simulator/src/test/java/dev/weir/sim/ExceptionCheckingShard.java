@@ -1,11 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.sim;
 
-import dev.weir.broker.coordinator.core.CoordinatorShard;
-import dev.weir.broker.coordinator.core.CoordinatorTimestamp;
-import dev.weir.broker.coordinator.core.DiskReserveShare;
+import dev.weir.broker.service.coordinator.core.CoordinatorShard;
+import dev.weir.broker.service.coordinator.core.CoordinatorTimestamp;
+import dev.weir.broker.service.coordinator.core.DiskReserveShare;
 import dev.weir.metadata.image.ClusterImage;
-
 import java.util.List;
 
 /// Wraps a coordinator's state machine (a shard), and fails the simulation if it throws an

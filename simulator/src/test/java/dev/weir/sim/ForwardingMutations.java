@@ -77,7 +77,7 @@ final class ForwardingMutations {
                             "a local replica that has not yet become leader receives the second"
                                     + " batch",
                             "N U",
-                            "broker-services/src/main/java/dev/weir/broker/produce/ProduceSession.java",
+                            "broker-services/src/main/java/dev/weir/broker/service/produce/ProduceSession.java",
                             "replica != null && replica.isLeaderInEpoch(epoch)",
                             "replica != null"));
 
@@ -88,7 +88,7 @@ final class ForwardingMutations {
                     new Mutation(
                             "a response to an earlier attempt is accepted",
                             "Z A3 N BROKEN",
-                            "broker-services/src/main/java/dev/weir/broker/produce/ProduceForwarder.java",
+                            "broker-services/src/main/java/dev/weir/broker/service/produce/ProduceForwarder.java",
                             "each.remove();",
                             ""),
                     inForwarding(

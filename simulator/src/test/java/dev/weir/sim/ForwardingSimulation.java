@@ -1,27 +1,25 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.sim;
 
-import dev.weir.broker.limits.ApiLimits;
-import dev.weir.broker.limits.QuotaEnforcer;
-import dev.weir.broker.limits.RequestResources;
-import dev.weir.broker.metrics.RequestMeters;
-import dev.weir.broker.produce.ProduceService;
-import dev.weir.broker.routing.LeaderRouter;
-import dev.weir.broker.routing.RequestPartitionResolver;
-import dev.weir.broker.security.AccessControl;
-import dev.weir.broker.security.Authorizer;
+import dev.weir.broker.cluster.routing.LeaderRouter;
+import dev.weir.broker.cluster.routing.RequestPartitionResolver;
+import dev.weir.broker.foundation.limits.ApiLimits;
+import dev.weir.broker.foundation.limits.QuotaEnforcer;
+import dev.weir.broker.foundation.limits.RequestResources;
+import dev.weir.broker.foundation.metrics.RequestMeters;
+import dev.weir.broker.foundation.security.AccessControl;
+import dev.weir.broker.foundation.security.Authorizer;
+import dev.weir.broker.service.produce.ProduceService;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.TopicImage;
 import dev.weir.metadata.record.MetadataRecord;
 import dev.weir.metadata.record.PartitionCreated;
 import dev.weir.metadata.record.TopicCreated;
 import dev.weir.time.Clock;
-
-import org.jspecify.annotations.Nullable;
-
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
+import org.jspecify.annotations.Nullable;
 
 /// Simulates producers that send all their batches to one node, which forwards them while partition
 /// leaders change. The real [ProduceService] and [LeaderRouter] run over models of the partitions

@@ -1,12 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.sim;
 
-import dev.weir.broker.coordinator.CoordinatorListener;
-import dev.weir.broker.group.core.CommittedOffset;
-import dev.weir.broker.group.core.GroupEffect;
-import dev.weir.broker.group.core.GroupEvent;
+import dev.weir.broker.service.coordinator.CoordinatorListener;
+import dev.weir.broker.service.group.core.CommittedOffset;
+import dev.weir.broker.service.group.core.GroupEffect;
+import dev.weir.broker.service.group.core.GroupEvent;
 import dev.weir.common.TopicIdPartition;
-
 import java.util.List;
 import java.util.TreeMap;
 import java.util.TreeSet;

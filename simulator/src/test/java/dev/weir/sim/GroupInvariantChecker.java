@@ -1,12 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.sim;
 
-import dev.weir.broker.group.core.CommittedOffset;
-import dev.weir.broker.group.core.GroupSnapshot;
-import dev.weir.broker.group.core.GroupStateRecord;
-import dev.weir.broker.group.core.MemberState;
+import dev.weir.broker.service.group.core.CommittedOffset;
+import dev.weir.broker.service.group.core.GroupSnapshot;
+import dev.weir.broker.service.group.core.GroupStateRecord;
+import dev.weir.broker.service.group.core.MemberState;
 import dev.weir.common.TopicIdPartition;
-
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;

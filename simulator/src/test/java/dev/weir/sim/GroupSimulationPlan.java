@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.sim;
 
-import dev.weir.broker.group.core.GroupCoordinatorSettings;
+import dev.weir.broker.service.group.core.GroupCoordinatorSettings;
 
 /// The parameters of one [GroupSimulation] run, drawn from its seed. A weight is a fault's
 /// frequency relative to the other faults; 0 disables it.

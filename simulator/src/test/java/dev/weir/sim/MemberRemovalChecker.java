@@ -1,12 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.sim;
 
-import dev.weir.broker.group.core.GroupCoordinatorSettings;
-import dev.weir.broker.group.core.GroupEvent;
-import dev.weir.broker.group.core.GroupSnapshot;
-import dev.weir.broker.group.core.GroupStateRecord;
-import dev.weir.broker.group.core.MemberState;
-
+import dev.weir.broker.service.group.core.GroupCoordinatorSettings;
+import dev.weir.broker.service.group.core.GroupEvent;
+import dev.weir.broker.service.group.core.GroupSnapshot;
+import dev.weir.broker.service.group.core.GroupStateRecord;
+import dev.weir.broker.service.group.core.MemberState;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

@@ -1,18 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.sim;
 
-import dev.weir.broker.health.core.ClusterFacts;
-import dev.weir.broker.health.core.ClusterFinding;
-import dev.weir.broker.health.core.ClusterHealth;
-import dev.weir.broker.health.core.HealthEvaluator;
-import dev.weir.broker.security.core.Visibility;
-import dev.weir.broker.status.core.ClusterStatus;
-import dev.weir.broker.status.core.NodeDiagnostics;
-import dev.weir.broker.status.core.NodeReport;
+import dev.weir.broker.foundation.security.core.Visibility;
+import dev.weir.broker.operations.diagnostics.health.core.ClusterFacts;
+import dev.weir.broker.operations.diagnostics.health.core.ClusterFinding;
+import dev.weir.broker.operations.diagnostics.health.core.ClusterHealth;
+import dev.weir.broker.operations.diagnostics.health.core.HealthEvaluator;
+import dev.weir.broker.operations.diagnostics.status.core.ClusterStatus;
+import dev.weir.broker.operations.diagnostics.status.core.NodeDiagnostics;
+import dev.weir.broker.operations.diagnostics.status.core.NodeReport;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.config.ConfigResolver;
 import dev.weir.metadata.record.PartitionState;
-
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collection;

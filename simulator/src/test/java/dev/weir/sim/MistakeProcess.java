@@ -1,16 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.sim;
 
-import dev.weir.broker.admin.RetentionWarningMonitor;
-import dev.weir.broker.config.BrokerConfig;
-import dev.weir.broker.lifecycle.core.BrokerLifecycle;
-import dev.weir.broker.lifecycle.core.LifecycleEffect;
-import dev.weir.broker.lifecycle.core.LifecycleEvent;
-import dev.weir.broker.lifecycle.core.LifecycleSettings;
-import dev.weir.broker.metadata.DirectoryOriginCheck;
-import dev.weir.broker.metadata.ReplicaAssignmentApplier;
-import dev.weir.broker.problem.NodeProblemRegistry;
-import dev.weir.broker.problem.core.NodeProblem;
+import dev.weir.broker.cluster.lifecycle.core.BrokerLifecycle;
+import dev.weir.broker.cluster.lifecycle.core.LifecycleEffect;
+import dev.weir.broker.cluster.lifecycle.core.LifecycleEvent;
+import dev.weir.broker.cluster.lifecycle.core.LifecycleSettings;
+import dev.weir.broker.foundation.config.BrokerConfig;
+import dev.weir.broker.foundation.metadata.DirectoryOriginCheck;
+import dev.weir.broker.foundation.metadata.ReplicaAssignmentApplier;
+import dev.weir.broker.foundation.problem.NodeProblemRegistry;
+import dev.weir.broker.foundation.problem.core.NodeProblem;
+import dev.weir.broker.service.admin.RetentionWarningMonitor;
 import dev.weir.common.Endpoint;
 import dev.weir.common.FeatureLevels;
 import dev.weir.common.TimelinePosition;

@@ -22,18 +22,18 @@ record Mutation(
 
     private static final String CORE = "replica-engine/src/main/java/dev/weir/replica/core/";
 
-    private static final String GROUP = "broker-services/src/main/java/dev/weir/broker/group/core/";
+    private static final String GROUP = "broker-services/src/main/java/dev/weir/broker/service/group/core/";
 
     private static final String COORDINATOR =
-            "broker-services/src/main/java/dev/weir/broker/coordinator/";
+            "broker-services/src/main/java/dev/weir/broker/service/coordinator/";
     private static final String CLASSIC =
-            "broker-services/src/main/java/dev/weir/broker/group/classic/core/";
+            "broker-services/src/main/java/dev/weir/broker/service/group/classic/core/";
 
     private static final String FORWARDING =
-            "broker-services/src/main/java/dev/weir/broker/produce/core/";
+            "broker-services/src/main/java/dev/weir/broker/service/produce/core/";
 
     private static final String TRANSACTION =
-            "broker-services/src/main/java/dev/weir/broker/transaction/core/";
+            "broker-services/src/main/java/dev/weir/broker/service/transaction/core/";
     private static final String LOG = "log-engine/src/main/java/dev/weir/log/";
     private static final String CLIENT = "client/src/main/java/dev/weir/client/internal/core/";
 

@@ -81,7 +81,7 @@ final class NodeIdentityMutations {
                     new Mutation(
                             "a rejected duplicate is restarted until the original is down",
                             "U",
-                            "broker-services/src/main/java/dev/weir/broker/lifecycle/core/BrokerLifecycle.java",
+                            "broker-services/src/main/java/dev/weir/broker/cluster/lifecycle/core/BrokerLifecycle.java",
                             "new LifecycleEffect.RejectedAsDuplicate(",
                             "new Terminate("));
 

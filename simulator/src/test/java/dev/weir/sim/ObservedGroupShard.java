@@ -1,18 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.sim;
 
-import dev.weir.broker.coordinator.core.CoordinatorShard;
-import dev.weir.broker.coordinator.core.CoordinatorTimestamp;
-import dev.weir.broker.coordinator.core.DiskReserveShare;
-import dev.weir.broker.group.core.GroupCoordinatorSettings;
-import dev.weir.broker.group.core.GroupCoordinatorShard;
-import dev.weir.broker.group.core.GroupCoordinatorShard.Input;
-import dev.weir.broker.group.core.GroupEffect;
-import dev.weir.broker.group.core.GroupEvent;
-import dev.weir.broker.group.core.GroupSnapshot;
-import dev.weir.broker.group.core.GroupStateRecord;
+import dev.weir.broker.service.coordinator.core.CoordinatorShard;
+import dev.weir.broker.service.coordinator.core.CoordinatorTimestamp;
+import dev.weir.broker.service.coordinator.core.DiskReserveShare;
+import dev.weir.broker.service.group.core.GroupCoordinatorSettings;
+import dev.weir.broker.service.group.core.GroupCoordinatorShard;
+import dev.weir.broker.service.group.core.GroupCoordinatorShard.Input;
+import dev.weir.broker.service.group.core.GroupEffect;
+import dev.weir.broker.service.group.core.GroupEvent;
+import dev.weir.broker.service.group.core.GroupSnapshot;
+import dev.weir.broker.service.group.core.GroupStateRecord;
 import dev.weir.metadata.image.ClusterImage;
-
 import java.util.List;
 import java.util.function.Supplier;
 

@@ -16,7 +16,7 @@ final class ReassignmentMutations {
     private static final String STAGE = "ReassignmentStage";
     private static final String TRANSITIONS = "PartitionTransitions";
     private static final String APPLIER =
-            "broker-services/src/main/java/dev/weir/broker/metadata/ReplicaAssignmentApplier.java";
+            "broker-services/src/main/java/dev/weir/broker/foundation/metadata/ReplicaAssignmentApplier.java";
 
     /// The mutations that are detected within a few seeds.
     static final List<Mutation> QUICK =

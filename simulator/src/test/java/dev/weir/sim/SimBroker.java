@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.sim;
 
+import dev.weir.broker.cluster.lifecycle.core.BrokerLifecycle;
+import dev.weir.broker.cluster.lifecycle.core.LifecycleEffect;
+import dev.weir.broker.cluster.lifecycle.core.LifecycleEvent;
+import dev.weir.broker.cluster.lifecycle.core.LifecycleSettings;
+import dev.weir.broker.foundation.metadata.ProducerIdAllocator;
+import dev.weir.broker.foundation.metadata.ReplicaAssignmentApplier;
 import dev.weir.common.FeatureLevels;
-import dev.weir.broker.lifecycle.core.BrokerLifecycle;
-import dev.weir.broker.lifecycle.core.LifecycleEffect;
-import dev.weir.broker.lifecycle.core.LifecycleEvent;
-import dev.weir.broker.lifecycle.core.LifecycleSettings;
-import dev.weir.broker.metadata.ProducerIdAllocator;
-import dev.weir.broker.metadata.ReplicaAssignmentApplier;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.controller.core.ControllerCommand;
 import dev.weir.metadata.controller.core.ReplicaFault;
@@ -16,9 +16,6 @@ import dev.weir.replica.ReplicaControllerChannel;
 import dev.weir.replica.core.AlterIsrOutcome;
 import dev.weir.replica.core.ReplicaEffect;
 import dev.weir.replica.shell.LocalPartition;
-
-import org.jspecify.annotations.Nullable;
-
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -28,6 +25,7 @@ import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 
 /// One broker process on a [SimNode]. Connects the real broker lifecycle, metadata handling and
 /// partitions to the simulated environment.

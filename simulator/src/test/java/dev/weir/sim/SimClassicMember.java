@@ -1,17 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.sim;
 
-import dev.weir.broker.group.classic.core.ClassicGroupError;
-import dev.weir.broker.group.classic.core.ClassicMember;
-import dev.weir.broker.group.classic.core.ClassicProtocol;
-import dev.weir.broker.group.classic.core.ClassicRequest;
-import dev.weir.broker.group.classic.core.ClassicResponse;
-import dev.weir.broker.group.classic.core.OpaqueBytes;
-import dev.weir.broker.group.core.CommittedOffset;
-import dev.weir.broker.group.core.GroupEffect;
-import dev.weir.broker.group.core.GroupEvent;
+import dev.weir.broker.service.group.classic.core.ClassicGroupError;
+import dev.weir.broker.service.group.classic.core.ClassicMember;
+import dev.weir.broker.service.group.classic.core.ClassicProtocol;
+import dev.weir.broker.service.group.classic.core.ClassicRequest;
+import dev.weir.broker.service.group.classic.core.ClassicResponse;
+import dev.weir.broker.service.group.classic.core.OpaqueBytes;
+import dev.weir.broker.service.group.core.CommittedOffset;
+import dev.weir.broker.service.group.core.GroupEffect;
+import dev.weir.broker.service.group.core.GroupEvent;
 import dev.weir.common.TopicIdPartition;
-
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

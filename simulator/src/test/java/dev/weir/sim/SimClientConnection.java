@@ -1,20 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.sim;
 
-import dev.weir.broker.coordinator.CoordinatorListener;
-import dev.weir.broker.group.core.GroupEffect;
-import dev.weir.broker.group.core.GroupEvent;
-import dev.weir.broker.transaction.core.ProducerConnection;
-import dev.weir.broker.transaction.core.TransactionEffect;
-import dev.weir.broker.transaction.core.TransactionEvent;
-import dev.weir.broker.transaction.core.TransactionResult;
+import dev.weir.broker.service.coordinator.CoordinatorListener;
+import dev.weir.broker.service.group.core.GroupEffect;
+import dev.weir.broker.service.group.core.GroupEvent;
+import dev.weir.broker.service.transaction.core.ProducerConnection;
+import dev.weir.broker.service.transaction.core.TransactionEffect;
+import dev.weir.broker.service.transaction.core.TransactionEvent;
+import dev.weir.broker.service.transaction.core.TransactionResult;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.replica.ProduceParams;
 import dev.weir.replica.core.Acks;
 import dev.weir.replica.core.ProduceOutcome;
-
-import org.jspecify.annotations.Nullable;
-
 import java.nio.ByteBuffer;
 import java.util.Optional;
 import java.util.OptionalInt;
@@ -22,6 +19,7 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongFunction;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /// A client's connection to the presumed leader of a partition in a [TransactionSimulation]. After
 /// a failure or timeout, the client abandons it and connects again. A request on an abandoned

@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.sim;
 
-import dev.weir.broker.group.core.CommittedOffset;
+import dev.weir.broker.service.group.core.CommittedOffset;
 import dev.weir.common.TopicIdPartition;
-
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;

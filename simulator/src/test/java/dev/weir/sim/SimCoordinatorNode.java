@@ -1,25 +1,23 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.sim;
 
-import dev.weir.broker.coordinator.CoordinatorEnvironment;
-import dev.weir.broker.coordinator.CoordinatorListener;
-import dev.weir.broker.coordinator.CoordinatorRuntime;
-import dev.weir.broker.coordinator.CoordinatorTopic;
-import dev.weir.broker.coordinator.core.CoordinatorTimestamp;
-import dev.weir.broker.group.GroupCoordinator;
-import dev.weir.broker.group.core.GroupCoordinatorShard.Input;
-import dev.weir.broker.group.core.GroupEffect;
-import dev.weir.broker.group.core.GroupEvent;
-import dev.weir.broker.group.core.GroupStateRecord;
-import dev.weir.broker.group.wire.GroupStateRecordCodec;
+import dev.weir.broker.service.coordinator.CoordinatorEnvironment;
+import dev.weir.broker.service.coordinator.CoordinatorListener;
+import dev.weir.broker.service.coordinator.CoordinatorRuntime;
+import dev.weir.broker.service.coordinator.CoordinatorTopic;
+import dev.weir.broker.service.coordinator.core.CoordinatorTimestamp;
+import dev.weir.broker.service.group.GroupCoordinator;
+import dev.weir.broker.service.group.core.GroupCoordinatorShard.Input;
+import dev.weir.broker.service.group.core.GroupEffect;
+import dev.weir.broker.service.group.core.GroupEvent;
+import dev.weir.broker.service.group.core.GroupStateRecord;
+import dev.weir.broker.service.group.wire.GroupStateRecordCodec;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.replica.Partition;
-
-import org.jspecify.annotations.Nullable;
-
 import java.util.Objects;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /// A node in a [CoordinatorSimulation]. It is the environment of a real [CoordinatorRuntime], and
 /// receives metadata with a delay.

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.sim;
 
-import dev.weir.common.FeatureLevels;
-import dev.weir.broker.lifecycle.core.BrokerLifecycle;
-import dev.weir.broker.lifecycle.core.LifecycleEffect;
-import dev.weir.broker.lifecycle.core.LifecycleEvent;
-import dev.weir.broker.lifecycle.core.LifecycleSettings;
+import dev.weir.broker.cluster.lifecycle.core.BrokerLifecycle;
+import dev.weir.broker.cluster.lifecycle.core.LifecycleEffect;
+import dev.weir.broker.cluster.lifecycle.core.LifecycleEvent;
+import dev.weir.broker.cluster.lifecycle.core.LifecycleSettings;
 import dev.weir.common.Endpoint;
+import dev.weir.common.FeatureLevels;
 import dev.weir.metadata.controller.core.CommandOutcome;
 import dev.weir.metadata.controller.core.ControllerCommand.RegisterBroker;
 import java.util.List;

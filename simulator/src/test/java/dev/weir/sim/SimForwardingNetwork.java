@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.sim;
 
-import dev.weir.broker.error.PartitionErrors;
-import dev.weir.broker.produce.wire.UpstreamProduceStream;
-import dev.weir.broker.security.RequestContext;
+import dev.weir.broker.foundation.error.PartitionErrors;
+import dev.weir.broker.foundation.security.RequestContext;
+import dev.weir.broker.service.produce.wire.UpstreamProduceStream;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.record.RecordBatch;
 import dev.weir.replica.FetchListener;
@@ -21,7 +21,6 @@ import dev.weir.replica.core.ReplicaDiagnostics;
 import dev.weir.replica.storage.PartitionRegistry;
 import dev.weir.replica.storage.ReplicaAssignmentChange;
 import dev.weir.time.Scheduler;
-
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collection;

@@ -1,18 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.sim;
 
-import dev.weir.broker.error.ApiError;
-import dev.weir.broker.error.ErrorReason;
-import dev.weir.broker.produce.ProduceBatchListener;
-import dev.weir.broker.produce.ProduceSession;
-import dev.weir.broker.security.Principal;
-import dev.weir.broker.security.RequestContext;
-import dev.weir.broker.security.ResolvedTopic;
+import dev.weir.broker.foundation.error.ApiError;
+import dev.weir.broker.foundation.error.ErrorReason;
+import dev.weir.broker.foundation.security.Principal;
+import dev.weir.broker.foundation.security.RequestContext;
+import dev.weir.broker.foundation.security.ResolvedTopic;
+import dev.weir.broker.service.produce.ProduceBatchListener;
+import dev.weir.broker.service.produce.ProduceSession;
 import dev.weir.record.Compression;
 import dev.weir.record.RecordBatchBuilder;
 import dev.weir.replica.core.Acks;
 import dev.weir.replica.core.ProduceReceipt;
-
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.EnumSet;

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.sim;
 
-import dev.weir.broker.group.core.CommittedOffset;
-import dev.weir.broker.group.core.GroupEffect;
-import dev.weir.broker.group.core.GroupError;
-import dev.weir.broker.group.core.GroupEvent;
+import dev.weir.broker.service.group.core.CommittedOffset;
+import dev.weir.broker.service.group.core.GroupEffect;
+import dev.weir.broker.service.group.core.GroupError;
+import dev.weir.broker.service.group.core.GroupEvent;
 import dev.weir.client.internal.core.CommitOutcome;
 import dev.weir.client.internal.core.GroupMemberCore;
 import dev.weir.client.internal.core.GroupMemberEffect;

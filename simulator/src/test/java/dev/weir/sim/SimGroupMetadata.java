@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.sim;
 
-import static dev.weir.broker.group.GroupCoordinator.OFFSETS_TOPIC;
+import static dev.weir.broker.service.group.GroupCoordinator.OFFSETS_TOPIC;
 
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.record.MetadataRecord;
@@ -10,7 +10,6 @@ import dev.weir.metadata.record.PartitionCreated;
 import dev.weir.metadata.record.PartitionState;
 import dev.weir.metadata.record.TopicCreated;
 import dev.weir.metadata.record.TopicDeleted;
-
 import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalInt;

@@ -1,14 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.sim;
 
-import dev.weir.broker.coordinator.CoordinatorListener;
-import dev.weir.broker.group.core.GroupEffect;
-import dev.weir.broker.group.core.GroupError;
-import dev.weir.broker.group.core.GroupEvent;
-
-import org.jspecify.annotations.Nullable;
-
+import dev.weir.broker.service.coordinator.CoordinatorListener;
+import dev.weir.broker.service.group.core.GroupEffect;
+import dev.weir.broker.service.group.core.GroupError;
+import dev.weir.broker.service.group.core.GroupEvent;
 import java.util.function.LongFunction;
+import org.jspecify.annotations.Nullable;
 
 /// A simulated stream between a group member and its presumed coordinator. It delivers messages in
 /// order after a random delay, and loses those in flight when it breaks.

@@ -1,20 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.sim;
 
-import dev.weir.broker.group.core.CommittedOffset;
-import dev.weir.broker.group.core.GroupEffect;
-import dev.weir.broker.group.core.GroupError;
-import dev.weir.broker.group.core.GroupEvent;
+import dev.weir.broker.service.group.core.CommittedOffset;
+import dev.weir.broker.service.group.core.GroupEffect;
+import dev.weir.broker.service.group.core.GroupError;
+import dev.weir.broker.service.group.core.GroupEvent;
 import dev.weir.common.TopicIdPartition;
-
-import org.jspecify.annotations.Nullable;
-
 import java.util.ArrayDeque;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Queue;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 
 /// A simulated group member that uses the protocol of `group.proto` directly, as a plain gRPC
 /// client would. On each assignment it stops reading the revoked partitions, commits and

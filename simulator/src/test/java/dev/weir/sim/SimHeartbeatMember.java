@@ -1,17 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.sim;
 
-import dev.weir.broker.group.classic.core.ClassicRequest;
-import dev.weir.broker.group.core.CommittedOffset;
-import dev.weir.broker.group.core.GroupEffect;
-import dev.weir.broker.group.core.GroupError;
-import dev.weir.broker.group.core.GroupEvent;
-import dev.weir.broker.group.core.MemberClientInfo;
-import dev.weir.broker.group.core.SubscriptionUpdate;
+import dev.weir.broker.service.group.classic.core.ClassicRequest;
+import dev.weir.broker.service.group.core.CommittedOffset;
+import dev.weir.broker.service.group.core.GroupEffect;
+import dev.weir.broker.service.group.core.GroupError;
+import dev.weir.broker.service.group.core.GroupEvent;
+import dev.weir.broker.service.group.core.MemberClientInfo;
+import dev.weir.broker.service.group.core.SubscriptionUpdate;
 import dev.weir.common.TopicIdPartition;
-
-import org.jspecify.annotations.Nullable;
-
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.SortedMap;
@@ -19,6 +16,7 @@ import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.LongFunction;
+import org.jspecify.annotations.Nullable;
 
 /// A simulated consumer that uses the KIP-848 heartbeat protocol and reports only changes, as the
 /// Java client and librdkafka do.

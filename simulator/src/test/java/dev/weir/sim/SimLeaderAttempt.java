@@ -1,18 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.sim;
 
-import dev.weir.broker.error.ApiError;
-import dev.weir.broker.error.ApiException;
-import dev.weir.broker.error.ErrorReason;
-import dev.weir.broker.net.PeerUnavailableException;
-import dev.weir.broker.routing.LeaderRequest;
-import dev.weir.broker.routing.core.Leadership;
-import dev.weir.broker.security.RequestContext;
+import dev.weir.broker.cluster.routing.LeaderRequest;
+import dev.weir.broker.cluster.routing.core.Leadership;
+import dev.weir.broker.foundation.error.ApiError;
+import dev.weir.broker.foundation.error.ApiException;
+import dev.weir.broker.foundation.error.ErrorReason;
+import dev.weir.broker.foundation.net.PeerUnavailableException;
+import dev.weir.broker.foundation.security.RequestContext;
 import dev.weir.sim.SimRoutedRequest.Kind;
-
-import org.jspecify.annotations.Nullable;
-
 import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 
 /// Models one attempt in [LeaderSearchSimulation] from the routing node to a presumed leader and
 /// back. It continues after the router has abandoned it, like a request that is already on the

@@ -1,21 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.sim;
 
-import dev.weir.broker.error.ApiException;
-import dev.weir.broker.net.PeerUnavailableException;
-import dev.weir.broker.routing.LeaderErrors;
-import dev.weir.broker.routing.LeaderRequest;
-import dev.weir.broker.routing.core.LeaderRetryPolicy;
-import dev.weir.broker.routing.core.Leadership;
-import dev.weir.broker.security.RequestContext;
+import dev.weir.broker.cluster.routing.LeaderErrors;
+import dev.weir.broker.cluster.routing.LeaderRequest;
+import dev.weir.broker.cluster.routing.core.LeaderRetryPolicy;
+import dev.weir.broker.cluster.routing.core.Leadership;
+import dev.weir.broker.foundation.error.ApiException;
+import dev.weir.broker.foundation.net.PeerUnavailableException;
+import dev.weir.broker.foundation.security.RequestContext;
 import dev.weir.sim.SimRoutedRequest.Kind;
-
-import org.jspecify.annotations.Nullable;
-
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 
 /// A client in [LeaderSearchSimulation] that issues a series of requests, or of streams, and checks
 /// what the routing node's router does with each one.

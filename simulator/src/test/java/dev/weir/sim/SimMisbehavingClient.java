@@ -1,16 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.sim;
 
-import dev.weir.broker.group.core.CommittedOffset;
-import dev.weir.broker.group.core.GroupEffect;
-import dev.weir.broker.group.core.GroupEvent;
-import dev.weir.broker.transaction.core.TransactionEvent;
-import dev.weir.broker.transaction.core.TransactionResult;
+import dev.weir.broker.service.group.core.CommittedOffset;
+import dev.weir.broker.service.group.core.GroupEffect;
+import dev.weir.broker.service.group.core.GroupEvent;
+import dev.weir.broker.service.transaction.core.TransactionEvent;
+import dev.weir.broker.service.transaction.core.TransactionResult;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.replica.core.Acks;
 import dev.weir.replica.core.ProduceOutcome;
 import dev.weir.replica.core.ProducerIdentity;
-
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.sim;
 
-import dev.weir.broker.group.core.GroupStateRecord;
+import dev.weir.broker.service.group.core.GroupStateRecord;
 import dev.weir.record.Record;
 import dev.weir.record.RecordBatch;
 import dev.weir.record.RecordReader;
@@ -13,7 +13,6 @@ import dev.weir.replica.core.Durability;
 import dev.weir.replica.core.NotLeaderHint;
 import dev.weir.replica.core.ProduceOutcome;
 import dev.weir.replica.core.ProduceReceipt;
-
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.HashMap;

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.sim;
 
-import dev.weir.broker.group.core.GroupStateRecord;
-import dev.weir.broker.group.wire.GroupStateRecordCodec;
+import dev.weir.broker.service.group.core.GroupStateRecord;
+import dev.weir.broker.service.group.wire.GroupStateRecordCodec;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.log.segment.LogSlice;
 import dev.weir.record.Compression;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.sim;
 
-import dev.weir.broker.metadata.ProducerIdAllocator;
+import dev.weir.broker.foundation.metadata.ProducerIdAllocator;
 import dev.weir.client.TopicPartition;
 import dev.weir.client.internal.core.BatchFailure;
 import dev.weir.client.internal.core.PartitionAccumulator;

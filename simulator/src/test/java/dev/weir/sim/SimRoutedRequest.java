@@ -1,16 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.sim;
 
-import dev.weir.broker.error.ApiError;
-import dev.weir.broker.error.ApiException;
-import dev.weir.broker.error.PartitionErrors;
-import dev.weir.broker.routing.LeaderRequest;
-import dev.weir.broker.routing.LeaderRequest.Retry;
-import dev.weir.broker.routing.LeaderRouter;
-import dev.weir.broker.routing.Route;
-import dev.weir.broker.routing.model.RouteTarget;
-import dev.weir.broker.security.Principal;
-import dev.weir.broker.security.RequestContext;
+import dev.weir.broker.cluster.routing.LeaderRequest;
+import dev.weir.broker.cluster.routing.LeaderRequest.Retry;
+import dev.weir.broker.cluster.routing.LeaderRouter;
+import dev.weir.broker.cluster.routing.Route;
+import dev.weir.broker.cluster.routing.model.RouteTarget;
+import dev.weir.broker.foundation.error.ApiError;
+import dev.weir.broker.foundation.error.ApiException;
+import dev.weir.broker.foundation.error.PartitionErrors;
+import dev.weir.broker.foundation.security.Principal;
+import dev.weir.broker.foundation.security.RequestContext;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.mailbox.SerialExecutor;
 import java.util.OptionalInt;

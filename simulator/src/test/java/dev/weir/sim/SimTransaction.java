@@ -1,20 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.sim;
 
-import dev.weir.broker.group.classic.core.ClassicRequest;
+import dev.weir.broker.service.group.classic.core.ClassicRequest;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.record.Compression;
 import dev.weir.record.Record;
 import dev.weir.record.RecordBatchBuilder;
 import dev.weir.replica.core.ProducerIdentity;
-
-import org.jspecify.annotations.Nullable;
-
 import java.nio.ByteBuffer;
 import java.util.BitSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /// One transaction of a simulated application, with everything that has been observed about it. Its
 /// number is in each of its records and offsets, so that they can be recognized in any log.

@@ -1,29 +1,29 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.sim;
 
-import dev.weir.broker.coordinator.CoordinatorEnvironment;
-import dev.weir.broker.coordinator.CoordinatorListener;
-import dev.weir.broker.coordinator.CoordinatorRecordCodec;
-import dev.weir.broker.coordinator.CoordinatorRuntime;
-import dev.weir.broker.coordinator.CoordinatorTopic;
-import dev.weir.broker.coordinator.core.CoordinatorShard;
-import dev.weir.broker.coordinator.core.CoordinatorTimestamp;
-import dev.weir.broker.group.GroupCoordinator;
-import dev.weir.broker.group.core.GroupCoordinatorSettings;
-import dev.weir.broker.group.core.GroupCoordinatorShard;
-import dev.weir.broker.group.core.GroupEffect;
-import dev.weir.broker.group.core.GroupEvent;
-import dev.weir.broker.group.core.GroupMemoryBudget;
-import dev.weir.broker.group.core.GroupStateRecord;
-import dev.weir.broker.group.wire.GroupStateRecordCodec;
-import dev.weir.broker.transaction.TransactionCoordinator;
-import dev.weir.broker.transaction.core.TransactionEffect;
-import dev.weir.broker.transaction.core.TransactionEvent;
-import dev.weir.broker.transaction.core.TransactionRecord;
-import dev.weir.broker.transaction.core.TransactionSettings;
-import dev.weir.broker.transaction.core.TransactionShard;
-import dev.weir.broker.transaction.core.TransactionSnapshot;
-import dev.weir.broker.transaction.wire.TransactionRecordCodec;
+import dev.weir.broker.service.coordinator.CoordinatorEnvironment;
+import dev.weir.broker.service.coordinator.CoordinatorListener;
+import dev.weir.broker.service.coordinator.CoordinatorRecordCodec;
+import dev.weir.broker.service.coordinator.CoordinatorRuntime;
+import dev.weir.broker.service.coordinator.CoordinatorTopic;
+import dev.weir.broker.service.coordinator.core.CoordinatorShard;
+import dev.weir.broker.service.coordinator.core.CoordinatorTimestamp;
+import dev.weir.broker.service.group.GroupCoordinator;
+import dev.weir.broker.service.group.core.GroupCoordinatorSettings;
+import dev.weir.broker.service.group.core.GroupCoordinatorShard;
+import dev.weir.broker.service.group.core.GroupEffect;
+import dev.weir.broker.service.group.core.GroupEvent;
+import dev.weir.broker.service.group.core.GroupMemoryBudget;
+import dev.weir.broker.service.group.core.GroupStateRecord;
+import dev.weir.broker.service.group.wire.GroupStateRecordCodec;
+import dev.weir.broker.service.transaction.TransactionCoordinator;
+import dev.weir.broker.service.transaction.core.TransactionEffect;
+import dev.weir.broker.service.transaction.core.TransactionEvent;
+import dev.weir.broker.service.transaction.core.TransactionRecord;
+import dev.weir.broker.service.transaction.core.TransactionSettings;
+import dev.weir.broker.service.transaction.core.TransactionShard;
+import dev.weir.broker.service.transaction.core.TransactionSnapshot;
+import dev.weir.broker.service.transaction.wire.TransactionRecordCodec;
 import dev.weir.common.ResourceOwner;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.log.sim.CrashPolicy;
@@ -32,9 +32,6 @@ import dev.weir.metadata.image.ClusterImage;
 import dev.weir.replica.Partition;
 import dev.weir.replica.core.TransactionMessage;
 import dev.weir.replica.shell.LocalPartition;
-
-import org.jspecify.annotations.Nullable;
-
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
@@ -45,6 +42,7 @@ import java.util.OptionalInt;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /// A machine in a [TransactionSimulation], with its disk and its broker process. The process has
 /// real partitions and both coordinators, and receives metadata with a delay.

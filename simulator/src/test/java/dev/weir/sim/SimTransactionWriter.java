@@ -1,15 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.sim;
 
-import dev.weir.broker.group.classic.core.ClassicRequest;
-import dev.weir.broker.group.core.CommittedOffset;
-import dev.weir.broker.group.core.GroupEffect;
-import dev.weir.broker.group.core.GroupEvent;
+import dev.weir.broker.service.group.classic.core.ClassicRequest;
+import dev.weir.broker.service.group.core.CommittedOffset;
+import dev.weir.broker.service.group.core.GroupEffect;
+import dev.weir.broker.service.group.core.GroupEvent;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.replica.core.Acks;
 import dev.weir.replica.core.ProduceOutcome;
 import dev.weir.replica.core.TransactionRejection;
-
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

@@ -1,23 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.sim;
 
-import dev.weir.broker.coordinator.CoordinatorListener;
-import dev.weir.broker.group.classic.core.ClassicRequest;
-import dev.weir.broker.group.core.AssignmentStrategy;
-import dev.weir.broker.group.core.GroupEffect;
-import dev.weir.broker.group.core.GroupEvent;
-import dev.weir.broker.group.core.GroupSubscription;
-import dev.weir.broker.group.core.MemberClientInfo;
+import dev.weir.broker.service.coordinator.CoordinatorListener;
+import dev.weir.broker.service.group.classic.core.ClassicRequest;
+import dev.weir.broker.service.group.core.AssignmentStrategy;
+import dev.weir.broker.service.group.core.GroupEffect;
+import dev.weir.broker.service.group.core.GroupEvent;
+import dev.weir.broker.service.group.core.GroupSubscription;
+import dev.weir.broker.service.group.core.MemberClientInfo;
 import dev.weir.common.TopicIdPartition;
-
-import org.jspecify.annotations.Nullable;
-
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
 
 /// The group membership of a [SimTransactionalApplication] that consumes, transforms and produces.
 /// It holds a stream to the group coordinator, and applies assignments between transactions.

@@ -1,22 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.sim;
 
-import dev.weir.broker.group.wire.GroupStateRecordCodec;
-import dev.weir.broker.transaction.core.DecisionCause;
-import dev.weir.broker.transaction.core.TransactionEffect;
-import dev.weir.broker.transaction.core.TransactionEvent;
-import dev.weir.broker.transaction.core.TransactionRecord;
-import dev.weir.broker.transaction.core.TransactionResult;
-import dev.weir.broker.transaction.core.TransactionState;
-import dev.weir.broker.transaction.wire.TransactionRecordCodec;
+import dev.weir.broker.service.group.wire.GroupStateRecordCodec;
+import dev.weir.broker.service.transaction.core.DecisionCause;
+import dev.weir.broker.service.transaction.core.TransactionEffect;
+import dev.weir.broker.service.transaction.core.TransactionEvent;
+import dev.weir.broker.service.transaction.core.TransactionRecord;
+import dev.weir.broker.service.transaction.core.TransactionResult;
+import dev.weir.broker.service.transaction.core.TransactionState;
+import dev.weir.broker.service.transaction.wire.TransactionRecordCodec;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.record.RecordBatch;
 import dev.weir.record.RecordReader;
 import dev.weir.replica.core.ProducerIdentity;
 import dev.weir.replica.core.TransactionMessage;
-
-import org.jspecify.annotations.Nullable;
-
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -27,6 +24,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 
 /// Checks the invariants of a [TransactionSimulation]. The markers, committed offsets and client
 /// responses of each transaction must agree with each other, whatever the coordinator's state says.

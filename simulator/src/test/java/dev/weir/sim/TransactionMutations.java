@@ -161,7 +161,7 @@ final class TransactionMutations {
                                     """
                                     var effects = result.onCommitted(time).stream()
                                         .collect(java.util.stream.Collectors.partitioningBy(it ->
-                                            it instanceof dev.weir.broker.group.core.GroupEffect.SendMessage));
+                                            it instanceof dev.weir.broker.service.group.core.GroupEffect.SendMessage));
                                     effects.get(true).forEach(this::deliver);
                                     inFlight = new CoordinatorShard.Result<>() {
                                         public java.util.List<R> records() { return records; }
@@ -236,7 +236,7 @@ final class TransactionMutations {
                                     """
                                     var effects = result.onCommitted(time).stream()
                                         .collect(java.util.stream.Collectors.partitioningBy(it ->
-                                            it instanceof dev.weir.broker.transaction.core.TransactionEffect.Send));
+                                            it instanceof dev.weir.broker.service.transaction.core.TransactionEffect.Send));
                                     effects.get(true).forEach(this::deliver);
                                     inFlight = new CoordinatorShard.Result<>() {
                                         public java.util.List<R> records() { return records; }

@@ -1,10 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.sim;
 
-import dev.weir.broker.coordinator.CoordinatorTopic;
-import dev.weir.broker.group.GroupCoordinator;
+import dev.weir.broker.service.coordinator.CoordinatorTopic;
+import dev.weir.broker.service.group.GroupCoordinator;
 import dev.weir.common.TopicIdPartition;
-
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;

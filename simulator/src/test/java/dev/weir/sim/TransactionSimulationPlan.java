@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.sim;
 
-import dev.weir.broker.transaction.core.TransactionSettings;
-
+import dev.weir.broker.service.transaction.core.TransactionSettings;
 import java.util.Map;
 import java.util.TreeMap;
 

@@ -3,21 +3,16 @@ package dev.weir.broker.console;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.sun.net.httpserver.HttpHandler;
-
-import dev.weir.broker.admission.ConnectionSlot;
-import dev.weir.broker.metrics.ConnectionRefusals;
-import dev.weir.broker.metrics.RefusalCause;
-import dev.weir.broker.net.ClientConnectionRegistry;
-import dev.weir.broker.net.ProtocolDetector;
-import dev.weir.broker.security.Principal;
+import dev.weir.broker.foundation.limits.connection.ConnectionSlot;
+import dev.weir.broker.foundation.metrics.ConnectionRefusals;
+import dev.weir.broker.foundation.metrics.RefusalCause;
+import dev.weir.broker.foundation.net.ClientConnectionRegistry;
+import dev.weir.broker.foundation.net.ProtocolDetector;
+import dev.weir.broker.foundation.security.Principal;
 import dev.weir.common.FairShare;
 import dev.weir.common.ResourceOwner;
-
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandler;
-
-import org.jspecify.annotations.Nullable;
-
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Set;
@@ -25,8 +20,8 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-
 import javax.net.ssl.SSLSession;
+import org.jspecify.annotations.Nullable;
 
 /// Serves the console to HTTP/1 clients of the client listener, over that listener's TLS.
 ///

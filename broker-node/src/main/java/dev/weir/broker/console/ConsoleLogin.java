@@ -3,20 +3,18 @@ package dev.weir.broker.console;
 
 import com.google.gson.JsonObject;
 import com.sun.net.httpserver.HttpExchange;
-
-import dev.weir.broker.error.ApiError;
-import dev.weir.broker.error.ApiException;
-import dev.weir.broker.error.ErrorReason;
-import dev.weir.broker.error.StreamErrors;
-import dev.weir.broker.security.Principal;
-import dev.weir.broker.security.RequestContext;
-import dev.weir.broker.security.authn.AuthenticationService;
-import dev.weir.broker.security.authn.ClientInfo;
-import dev.weir.broker.security.authn.ConnectionAuthenticator;
-import dev.weir.broker.security.authn.LoginResult;
-import dev.weir.broker.security.authn.LoginResult.Login;
+import dev.weir.broker.foundation.error.ApiError;
+import dev.weir.broker.foundation.error.ApiException;
+import dev.weir.broker.foundation.error.ErrorReason;
+import dev.weir.broker.foundation.error.StreamErrors;
+import dev.weir.broker.foundation.security.Principal;
+import dev.weir.broker.foundation.security.RequestContext;
+import dev.weir.broker.foundation.security.authn.AuthenticationService;
+import dev.weir.broker.foundation.security.authn.ClientInfo;
+import dev.weir.broker.foundation.security.authn.ConnectionAuthenticator;
+import dev.weir.broker.foundation.security.authn.LoginResult;
+import dev.weir.broker.foundation.security.authn.LoginResult.Login;
 import dev.weir.time.Clock;
-
 import java.io.IOException;
 import java.util.LinkedHashMap;
 import java.util.UUID;

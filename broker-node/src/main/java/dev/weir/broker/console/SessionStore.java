@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.console;
 
-import dev.weir.broker.security.Principal;
+import dev.weir.broker.foundation.security.Principal;
 import dev.weir.time.Clock;
-
 import java.security.SecureRandom;
 import java.util.Base64;
 import java.util.Collections;

@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.console;
 
-import dev.weir.broker.security.Principal;
-
+import dev.weir.broker.foundation.security.Principal;
 import java.util.HashMap;
 import java.util.Map;
 

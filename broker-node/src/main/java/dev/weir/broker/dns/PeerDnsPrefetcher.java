@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.dns;
 
-import dev.weir.broker.metadata.MetadataSource;
+import dev.weir.broker.foundation.metadata.MetadataSource;
 import dev.weir.client.net.FallbackDnsCache;
 import dev.weir.client.net.NodeAddress;
 import dev.weir.mailbox.NamedThreadFactory;
@@ -10,12 +10,10 @@ import dev.weir.metadata.image.BrokersImage;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.ImageDelta;
 import dev.weir.metadata.watch.ImageListener;
-
-import org.jspecify.annotations.Nullable;
-
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /// Resolves the host names of all voters and brokers in advance, whenever the brokers change and
 /// every 10 s, so that cached addresses are available during a DNS outage. Two followers first

@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.grpc;
 
-import dev.weir.broker.metrics.RefusalCause;
-
+import dev.weir.broker.foundation.metrics.RefusalCause;
 import java.net.InetAddress;
 import java.util.HashMap;
 import java.util.Map;

@@ -1,18 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.grpc;
 
-import dev.weir.broker.admission.ConnectionSlot;
-import dev.weir.broker.limits.NodeReadiness;
-import dev.weir.broker.net.ProtocolDetector;
-import dev.weir.broker.security.authn.AuthenticationService;
-import dev.weir.broker.security.authn.ClientInfo;
-import dev.weir.broker.security.authn.ConnectionAuthenticator;
-import dev.weir.broker.security.authn.LoginFailure;
-import dev.weir.broker.security.authn.LoginResult;
-import dev.weir.broker.security.authn.LoginResult.Login;
-import dev.weir.broker.security.authn.LoginResult.Rejected;
-import dev.weir.broker.security.authn.Mechanism;
-
+import dev.weir.broker.foundation.limits.NodeReadiness;
+import dev.weir.broker.foundation.limits.connection.ConnectionSlot;
+import dev.weir.broker.foundation.net.ProtocolDetector;
+import dev.weir.broker.foundation.security.authn.AuthenticationService;
+import dev.weir.broker.foundation.security.authn.ClientInfo;
+import dev.weir.broker.foundation.security.authn.ConnectionAuthenticator;
+import dev.weir.broker.foundation.security.authn.LoginFailure;
+import dev.weir.broker.foundation.security.authn.LoginResult;
+import dev.weir.broker.foundation.security.authn.LoginResult.Login;
+import dev.weir.broker.foundation.security.authn.LoginResult.Rejected;
+import dev.weir.broker.foundation.security.authn.Mechanism;
 import io.grpc.Attributes;
 import io.grpc.Context;
 import io.grpc.Contexts;
@@ -26,7 +25,6 @@ import io.grpc.ServerInterceptor;
 import io.grpc.ServerTransportFilter;
 import io.grpc.health.v1.HealthGrpc;
 import io.netty.channel.Channel;
-
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 

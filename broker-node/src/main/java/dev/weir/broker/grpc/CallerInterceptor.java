@@ -1,18 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.grpc;
 
-import dev.weir.broker.error.ApiError;
-import dev.weir.broker.error.ApiException;
-import dev.weir.broker.error.ErrorReason;
-import dev.weir.broker.limits.NodeReadiness;
-import dev.weir.broker.net.ApiErrorMapper;
-import dev.weir.broker.net.ContextHeader;
-import dev.weir.broker.security.Authenticator;
-import dev.weir.broker.security.Principal;
-import dev.weir.broker.security.RequestContext;
-import dev.weir.broker.security.RequestContext.Source;
+import dev.weir.broker.foundation.error.ApiError;
+import dev.weir.broker.foundation.error.ApiException;
+import dev.weir.broker.foundation.error.ErrorReason;
+import dev.weir.broker.foundation.limits.NodeReadiness;
+import dev.weir.broker.foundation.net.ApiErrorMapper;
+import dev.weir.broker.foundation.net.ContextHeader;
+import dev.weir.broker.foundation.security.Authenticator;
+import dev.weir.broker.foundation.security.Principal;
+import dev.weir.broker.foundation.security.RequestContext;
+import dev.weir.broker.foundation.security.RequestContext.Source;
 import dev.weir.time.Clock;
-
 import io.grpc.Attributes;
 import io.grpc.Context;
 import io.grpc.Contexts;
@@ -23,19 +22,17 @@ import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 import io.grpc.health.v1.HealthGrpc;
-
+import java.net.SocketAddress;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-import java.net.SocketAddress;
-import java.util.Optional;
-import java.util.concurrent.TimeUnit;
-
 /// A gRPC interceptor that attaches the caller's [RequestContext] to every call. It rejects calls
 /// while the node is not ready or if the connection exceeds the connection limit.
 ///
-/// Authorization is checked later by [dev.weir.broker.security.AccessControl], once the resource is
+/// Authorization is checked later by [dev.weir.broker.foundation.security.AccessControl], once the resource is
 /// known.
 public final class CallerInterceptor implements ServerInterceptor {
 

@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.grpc;
 
-import dev.weir.broker.net.ClientConnectionRegistry;
-import dev.weir.broker.net.ProtocolDetector;
-
+import dev.weir.broker.foundation.net.ClientConnectionRegistry;
+import dev.weir.broker.foundation.net.ProtocolDetector;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;

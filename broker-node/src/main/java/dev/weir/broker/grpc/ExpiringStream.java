@@ -1,13 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.grpc;
 
-import dev.weir.broker.error.ApiError;
-import dev.weir.broker.error.ErrorReason;
-import dev.weir.broker.limits.OpenStreamRegistry;
-import dev.weir.broker.security.authn.AuthenticationService;
-import dev.weir.broker.security.authn.LoginResult.Login;
-import dev.weir.broker.security.authn.Mechanism;
-
+import dev.weir.broker.foundation.error.ApiError;
+import dev.weir.broker.foundation.error.ErrorReason;
+import dev.weir.broker.foundation.limits.OpenStreamRegistry;
+import dev.weir.broker.foundation.security.authn.AuthenticationService;
+import dev.weir.broker.foundation.security.authn.LoginResult.Login;
+import dev.weir.broker.foundation.security.authn.Mechanism;
 import io.grpc.Context;
 import io.grpc.Contexts;
 import io.grpc.ForwardingServerCall;
@@ -16,10 +15,8 @@ import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.Status;
-
-import org.jspecify.annotations.Nullable;
-
 import java.util.concurrent.atomic.AtomicBoolean;
+import org.jspecify.annotations.Nullable;
 
 /// Wraps a streaming gRPC call, and ends it with `CREDENTIALS_EXPIRED` when the client's
 /// credentials are no longer valid.

@@ -1,18 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.grpc;
 
-import dev.weir.broker.admission.ConnectionAdmission;
-import dev.weir.broker.admission.ConnectionSlot;
-import dev.weir.broker.config.Listener;
-import dev.weir.broker.limits.NodeProbes;
-import dev.weir.broker.limits.NodeReadiness;
-import dev.weir.broker.metrics.ConnectionRefusals;
-import dev.weir.broker.metrics.NodeMetrics;
-import dev.weir.broker.net.EventLoops;
-import dev.weir.broker.net.ProtocolDetector;
-import dev.weir.broker.security.authn.AuthenticationService;
+import dev.weir.broker.foundation.config.Listener;
+import dev.weir.broker.foundation.limits.NodeProbes;
+import dev.weir.broker.foundation.limits.NodeReadiness;
+import dev.weir.broker.foundation.limits.connection.ConnectionAdmission;
+import dev.weir.broker.foundation.limits.connection.ConnectionSlot;
+import dev.weir.broker.foundation.metrics.ConnectionRefusals;
+import dev.weir.broker.foundation.metrics.NodeMetrics;
+import dev.weir.broker.foundation.net.EventLoops;
+import dev.weir.broker.foundation.net.ProtocolDetector;
+import dev.weir.broker.foundation.security.authn.AuthenticationService;
 import dev.weir.client.net.LargeHttp2Frames;
-
 import io.grpc.BindableService;
 import io.grpc.InsecureServerCredentials;
 import io.grpc.Server;
@@ -20,9 +19,6 @@ import io.grpc.ServerServiceDefinition;
 import io.grpc.netty.NettyServerBuilder;
 import io.grpc.protobuf.services.ProtoReflectionServiceV1;
 import io.netty.channel.ChannelOption;
-
-import org.slf4j.LoggerFactory;
-
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.List;
@@ -30,6 +26,7 @@ import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import java.util.logging.Level;
 import java.util.logging.Logger;
+import org.slf4j.LoggerFactory;
 
 /// A gRPC listener for either clients or other nodes. It configures grpc-netty with explicit limits
 /// and can add TLS and other protocols to its port. Calls run directly on the event loops.

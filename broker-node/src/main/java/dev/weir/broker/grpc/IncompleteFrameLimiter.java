@@ -1,16 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.grpc;
 
-import dev.weir.broker.admission.ConnectionSlot;
-import dev.weir.broker.admission.ReceiveBufferLimiter;
-import dev.weir.broker.limits.MemoryBudget;
-import dev.weir.broker.security.RequestContext;
-
+import dev.weir.broker.foundation.limits.MemoryBudget;
+import dev.weir.broker.foundation.limits.connection.ConnectionSlot;
+import dev.weir.broker.foundation.limits.connection.ReceiveBufferLimiter;
+import dev.weir.broker.foundation.security.RequestContext;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
-
 import org.jspecify.annotations.Nullable;
 
 /// Counts a partly received HTTP/2 frame against the client's memory budget, and closes the

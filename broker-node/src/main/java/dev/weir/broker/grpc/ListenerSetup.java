@@ -1,30 +1,27 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.grpc;
 
-import dev.weir.broker.admission.ConnectionAdmission;
-import dev.weir.broker.admission.ConnectionSlot;
-import dev.weir.broker.admission.ReadSizeLimiter;
-import dev.weir.broker.config.Listener;
-import dev.weir.broker.limits.MemoryBudget;
-import dev.weir.broker.limits.QuotaEnforcer;
-import dev.weir.broker.metrics.ConnectionRefusals;
-import dev.weir.broker.metrics.RefusalCause;
-import dev.weir.broker.net.ClientConnectionRegistry;
-import dev.weir.broker.net.ProtocolDetector;
-import dev.weir.broker.tls.TlsAcceptor;
-
+import dev.weir.broker.foundation.config.Listener;
+import dev.weir.broker.foundation.limits.MemoryBudget;
+import dev.weir.broker.foundation.limits.QuotaEnforcer;
+import dev.weir.broker.foundation.limits.connection.ConnectionAdmission;
+import dev.weir.broker.foundation.limits.connection.ConnectionSlot;
+import dev.weir.broker.foundation.limits.connection.ReadSizeLimiter;
+import dev.weir.broker.foundation.metrics.ConnectionRefusals;
+import dev.weir.broker.foundation.metrics.RefusalCause;
+import dev.weir.broker.foundation.net.ClientConnectionRegistry;
+import dev.weir.broker.foundation.net.ProtocolDetector;
+import dev.weir.broker.foundation.security.tls.TlsAcceptor;
 import io.grpc.Attributes;
 import io.grpc.Grpc;
 import io.grpc.netty.GrpcHttp2ConnectionHandler;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
-
-import org.jspecify.annotations.Nullable;
-
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /// Everything that a listener applies to its connections besides gRPC: TLS, the limits on
 /// connections, and the other protocols on its port. Thread-safe.

@@ -7,16 +7,14 @@ import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
 import com.google.protobuf.WireFormat;
-
 import dev.weir.api.v1.AppendRequest;
-import dev.weir.broker.error.ApiError;
-import dev.weir.broker.error.ErrorReason;
-import dev.weir.broker.limits.MemoryBudget;
-import dev.weir.broker.limits.OverloadErrors;
-import dev.weir.broker.limits.ParsedRequestLimits;
-import dev.weir.broker.net.ApiErrorMapper;
+import dev.weir.broker.foundation.error.ApiError;
+import dev.weir.broker.foundation.error.ErrorReason;
+import dev.weir.broker.foundation.limits.MemoryBudget;
+import dev.weir.broker.foundation.limits.OverloadErrors;
+import dev.weir.broker.foundation.limits.ParsedRequestLimits;
+import dev.weir.broker.foundation.net.ApiErrorMapper;
 import dev.weir.client.net.SingleCopyMarshaller;
-
 import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
 import io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
 import io.grpc.KnownLength;
@@ -29,13 +27,11 @@ import io.grpc.ServerServiceDefinition;
 import io.grpc.ServiceDescriptor;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
-
-import org.jspecify.annotations.Nullable;
-
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
 /// Limits the heap used by the parsed requests of one gRPC method. A message with too many parts
 /// (fields and list elements) is rejected before it is parsed, and a large unary request is charged

@@ -1,20 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka;
 
-import dev.weir.broker.admission.ConnectionAdmission;
-import dev.weir.broker.admission.ConnectionSlot;
+import dev.weir.broker.foundation.limits.MemoryBudget;
+import dev.weir.broker.foundation.limits.connection.ConnectionAdmission;
+import dev.weir.broker.foundation.limits.connection.ConnectionSlot;
+import dev.weir.broker.foundation.security.RequestContext;
+import dev.weir.broker.foundation.security.authn.AuthenticationService;
+import dev.weir.broker.foundation.security.authn.ClientInfo;
+import dev.weir.broker.foundation.security.authn.ConnectionAuthenticator;
+import dev.weir.broker.foundation.security.authn.LoginFailure;
+import dev.weir.broker.foundation.security.authn.LoginResult.Login;
+import dev.weir.broker.foundation.security.authn.LoginResult.Rejected;
+import dev.weir.broker.foundation.security.authn.Mechanism;
+import dev.weir.broker.foundation.security.authn.SaslExchange;
+import dev.weir.broker.foundation.security.authn.SaslExchange.Step;
 import dev.weir.broker.kafka.protocol.KafkaApi;
-import dev.weir.broker.limits.MemoryBudget;
-import dev.weir.broker.security.RequestContext;
-import dev.weir.broker.security.authn.AuthenticationService;
-import dev.weir.broker.security.authn.ClientInfo;
-import dev.weir.broker.security.authn.ConnectionAuthenticator;
-import dev.weir.broker.security.authn.LoginFailure;
-import dev.weir.broker.security.authn.LoginResult.Login;
-import dev.weir.broker.security.authn.LoginResult.Rejected;
-import dev.weir.broker.security.authn.Mechanism;
-import dev.weir.broker.security.authn.SaslExchange;
-import dev.weir.broker.security.authn.SaslExchange.Step;
 import dev.weir.common.Endpoint;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;

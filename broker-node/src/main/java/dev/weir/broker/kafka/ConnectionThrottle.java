@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka;
 
+import dev.weir.broker.foundation.limits.QuotaEnforcer;
+import dev.weir.broker.foundation.limits.Throttle;
+import dev.weir.broker.foundation.security.Principal;
+import dev.weir.broker.foundation.security.RequestContext;
 import dev.weir.broker.kafka.protocol.KafkaApi;
-import dev.weir.broker.limits.QuotaEnforcer;
-import dev.weir.broker.limits.Throttle;
-import dev.weir.broker.security.Principal;
-import dev.weir.broker.security.RequestContext;
 import dev.weir.common.security.QuotaKey;
 import dev.weir.time.Clock;
 import java.util.concurrent.Future;

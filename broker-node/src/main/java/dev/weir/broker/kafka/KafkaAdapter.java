@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka;
 
+import dev.weir.broker.foundation.limits.OpenStreamRegistry;
+import dev.weir.broker.foundation.net.ProtocolDetector;
 import dev.weir.broker.kafka.protocol.KafkaApi;
-import dev.weir.broker.limits.OpenStreamRegistry;
-import dev.weir.broker.net.ProtocolDetector;
 import dev.weir.common.Endpoint;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandler;

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka;
 
-import dev.weir.broker.catalog.BrokerMetadata;
-import dev.weir.broker.catalog.MetadataReadService;
-import dev.weir.broker.catalog.MetadataView;
-import dev.weir.broker.catalog.RecentlyFencedNodes;
+import dev.weir.broker.service.catalog.BrokerMetadata;
+import dev.weir.broker.service.catalog.MetadataReadService;
+import dev.weir.broker.service.catalog.MetadataView;
+import dev.weir.broker.service.catalog.RecentlyFencedNodes;
 import dev.weir.common.Endpoint;
 import dev.weir.metadata.record.BrokerMembership;
 import dev.weir.metadata.record.PartitionState;

@@ -1,19 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka;
 
-import dev.weir.broker.admission.ConnectionSlot;
-import dev.weir.broker.admission.ReceiveBufferLimiter;
-import dev.weir.broker.limits.ArrivalMonitor;
-import dev.weir.broker.limits.MemoryBudget;
-import dev.weir.broker.limits.NodeReadiness;
-import dev.weir.broker.limits.OpenStreamRegistry;
-import dev.weir.broker.limits.RequestScheduler;
-import dev.weir.broker.net.ClientConnectionRegistry;
-import dev.weir.broker.security.RequestContext;
+import dev.weir.broker.foundation.limits.ArrivalMonitor;
+import dev.weir.broker.foundation.limits.MemoryBudget;
+import dev.weir.broker.foundation.limits.NodeReadiness;
+import dev.weir.broker.foundation.limits.OpenStreamRegistry;
+import dev.weir.broker.foundation.limits.RequestScheduler;
+import dev.weir.broker.foundation.limits.connection.ConnectionSlot;
+import dev.weir.broker.foundation.limits.connection.ReceiveBufferLimiter;
+import dev.weir.broker.foundation.net.ClientConnectionRegistry;
+import dev.weir.broker.foundation.security.RequestContext;
 import dev.weir.common.ResourceOwner;
 import dev.weir.mailbox.SerialExecutor;
 import dev.weir.time.Clock;
-
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelDuplexHandler;
@@ -23,11 +22,6 @@ import io.netty.channel.ChannelOption;
 import io.netty.channel.ChannelPromise;
 import io.netty.channel.socket.ChannelInputShutdownEvent;
 import io.netty.handler.flush.FlushConsolidationHandler;
-
-import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
-
 import java.io.IOException;
 import java.net.SocketAddress;
 import java.util.ArrayDeque;
@@ -37,6 +31,9 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /// The Netty handler for one Kafka client connection. It reads requests, starts them in arrival
 /// order, and sends the responses in the same order.

@@ -1,10 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka;
 
-import dev.weir.broker.error.ApiError;
-import dev.weir.broker.error.ErrorReason;
-import dev.weir.broker.security.DeniedResource;
-
+import dev.weir.broker.foundation.error.ApiError;
+import dev.weir.broker.foundation.error.ErrorReason;
+import dev.weir.broker.foundation.security.DeniedResource;
 import org.apache.kafka.common.protocol.Errors;
 
 /// Maps Weir's error reasons to Kafka error codes.

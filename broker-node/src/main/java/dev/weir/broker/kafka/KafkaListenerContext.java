@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka;
 
+import dev.weir.broker.foundation.limits.ListenerMemoryBudgets;
+import dev.weir.broker.foundation.limits.MemoryBudget;
+import dev.weir.broker.foundation.limits.NodeReadiness;
+import dev.weir.broker.foundation.limits.QuotaEnforcer;
+import dev.weir.broker.foundation.metrics.NodeMetrics;
+import dev.weir.broker.foundation.security.authn.AuthenticationService;
 import dev.weir.broker.kafka.protocol.KafkaApi;
-import dev.weir.broker.limits.ListenerMemoryBudgets;
-import dev.weir.broker.limits.MemoryBudget;
-import dev.weir.broker.limits.NodeReadiness;
-import dev.weir.broker.limits.QuotaEnforcer;
-import dev.weir.broker.metrics.NodeMetrics;
-import dev.weir.broker.security.authn.AuthenticationService;
 import java.util.concurrent.Executor;
 
 /// The dependencies and limits shared by all Kafka connections of one listener.

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka;
 
-import dev.weir.broker.security.ResolvedTopic;
+import dev.weir.broker.foundation.security.ResolvedTopic;
 import dev.weir.common.Endpoint;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.replica.storage.PartitionRegistry;

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka;
 
+import dev.weir.broker.foundation.limits.QuotaEnforcer;
+import dev.weir.broker.foundation.security.RequestContext;
 import dev.weir.broker.kafka.protocol.KafkaApi;
-import dev.weir.broker.limits.QuotaEnforcer;
-import dev.weir.broker.security.RequestContext;
 import dev.weir.common.security.QuotaKey;
 import java.util.Map;
 import org.apache.kafka.common.message.CreatePartitionsResponseData;

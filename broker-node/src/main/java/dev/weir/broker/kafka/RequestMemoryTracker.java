@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka;
 
-import dev.weir.broker.limits.MemoryBudget;
-
+import dev.weir.broker.foundation.limits.MemoryBudget;
 import java.util.concurrent.atomic.AtomicLong;
 
 /// Tracks the memory that one Kafka request holds in a budget: first its raw bytes, then also its

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka;
 
+import dev.weir.broker.foundation.limits.ResponseMemoryLimiter;
 import dev.weir.broker.kafka.protocol.KafkaApi;
-import dev.weir.broker.limits.ResponseMemoryLimiter;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.jspecify.annotations.Nullable;

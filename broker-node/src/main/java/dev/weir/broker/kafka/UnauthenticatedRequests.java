@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka;
 
+import dev.weir.broker.foundation.security.authn.AuthenticationService;
 import dev.weir.broker.kafka.protocol.KafkaApi;
-import dev.weir.broker.security.authn.AuthenticationService;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;

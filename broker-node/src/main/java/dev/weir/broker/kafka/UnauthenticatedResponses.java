@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka;
 
+import dev.weir.broker.foundation.security.authn.LoginFailure;
 import dev.weir.broker.kafka.protocol.KafkaApi;
-import dev.weir.broker.security.authn.LoginFailure;
 import dev.weir.common.Endpoint;
 import org.apache.kafka.common.message.MetadataResponseData;
 import org.apache.kafka.common.protocol.ApiKeys;

@@ -3,7 +3,7 @@ package dev.weir.cli.cert;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import dev.weir.broker.security.Principal;
+import dev.weir.broker.foundation.security.Principal;
 import dev.weir.cli.argument.UserNameConverter;
 import dev.weir.cli.cert.ClusterDirectory.Entry;
 import dev.weir.cli.command.CommandFailedException;

@@ -3,13 +3,12 @@ package dev.weir.cli.cert;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import dev.weir.broker.config.Listener;
-import dev.weir.broker.security.CertificateIdentity;
-import dev.weir.broker.security.Principal;
+import dev.weir.broker.foundation.config.Listener;
+import dev.weir.broker.foundation.security.CertificateIdentity;
+import dev.weir.broker.foundation.security.Principal;
 import dev.weir.cli.cert.Keytool.CertifiedKey;
 import dev.weir.client.tls.TlsException;
 import dev.weir.client.tls.TlsMaterial;
-
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.URLEncoder;

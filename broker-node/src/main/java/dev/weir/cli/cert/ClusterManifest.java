@@ -1,10 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.cli.cert;
 
-import dev.weir.broker.config.Listener;
-
-import org.jspecify.annotations.Nullable;
-
+import dev.weir.broker.foundation.config.Listener;
 import java.io.IOException;
 import java.io.StringReader;
 import java.util.List;
@@ -12,6 +9,7 @@ import java.util.Properties;
 import java.util.UUID;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /// The facts about a cluster that are needed to issue its certificates and to add nodes. Immutable.
 ///

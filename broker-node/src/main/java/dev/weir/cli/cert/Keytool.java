@@ -3,12 +3,9 @@ package dev.weir.cli.cert;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import dev.weir.broker.security.CertificateIdentity;
-import dev.weir.broker.security.Principal;
+import dev.weir.broker.foundation.security.CertificateIdentity;
+import dev.weir.broker.foundation.security.Principal;
 import dev.weir.client.tls.TlsException;
-
-import org.jspecify.annotations.Nullable;
-
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -23,6 +20,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
 /// Creates P-256 keys and X.509 certificates by running the `keytool` of the bundled runtime,
 /// because the JDK has no API for it. Each call takes about a second. Thread-safe.

@@ -2,7 +2,7 @@
 package dev.weir.cli.cert;
 
 import dev.weir.address.HostPort;
-import dev.weir.broker.config.Listener;
+import dev.weir.broker.foundation.config.Listener;
 import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.List;

@@ -3,7 +3,7 @@ package dev.weir.cli.dev;
 
 import dev.weir.address.HostPort;
 import dev.weir.broker.NodeDirectories;
-import dev.weir.broker.config.BrokerConfig;
+import dev.weir.broker.foundation.config.BrokerConfig;
 import dev.weir.cli.command.CommandFailedException;
 import dev.weir.file.PrivateDirectories;
 import java.io.IOException;

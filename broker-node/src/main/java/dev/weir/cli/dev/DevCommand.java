@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.cli.dev;
 
-import dev.weir.broker.logging.Logging;
+import dev.weir.broker.foundation.logging.Logging;
 import dev.weir.cli.command.CommandFailedException;
 import dev.weir.cli.output.JsonBuilder;
 import dev.weir.cli.server.ProcessWatcher;

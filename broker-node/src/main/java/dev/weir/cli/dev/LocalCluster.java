@@ -2,8 +2,8 @@
 package dev.weir.cli.dev;
 
 import dev.weir.api.v1.BrokerDescription;
-import dev.weir.broker.config.BrokerConfig;
-import dev.weir.broker.config.BrokerConfigKey;
+import dev.weir.broker.foundation.config.BrokerConfig;
+import dev.weir.broker.foundation.config.BrokerConfigKey;
 import dev.weir.cli.command.CommandFailedException;
 import dev.weir.client.ClientException;
 import dev.weir.client.ErrorReasons;

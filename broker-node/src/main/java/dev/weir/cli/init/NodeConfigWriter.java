@@ -3,9 +3,9 @@ package dev.weir.cli.init;
 
 import dev.weir.address.VoterConfig;
 import dev.weir.broker.NodeDirectories;
-import dev.weir.broker.admin.core.RackMap;
-import dev.weir.broker.config.BrokerConfig;
-import dev.weir.broker.config.Listener;
+import dev.weir.broker.foundation.config.BrokerConfig;
+import dev.weir.broker.foundation.config.Listener;
+import dev.weir.broker.service.admin.core.RackMap;
 import dev.weir.cli.cert.ClusterDirectory;
 import dev.weir.cli.cert.NodeHost;
 import dev.weir.file.PrivateDirectories;

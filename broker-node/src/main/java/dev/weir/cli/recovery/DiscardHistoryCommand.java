@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.cli.recovery;
 
-import dev.weir.broker.config.BrokerConfig;
-import dev.weir.broker.formation.InitialVotersFile;
+import dev.weir.broker.cluster.formation.InitialVotersFile;
+import dev.weir.broker.foundation.config.BrokerConfig;
 import dev.weir.cli.command.CommandFailedException;
 import dev.weir.cli.output.JsonBuilder;
 import dev.weir.cli.output.OutputOption;

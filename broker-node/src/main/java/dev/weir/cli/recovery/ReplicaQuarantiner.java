@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.cli.recovery;
 
-import dev.weir.broker.lifecycle.DuplicateNodeMarker;
+import dev.weir.broker.cluster.lifecycle.DuplicateNodeMarker;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.log.checkpoint.LogDirectoryIdentity;
 import dev.weir.log.disk.Disk;

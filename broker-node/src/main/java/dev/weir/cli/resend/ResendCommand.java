@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.cli.resend;
 
-import dev.weir.broker.error.ApiException;
-import dev.weir.broker.fetch.filter.RecordSearchFilter;
-import dev.weir.broker.resend.RecordResender;
+import dev.weir.broker.foundation.error.ApiException;
+import dev.weir.broker.service.fetch.filter.RecordSearchFilter;
+import dev.weir.broker.service.resend.RecordResender;
 import dev.weir.cli.argument.PartitionArgumentResolver;
 import dev.weir.cli.argument.TimestampParser;
 import dev.weir.cli.command.ClientCommand;

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.cli.server;
 
-import dev.weir.broker.config.BrokerConfig;
-import dev.weir.broker.config.ConfigEnvironment;
-import dev.weir.broker.config.ConfigException;
+import dev.weir.broker.foundation.config.BrokerConfig;
+import dev.weir.broker.foundation.config.ConfigEnvironment;
+import dev.weir.broker.foundation.config.ConfigException;
 import java.nio.file.Path;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.cli.server;
 
-import dev.weir.broker.config.BrokerConfig;
-import dev.weir.broker.config.BrokerConfigKey;
+import dev.weir.broker.foundation.config.BrokerConfig;
+import dev.weir.broker.foundation.config.BrokerConfigKey;
 import dev.weir.record.Compression;
 import io.grpc.LoadBalancerRegistry;
 import io.grpc.ManagedChannelRegistry;

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.cli.server;
 
-import dev.weir.broker.config.ConfigException;
-import dev.weir.broker.lifecycle.RegistrationException;
+import dev.weir.broker.cluster.lifecycle.RegistrationException;
+import dev.weir.broker.foundation.config.ConfigException;
 import dev.weir.cli.command.CliErrorHandler;
 import dev.weir.client.tls.TlsException;
 import dev.weir.log.disk.PermissionDiagnostics;

@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.api;
 
-import static dev.weir.broker.group.GroupCoordinator.OFFSETS_TOPIC;
-
+import static dev.weir.broker.service.group.GroupCoordinator.OFFSETS_TOPIC;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
@@ -14,30 +13,30 @@ import dev.weir.api.v1.JoinRequest;
 import dev.weir.api.v1.JoinResponse;
 import dev.weir.broker.EmptyPartitionRegistry;
 import dev.weir.broker.FrozenMetadataSource;
-import dev.weir.broker.coordinator.CoordinatorThreads;
-import dev.weir.broker.coordinator.ShardLoadLimiter;
-import dev.weir.broker.error.ApiError;
-import dev.weir.broker.error.ErrorReason;
-import dev.weir.broker.group.GroupCoordinator;
-import dev.weir.broker.group.GroupRouter;
-import dev.weir.broker.group.GroupService;
-import dev.weir.broker.group.core.GroupCoordinatorSettings;
-import dev.weir.broker.group.core.NodeGroupMemory;
+import dev.weir.broker.cluster.routing.LeaderRouter;
+import dev.weir.broker.cluster.routing.core.Leadership;
+import dev.weir.broker.foundation.error.ApiError;
+import dev.weir.broker.foundation.error.ErrorReason;
+import dev.weir.broker.foundation.limits.NodeReadiness;
+import dev.weir.broker.foundation.limits.OpenStreamRegistry;
+import dev.weir.broker.foundation.limits.TestResources;
+import dev.weir.broker.foundation.net.ApiErrorMapper;
+import dev.weir.broker.foundation.net.ContextHeader;
+import dev.weir.broker.foundation.net.PeerClient;
+import dev.weir.broker.foundation.security.AccessControl;
+import dev.weir.broker.foundation.security.Authenticator;
+import dev.weir.broker.foundation.security.Authorizer.Resource;
+import dev.weir.broker.foundation.security.TestCallers;
 import dev.weir.broker.grpc.CallerInterceptor;
 import dev.weir.broker.grpc.UnaryCallExecutor;
 import dev.weir.broker.grpc.group.GroupGrpcHandler;
-import dev.weir.broker.limits.NodeReadiness;
-import dev.weir.broker.limits.OpenStreamRegistry;
-import dev.weir.broker.limits.TestResources;
-import dev.weir.broker.net.ApiErrorMapper;
-import dev.weir.broker.net.ContextHeader;
-import dev.weir.broker.net.PeerClient;
-import dev.weir.broker.routing.LeaderRouter;
-import dev.weir.broker.routing.core.Leadership;
-import dev.weir.broker.security.AccessControl;
-import dev.weir.broker.security.Authenticator;
-import dev.weir.broker.security.Authorizer.Resource;
-import dev.weir.broker.security.TestCallers;
+import dev.weir.broker.service.coordinator.CoordinatorThreads;
+import dev.weir.broker.service.coordinator.ShardLoadLimiter;
+import dev.weir.broker.service.group.GroupCoordinator;
+import dev.weir.broker.service.group.GroupRouter;
+import dev.weir.broker.service.group.GroupService;
+import dev.weir.broker.service.group.core.GroupCoordinatorSettings;
+import dev.weir.broker.service.group.core.NodeGroupMemory;
 import dev.weir.mailbox.StreamTimer;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.record.PartitionCreated;
@@ -45,7 +44,6 @@ import dev.weir.metadata.record.PartitionState;
 import dev.weir.metadata.record.TopicCreated;
 import dev.weir.replica.TransactionChannel;
 import dev.weir.time.Clock;
-
 import io.grpc.BindableService;
 import io.grpc.Channel;
 import io.grpc.ClientInterceptors;
@@ -56,11 +54,6 @@ import io.grpc.inprocess.InProcessChannelBuilder;
 import io.grpc.inprocess.InProcessServerBuilder;
 import io.grpc.protobuf.StatusProto;
 import io.grpc.stub.StreamObserver;
-
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Test;
-
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
@@ -71,6 +64,9 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
 
 /// Tests how a node forwards `Join` streams and other requests to the group coordinator. Two fake
 /// coordinators run on in-process gRPC servers, and the test moves leadership between them.

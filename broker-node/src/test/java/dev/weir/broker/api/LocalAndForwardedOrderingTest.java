@@ -3,21 +3,21 @@ package dev.weir.broker.api;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.weir.broker.error.ApiError;
-import dev.weir.broker.error.ErrorReason;
-import dev.weir.broker.limits.TestResources;
-import dev.weir.broker.net.PeerClient;
-import dev.weir.broker.produce.ProduceBatchListener;
-import dev.weir.broker.produce.ProduceService;
-import dev.weir.broker.produce.ProduceSession;
-import dev.weir.broker.produce.wire.UpstreamProduceStream;
-import dev.weir.broker.routing.LeaderRouter;
-import dev.weir.broker.routing.RequestPartitionResolver;
-import dev.weir.broker.security.AccessControl;
-import dev.weir.broker.security.Authorizer;
-import dev.weir.broker.security.RequestContext;
-import dev.weir.broker.security.ResolvedTopic;
-import dev.weir.broker.security.TestCallers;
+import dev.weir.broker.cluster.routing.LeaderRouter;
+import dev.weir.broker.cluster.routing.RequestPartitionResolver;
+import dev.weir.broker.foundation.error.ApiError;
+import dev.weir.broker.foundation.error.ErrorReason;
+import dev.weir.broker.foundation.limits.TestResources;
+import dev.weir.broker.foundation.net.PeerClient;
+import dev.weir.broker.foundation.security.AccessControl;
+import dev.weir.broker.foundation.security.Authorizer;
+import dev.weir.broker.foundation.security.RequestContext;
+import dev.weir.broker.foundation.security.ResolvedTopic;
+import dev.weir.broker.foundation.security.TestCallers;
+import dev.weir.broker.service.produce.ProduceBatchListener;
+import dev.weir.broker.service.produce.ProduceService;
+import dev.weir.broker.service.produce.ProduceSession;
+import dev.weir.broker.service.produce.wire.UpstreamProduceStream;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.mailbox.StreamTimer;
 import dev.weir.metadata.image.ClusterImage;
@@ -44,10 +44,6 @@ import dev.weir.replica.core.ReplicaDiagnostics;
 import dev.weir.replica.storage.PartitionRegistry;
 import dev.weir.replica.storage.ReplicaAssignmentChange;
 import dev.weir.time.Clock;
-
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Test;
-
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
@@ -57,6 +53,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
 
 /// Tests that the batches of one produce session keep their order when leadership moves between
 /// this node and another. The local replica and the remote leader are fakes.

@@ -3,12 +3,10 @@ package dev.weir.broker.console;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.weir.broker.security.Principal;
+import dev.weir.broker.foundation.security.Principal;
 import dev.weir.time.Clock;
-
-import org.junit.jupiter.api.Test;
-
 import java.util.ArrayList;
+import org.junit.jupiter.api.Test;
 
 class SessionStoreTest {
 

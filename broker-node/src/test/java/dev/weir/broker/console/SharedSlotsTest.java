@@ -3,11 +3,9 @@ package dev.weir.broker.console;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.weir.broker.security.Principal;
-
-import org.junit.jupiter.api.Test;
-
+import dev.weir.broker.foundation.security.Principal;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
 
 /// Tests how the web console's limit on concurrent calls and streams is divided among users.
 class SharedSlotsTest {

@@ -1,17 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.grpc;
 
-import dev.weir.broker.limits.MemoryBudget;
-import dev.weir.broker.limits.NodeReadiness;
-import dev.weir.broker.metrics.NodeMetrics;
-import dev.weir.broker.net.EventLoops;
-import dev.weir.broker.security.authn.AuthenticationService;
-
+import dev.weir.broker.foundation.limits.MemoryBudget;
+import dev.weir.broker.foundation.limits.NodeReadiness;
+import dev.weir.broker.foundation.metrics.NodeMetrics;
+import dev.weir.broker.foundation.net.EventLoops;
+import dev.weir.broker.foundation.security.authn.AuthenticationService;
 import io.grpc.BindableService;
 import io.grpc.Grpc;
 import io.grpc.InsecureChannelCredentials;
 import io.grpc.ManagedChannel;
-
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.List;

@@ -3,8 +3,8 @@ package dev.weir.broker.kafka;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.weir.broker.foundation.limits.MemoryBudget;
 import dev.weir.broker.kafka.protocol.KafkaApi;
-import dev.weir.broker.limits.MemoryBudget;
 import io.netty.buffer.Unpooled;
 import java.nio.ByteBuffer;
 import java.util.Random;

@@ -5,10 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.weir.broker.TestCertificates;
-import dev.weir.broker.config.BrokerConfig;
-import dev.weir.broker.config.Listener;
-import dev.weir.broker.security.CertificateIdentity;
-import dev.weir.broker.security.Principal;
+import dev.weir.broker.foundation.config.BrokerConfig;
+import dev.weir.broker.foundation.config.Listener;
+import dev.weir.broker.foundation.security.CertificateIdentity;
+import dev.weir.broker.foundation.security.Principal;
 import dev.weir.cli.Weir;
 import dev.weir.client.tls.TlsMaterial;
 import dev.weir.replica.storage.DataDirectory;

@@ -4,8 +4,8 @@ package dev.weir.cli.dev;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.weir.broker.config.BrokerConfig;
-import dev.weir.broker.config.Listener;
+import dev.weir.broker.foundation.config.BrokerConfig;
+import dev.weir.broker.foundation.config.Listener;
 import dev.weir.cli.command.CommandFailedException;
 import java.io.IOException;
 import java.nio.file.Files;

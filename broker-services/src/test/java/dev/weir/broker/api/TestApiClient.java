@@ -9,7 +9,6 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.rpc.ErrorInfo;
 import com.google.rpc.RetryInfo;
 import com.google.rpc.Status;
-
 import dev.weir.api.v1.AdminServiceGrpc;
 import dev.weir.api.v1.AppendRequest;
 import dev.weir.api.v1.CreateTopicRequest;
@@ -24,23 +23,20 @@ import dev.weir.api.v1.Receipt;
 import dev.weir.api.v1.RecordSet;
 import dev.weir.api.v1.StartPosition;
 import dev.weir.api.v1.TopicRef;
-import dev.weir.broker.error.ErrorReason;
-import dev.weir.broker.net.ApiErrorMapper;
-import dev.weir.broker.net.StatusCodes;
+import dev.weir.broker.foundation.error.ErrorReason;
+import dev.weir.broker.foundation.net.ApiErrorMapper;
+import dev.weir.broker.foundation.net.StatusCodes;
 import dev.weir.metadata.timing.PauseDetector;
 import dev.weir.record.Compression;
 import dev.weir.record.RecordBatchBuilder;
-
 import io.grpc.Channel;
 import io.grpc.StatusRuntimeException;
 import io.grpc.protobuf.StatusProto;
-
-import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
-
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 
 /// Provides blocking stubs for the public gRPC API, builders for test batches, and helpers that
 /// parse and validate errors.

@@ -8,7 +8,7 @@ import dev.weir.api.v1.ConsumeResponse;
 import dev.weir.api.v1.ConsumeStart;
 import dev.weir.api.v1.Subscription;
 import dev.weir.broker.TestCluster;
-import dev.weir.broker.error.ErrorReason;
+import dev.weir.broker.foundation.error.ErrorReason;
 import dev.weir.client.AdminResults;
 import dev.weir.client.NewTopic;
 import dev.weir.client.Producer;
@@ -19,13 +19,6 @@ import dev.weir.client.TopicPartition;
 import dev.weir.client.Transaction;
 import dev.weir.client.TransactionBody;
 import dev.weir.client.WeirClient;
-
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.io.TempDir;
-
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -35,6 +28,11 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
 
 /// Tests `ConsumeStart.until_end` on three nodes. Each test's group has the name of its topic.
 @Timeout(60)

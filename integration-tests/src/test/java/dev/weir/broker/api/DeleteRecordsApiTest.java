@@ -3,7 +3,6 @@ package dev.weir.broker.api;
 
 import static dev.weir.broker.api.TestApiClient.batch;
 import static dev.weir.broker.api.TestApiClient.rejection;
-
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.api.v1.CreateTopicRequest;
@@ -17,20 +16,11 @@ import dev.weir.api.v1.RecordsToDelete;
 import dev.weir.api.v1.StartPosition;
 import dev.weir.api.v1.TopicRef;
 import dev.weir.broker.TestCluster;
-import dev.weir.broker.error.ErrorReason;
+import dev.weir.broker.foundation.error.ErrorReason;
 import dev.weir.record.Compression;
 import dev.weir.record.RecordBatchBuilder;
 import dev.weir.testkit.Await;
-
 import io.grpc.StatusRuntimeException;
-
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.io.TempDir;
-
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -38,6 +28,12 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.function.BooleanSupplier;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
 
 /// Tests `DeleteRecords` and its effect on reads, through the gRPC API of three nodes.
 class DeleteRecordsApiTest {

@@ -4,11 +4,9 @@ package dev.weir.broker.api;
 import static dev.weir.broker.api.TestApiClient.batch;
 import static dev.weir.broker.api.TestApiClient.rejection;
 import static dev.weir.testkit.Await.await;
-
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-
 import dev.weir.api.v1.Acks;
 import dev.weir.api.v1.AppendRequest;
 import dev.weir.api.v1.ConfigSource;
@@ -28,23 +26,20 @@ import dev.weir.api.v1.TopicRef;
 import dev.weir.broker.SharedCluster;
 import dev.weir.broker.TestCluster;
 import dev.weir.broker.TestNode;
-import dev.weir.broker.error.ErrorReason;
+import dev.weir.broker.foundation.error.ErrorReason;
 import dev.weir.log.journal.JournalFile;
 import dev.weir.log.sim.DiskFault;
 import dev.weir.log.sim.DiskOperation;
 import dev.weir.log.sim.SimulatedDisk;
-
 import io.grpc.Channel;
-
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.io.TempDir;
-
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
 
 /// Tests the findings that the gRPC explain service of a single node returns for partitions and
 /// records.
@@ -185,12 +180,12 @@ public class ExplainApiTest {
 
     @Test
     void everyFindingCodeHasProtoEquivalent() {
-        for (var code : dev.weir.broker.explain.core.FindingCode.values()) {
+        for (var code : dev.weir.broker.operations.diagnostics.explain.core.FindingCode.values()) {
             assertThat(FindingCode.valueOf("FINDING_CODE_" + code)).isNotNull();
         }
         // The proto enum also has UNRECOGNIZED.
         assertThat(FindingCode.values())
-                .hasSize(dev.weir.broker.explain.core.FindingCode.values().length + 1);
+                .hasSize(dev.weir.broker.operations.diagnostics.explain.core.FindingCode.values().length + 1);
     }
 
     private static boolean isHealthy(ExplainPartitionResponse response) {

@@ -16,14 +16,12 @@ import dev.weir.api.v1.TransactionServiceGrpc;
 import dev.weir.broker.SharedCluster;
 import dev.weir.broker.TestNode;
 import dev.weir.broker.TestTransactionalProducer;
-import dev.weir.broker.error.ApiException;
-import dev.weir.broker.error.ErrorReason;
-import dev.weir.broker.net.ApiErrorMapper;
-import dev.weir.broker.net.PeerClient;
-
+import dev.weir.broker.foundation.error.ApiException;
+import dev.weir.broker.foundation.error.ErrorReason;
+import dev.weir.broker.foundation.net.ApiErrorMapper;
+import dev.weir.broker.foundation.net.PeerClient;
 import io.grpc.StatusRuntimeException;
 import io.grpc.protobuf.StatusProto;
-
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;

@@ -9,22 +9,20 @@ import dev.weir.api.v1.ReassignmentServiceGrpc;
 import dev.weir.api.v1.ReassignmentTarget;
 import dev.weir.broker.TestCluster;
 import dev.weir.broker.TestNode;
-import dev.weir.broker.error.ErrorReason;
+import dev.weir.broker.foundation.error.ErrorReason;
 import dev.weir.client.ClientException;
 import dev.weir.client.NewTopic;
 import dev.weir.client.ReassignmentAdmin;
 import dev.weir.client.TopicPartition;
 import dev.weir.client.WeirClient;
-
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-
-import java.nio.file.Path;
-import java.util.List;
-import java.util.Map;
 
 /// Tests that a node rejects invalid reassignment requests in one line, and changes nothing.
 class ReassignmentInputTest {

@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.api;
 
-import static dev.weir.broker.group.GroupCoordinator.OFFSETS_TOPIC;
-
+import static dev.weir.broker.service.group.GroupCoordinator.OFFSETS_TOPIC;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.api.v1.ExplainGroupRequest;
@@ -13,29 +12,29 @@ import dev.weir.api.v1.FindingCode;
 import dev.weir.broker.EmptyPartitionRegistry;
 import dev.weir.broker.FrozenMetadataSource;
 import dev.weir.broker.TestNodeSettings;
-import dev.weir.broker.admin.EffectiveConfigs;
-import dev.weir.broker.admin.ElectionPreviewService;
-import dev.weir.broker.config.BrokerConfig;
-import dev.weir.broker.coordinator.CoordinatorThreads;
-import dev.weir.broker.coordinator.ShardLoadLimiter;
-import dev.weir.broker.explain.ExplainService;
-import dev.weir.broker.group.GroupCoordinator;
-import dev.weir.broker.group.GroupRouter;
-import dev.weir.broker.group.core.GroupCoordinatorSettings;
-import dev.weir.broker.group.core.NodeGroupMemory;
+import dev.weir.broker.cluster.routing.LeaderRouter;
+import dev.weir.broker.cluster.routing.OffsetLookupService;
+import dev.weir.broker.cluster.routing.RequestPartitionResolver;
+import dev.weir.broker.foundation.config.BrokerConfig;
+import dev.weir.broker.foundation.limits.NodeReadiness;
+import dev.weir.broker.foundation.limits.TestResources;
+import dev.weir.broker.foundation.net.PeerChannels;
+import dev.weir.broker.foundation.net.PeerClient;
+import dev.weir.broker.foundation.security.AccessControl;
+import dev.weir.broker.foundation.security.Authenticator;
+import dev.weir.broker.foundation.security.Authorizer;
 import dev.weir.broker.grpc.CallerInterceptor;
 import dev.weir.broker.grpc.UnaryCallExecutor;
 import dev.weir.broker.grpc.admin.ExplainGrpcHandler;
-import dev.weir.broker.limits.NodeReadiness;
-import dev.weir.broker.limits.TestResources;
-import dev.weir.broker.net.PeerChannels;
-import dev.weir.broker.net.PeerClient;
-import dev.weir.broker.routing.LeaderRouter;
-import dev.weir.broker.routing.OffsetLookupService;
-import dev.weir.broker.routing.RequestPartitionResolver;
-import dev.weir.broker.security.AccessControl;
-import dev.weir.broker.security.Authenticator;
-import dev.weir.broker.security.Authorizer;
+import dev.weir.broker.operations.diagnostics.explain.ExplainService;
+import dev.weir.broker.service.admin.EffectiveConfigs;
+import dev.weir.broker.service.admin.ElectionPreviewService;
+import dev.weir.broker.service.coordinator.CoordinatorThreads;
+import dev.weir.broker.service.coordinator.ShardLoadLimiter;
+import dev.weir.broker.service.group.GroupCoordinator;
+import dev.weir.broker.service.group.GroupRouter;
+import dev.weir.broker.service.group.core.GroupCoordinatorSettings;
+import dev.weir.broker.service.group.core.NodeGroupMemory;
 import dev.weir.mailbox.StreamTimer;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.record.PartitionCreated;
@@ -45,13 +44,8 @@ import dev.weir.replica.TransactionChannel;
 import dev.weir.replica.core.FlushActivity;
 import dev.weir.testkit.Await;
 import dev.weir.time.Clock;
-
 import io.grpc.inprocess.InProcessChannelBuilder;
 import io.grpc.inprocess.InProcessServerBuilder;
-
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
-
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -59,6 +53,8 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.ForkJoinPool;
 import java.util.function.Function;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 /// Tests the explain service of a node that has no controller and cannot reach the leader named in
 /// its metadata.

@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka;
 
-import static dev.weir.broker.group.GroupCoordinator.OFFSETS_TOPIC;
+import static dev.weir.broker.service.group.GroupCoordinator.OFFSETS_TOPIC;
 import static dev.weir.testkit.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.weir.api.v1.PartitionDescription;
 import dev.weir.broker.TestCluster;
-import dev.weir.broker.coordinator.CoordinatorTopic;
 import dev.weir.broker.kafka.protocol.KafkaApi;
+import dev.weir.broker.service.coordinator.CoordinatorTopic;
 import dev.weir.client.AdminResults;
 import dev.weir.client.WeirClient;
 import dev.weir.log.disk.ReservedSpaceDisk;

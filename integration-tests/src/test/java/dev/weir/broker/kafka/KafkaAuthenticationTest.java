@@ -6,9 +6,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.weir.broker.AuthenticationFixture;
+import dev.weir.broker.foundation.net.ContextHeader;
+import dev.weir.broker.foundation.security.RequestContext;
 import dev.weir.broker.kafka.protocol.KafkaApi;
-import dev.weir.broker.net.ContextHeader;
-import dev.weir.broker.security.RequestContext;
 import dev.weir.it.TestTools;
 import dev.weir.record.Compression;
 import io.netty.buffer.ByteBufUtil;

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka;
 
-import dev.weir.broker.group.classic.core.ConsumerProtocolParser;
-import dev.weir.broker.group.classic.core.OpaqueBytes;
 import dev.weir.broker.kafka.protocol.KafkaApi;
+import dev.weir.broker.service.group.classic.core.ConsumerProtocolParser;
+import dev.weir.broker.service.group.classic.core.OpaqueBytes;
 import dev.weir.broker.work.GrpcDecoderFuzzTarget;
 import java.nio.ByteBuffer;
 import org.apache.kafka.common.message.ApiMessageType;

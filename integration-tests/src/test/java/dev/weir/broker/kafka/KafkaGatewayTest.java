@@ -5,11 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.address.HostPort;
 import dev.weir.broker.TestCluster;
+import dev.weir.broker.foundation.net.ContextHeader;
+import dev.weir.broker.foundation.security.Authorizer;
+import dev.weir.broker.foundation.security.Principal;
+import dev.weir.broker.foundation.security.RequestContext;
 import dev.weir.broker.kafka.protocol.KafkaApi;
-import dev.weir.broker.net.ContextHeader;
-import dev.weir.broker.security.Authorizer;
-import dev.weir.broker.security.Principal;
-import dev.weir.broker.security.RequestContext;
 import dev.weir.client.NewTopic;
 import dev.weir.client.WeirClient;
 import dev.weir.record.Compression;

@@ -9,7 +9,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.weir.broker.TestCluster;
 import dev.weir.broker.TestNode;
 import dev.weir.broker.kafka.protocol.KafkaApi;
-import dev.weir.broker.transaction.core.TransactionSettings;
+import dev.weir.broker.service.transaction.core.TransactionSettings;
 import dev.weir.replica.core.ProducerIdentity;
 import java.nio.file.Path;
 import java.util.List;

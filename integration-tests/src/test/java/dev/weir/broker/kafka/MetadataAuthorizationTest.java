@@ -6,11 +6,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.weir.broker.TestCluster;
 import dev.weir.broker.TestNode;
+import dev.weir.broker.foundation.security.Authorizer;
+import dev.weir.broker.foundation.security.Authorizer.Operation;
+import dev.weir.broker.foundation.security.Authorizer.Resource;
+import dev.weir.broker.foundation.security.RequestContext;
 import dev.weir.broker.kafka.protocol.KafkaApi;
-import dev.weir.broker.security.Authorizer;
-import dev.weir.broker.security.Authorizer.Operation;
-import dev.weir.broker.security.Authorizer.Resource;
-import dev.weir.broker.security.RequestContext;
 import dev.weir.client.ProducerConfig;
 import dev.weir.client.ProducerRecord;
 import dev.weir.client.WeirClient;

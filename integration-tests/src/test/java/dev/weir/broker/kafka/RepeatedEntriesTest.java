@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.broker.TestCluster;
 import dev.weir.broker.TestNode;
+import dev.weir.broker.foundation.security.Authorizer;
 import dev.weir.broker.kafka.protocol.KafkaApi;
-import dev.weir.broker.security.Authorizer;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;

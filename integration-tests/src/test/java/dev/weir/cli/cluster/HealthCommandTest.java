@@ -4,9 +4,9 @@ package dev.weir.cli.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.broker.TestCluster;
-import dev.weir.broker.problem.core.HealthCode;
-import dev.weir.broker.problem.core.NodeProblem;
-import dev.weir.broker.problem.core.Severity;
+import dev.weir.broker.foundation.problem.core.HealthCode;
+import dev.weir.broker.foundation.problem.core.NodeProblem;
+import dev.weir.broker.foundation.problem.core.Severity;
 import dev.weir.cli.Weir;
 import dev.weir.testkit.Await;
 import java.io.PrintWriter;

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.weir.broker.TestCertificates;
 import dev.weir.broker.TestCluster;
 import dev.weir.broker.TestNode;
-import dev.weir.broker.security.Principal;
+import dev.weir.broker.foundation.security.Principal;
 import dev.weir.cli.Weir;
 import java.io.IOException;
 import java.io.PrintWriter;

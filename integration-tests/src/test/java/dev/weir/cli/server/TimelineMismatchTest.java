@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.weir.broker.TestCluster;
-import dev.weir.broker.problem.core.NodeProblem;
+import dev.weir.broker.foundation.problem.core.NodeProblem;
 import dev.weir.cli.CliRunResult;
 import dev.weir.cli.ClusterOperator;
 import dev.weir.client.ProducerConfig;

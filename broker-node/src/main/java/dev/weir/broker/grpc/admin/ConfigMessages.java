@@ -3,11 +3,11 @@ package dev.weir.broker.grpc.admin;
 
 import dev.weir.api.v1.ConfigEntry;
 import dev.weir.api.v1.ConfigSource;
-import dev.weir.broker.admin.EffectiveConfigValue;
-import dev.weir.broker.error.ApiError;
-import dev.weir.broker.error.ApiException;
-import dev.weir.broker.error.ErrorReason;
-import dev.weir.broker.error.MessageSanitizer;
+import dev.weir.broker.foundation.error.ApiError;
+import dev.weir.broker.foundation.error.ApiException;
+import dev.weir.broker.foundation.error.ErrorReason;
+import dev.weir.broker.foundation.error.MessageSanitizer;
+import dev.weir.broker.service.admin.EffectiveConfigValue;
 import dev.weir.common.config.ConfigKeys;
 import dev.weir.common.config.ConfigUnit;
 import dev.weir.common.config.GroupConfigKeys;

@@ -7,14 +7,13 @@ import dev.weir.api.v1.ElectLeadersResponse;
 import dev.weir.api.v1.ListLossesRequest;
 import dev.weir.api.v1.ListLossesResponse;
 import dev.weir.api.v1.PartitionLoss;
-import dev.weir.broker.admin.LossService;
-import dev.weir.broker.admin.core.UnacknowledgedLosses;
-import dev.weir.broker.admin.core.UncleanElectionPreview;
-import dev.weir.broker.admin.wire.ElectionPreviewCodec;
-import dev.weir.broker.net.TopicRefs;
-import dev.weir.broker.security.RequestedPartition;
-import dev.weir.broker.security.RequestedTopic;
-
+import dev.weir.broker.foundation.net.TopicRefs;
+import dev.weir.broker.foundation.security.RequestedPartition;
+import dev.weir.broker.foundation.security.RequestedTopic;
+import dev.weir.broker.service.admin.LossService;
+import dev.weir.broker.service.admin.core.UnacknowledgedLosses;
+import dev.weir.broker.service.admin.core.UncleanElectionPreview;
+import dev.weir.broker.service.admin.wire.ElectionPreviewCodec;
 import java.util.List;
 import java.util.Optional;
 

@@ -2,26 +2,23 @@
 package dev.weir.broker.grpc.admin;
 
 import dev.weir.api.v1.WatchMetadataResponse;
-import dev.weir.broker.catalog.MetadataReadService;
-import dev.weir.broker.error.ApiError;
-import dev.weir.broker.error.ApiException;
-import dev.weir.broker.error.StreamErrors;
+import dev.weir.broker.foundation.error.ApiError;
+import dev.weir.broker.foundation.error.ApiException;
+import dev.weir.broker.foundation.error.StreamErrors;
+import dev.weir.broker.foundation.limits.OpenStreamRegistry;
+import dev.weir.broker.foundation.metrics.RequestMeters;
+import dev.weir.broker.foundation.net.ApiErrorMapper;
 import dev.weir.broker.grpc.ExpiringStream;
-import dev.weir.broker.limits.OpenStreamRegistry;
-import dev.weir.broker.metrics.RequestMeters;
-import dev.weir.broker.net.ApiErrorMapper;
+import dev.weir.broker.service.catalog.MetadataReadService;
 import dev.weir.mailbox.SerialExecutor;
-
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.ServerCallStreamObserver;
-
-import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
-
 import java.util.UUID;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /// Handles one `WatchMetadata` gRPC stream, which sends metadata snapshots and deltas to a client.
 /// It sends only while the transport is ready, so a slow client costs no more than the watch's

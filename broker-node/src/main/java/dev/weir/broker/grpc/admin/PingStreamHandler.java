@@ -3,11 +3,10 @@ package dev.weir.broker.grpc.admin;
 
 import dev.weir.api.internal.v1.PingRequest;
 import dev.weir.api.internal.v1.PingResponse;
+import dev.weir.broker.foundation.security.RequestContext;
 import dev.weir.broker.grpc.CallerInterceptor;
 import dev.weir.broker.grpc.UnaryCallExecutor;
-import dev.weir.broker.security.RequestContext;
-import dev.weir.broker.status.ClusterStatusService;
-
+import dev.weir.broker.operations.diagnostics.status.ClusterStatusService;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 

@@ -17,18 +17,16 @@ import dev.weir.api.v1.ReassignPartitionsRequest;
 import dev.weir.api.v1.ReassignPartitionsResponse;
 import dev.weir.api.v1.ReassignmentServiceGrpc;
 import dev.weir.api.v1.TopicRef;
-import dev.weir.broker.error.ApiError;
-import dev.weir.broker.error.ApiException;
+import dev.weir.broker.foundation.error.ApiError;
+import dev.weir.broker.foundation.error.ApiException;
+import dev.weir.broker.foundation.net.TopicRefs;
+import dev.weir.broker.foundation.security.RequestContext;
+import dev.weir.broker.foundation.security.RequestedPartition;
+import dev.weir.broker.foundation.security.RequestedTopic;
 import dev.weir.broker.grpc.UnaryCallExecutor;
-import dev.weir.broker.net.TopicRefs;
-import dev.weir.broker.reassignment.DecommissionService;
-import dev.weir.broker.reassignment.ReassignmentService;
-import dev.weir.broker.security.RequestContext;
-import dev.weir.broker.security.RequestedPartition;
-import dev.weir.broker.security.RequestedTopic;
-
+import dev.weir.broker.operations.reassignment.DecommissionService;
+import dev.weir.broker.operations.reassignment.ReassignmentService;
 import io.grpc.stub.StreamObserver;
-
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;

@@ -9,11 +9,10 @@ import dev.weir.api.v1.Reassignment;
 import dev.weir.api.v1.ReassignmentPlan;
 import dev.weir.api.v1.ReassignmentProgress;
 import dev.weir.api.v1.ReassignmentState;
-import dev.weir.broker.reassignment.ReassignmentService;
-import dev.weir.broker.reassignment.core.DecommissionStatus;
-import dev.weir.broker.reassignment.core.PlacementPlan;
-import dev.weir.broker.reassignment.core.ReassignmentReport;
-
+import dev.weir.broker.operations.reassignment.ReassignmentService;
+import dev.weir.broker.operations.reassignment.core.DecommissionStatus;
+import dev.weir.broker.operations.reassignment.core.PlacementPlan;
+import dev.weir.broker.operations.reassignment.core.ReassignmentReport;
 import java.util.List;
 
 /// Converts reassignment plans and their progress to protobuf. Stateless.

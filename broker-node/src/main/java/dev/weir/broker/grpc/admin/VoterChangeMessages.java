@@ -3,10 +3,10 @@ package dev.weir.broker.grpc.admin;
 
 import dev.weir.api.v1.AlterVotersRequest;
 import dev.weir.api.v1.VoterChange;
-import dev.weir.broker.admin.VoterChangeResult;
-import dev.weir.broker.admin.VoterChangeService;
-import dev.weir.broker.error.ApiError;
-import dev.weir.broker.error.ApiException;
+import dev.weir.broker.foundation.error.ApiError;
+import dev.weir.broker.foundation.error.ApiException;
+import dev.weir.broker.service.admin.VoterChangeResult;
+import dev.weir.broker.service.admin.VoterChangeService;
 
 /// Converts the messages of the `AlterVoters` and `ReplaceVoter` RPCs.
 final class VoterChangeMessages {

@@ -4,7 +4,7 @@ package dev.weir.broker.grpc.fetch;
 import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.UnsafeByteOperations;
 import dev.weir.api.v1.FetchResponse;
-import dev.weir.broker.net.ZeroCopyAllocator;
+import dev.weir.broker.foundation.net.ZeroCopyAllocator;
 import dev.weir.log.segment.LogSlice;
 import io.grpc.Drainable;
 import io.grpc.MethodDescriptor.Marshaller;

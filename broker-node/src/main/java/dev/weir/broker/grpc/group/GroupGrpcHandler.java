@@ -17,22 +17,20 @@ import dev.weir.api.v1.JoinResponse;
 import dev.weir.api.v1.ListGroupsRequest;
 import dev.weir.api.v1.ListGroupsResponse;
 import dev.weir.api.v1.PartitionRef;
-import dev.weir.broker.consume.ConsumeService;
-import dev.weir.broker.group.GroupService;
-import dev.weir.broker.group.core.GroupSummary;
-import dev.weir.broker.group.wire.GroupDescriptionMessages;
-import dev.weir.broker.group.wire.GroupMembershipMessages;
-import dev.weir.broker.group.wire.GroupOffsetMessages;
+import dev.weir.broker.foundation.limits.OpenStreamRegistry;
+import dev.weir.broker.foundation.net.TopicRefs;
+import dev.weir.broker.foundation.security.RequestContext;
+import dev.weir.broker.foundation.security.RequestedPartition;
 import dev.weir.broker.grpc.CallerInterceptor;
 import dev.weir.broker.grpc.UnaryCallExecutor;
-import dev.weir.broker.limits.OpenStreamRegistry;
-import dev.weir.broker.net.TopicRefs;
-import dev.weir.broker.security.RequestContext;
-import dev.weir.broker.security.RequestedPartition;
-
+import dev.weir.broker.service.consume.ConsumeService;
+import dev.weir.broker.service.group.GroupService;
+import dev.weir.broker.service.group.core.GroupSummary;
+import dev.weir.broker.service.group.wire.GroupDescriptionMessages;
+import dev.weir.broker.service.group.wire.GroupMembershipMessages;
+import dev.weir.broker.service.group.wire.GroupOffsetMessages;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
-
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 

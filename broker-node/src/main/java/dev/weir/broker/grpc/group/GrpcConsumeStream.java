@@ -4,27 +4,24 @@ package dev.weir.broker.grpc.group;
 import dev.weir.api.v1.ConsumeRequest;
 import dev.weir.api.v1.ConsumeResponse;
 import dev.weir.api.v1.ConsumeStart;
-import dev.weir.broker.consume.ConsumeDelivery;
-import dev.weir.broker.consume.ConsumeOptions;
-import dev.weir.broker.consume.ConsumeService;
-import dev.weir.broker.consume.ConsumeStream;
-import dev.weir.broker.error.ApiError;
-import dev.weir.broker.error.ApiException;
-import dev.weir.broker.fetch.wire.RecordProtos;
-import dev.weir.broker.group.wire.GroupMembershipMessages;
+import dev.weir.broker.cluster.routing.wire.IsolationLevelProtos;
+import dev.weir.broker.foundation.error.ApiError;
+import dev.weir.broker.foundation.error.ApiException;
+import dev.weir.broker.foundation.net.ApiErrorMapper;
+import dev.weir.broker.foundation.security.RequestContext;
 import dev.weir.broker.grpc.ExpiringStream;
 import dev.weir.broker.grpc.transaction.TransactMessages;
-import dev.weir.broker.net.ApiErrorMapper;
-import dev.weir.broker.routing.wire.IsolationLevelProtos;
-import dev.weir.broker.security.RequestContext;
+import dev.weir.broker.service.consume.ConsumeDelivery;
+import dev.weir.broker.service.consume.ConsumeOptions;
+import dev.weir.broker.service.consume.ConsumeService;
+import dev.weir.broker.service.consume.ConsumeStream;
+import dev.weir.broker.service.fetch.wire.RecordProtos;
+import dev.weir.broker.service.group.wire.GroupMembershipMessages;
 import dev.weir.client.StartPosition;
-
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
-
-import org.jspecify.annotations.Nullable;
-
 import java.util.function.LongConsumer;
+import org.jspecify.annotations.Nullable;
 
 /// Translates between a `Consume` call and its [ConsumeStream], which the call's first request
 /// opens. gRPC delivers the inbound events one at a time.

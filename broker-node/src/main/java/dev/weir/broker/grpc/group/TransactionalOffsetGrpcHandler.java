@@ -4,10 +4,9 @@ package dev.weir.broker.grpc.group;
 import dev.weir.api.internal.v1.CommitInTransactionRequest;
 import dev.weir.api.internal.v1.CommitInTransactionResponse;
 import dev.weir.api.internal.v1.TransactionalOffsetServiceGrpc;
-import dev.weir.broker.group.GroupOffsetService;
-import dev.weir.broker.group.wire.GroupOffsetMessages;
 import dev.weir.broker.grpc.UnaryCallExecutor;
-
+import dev.weir.broker.service.group.GroupOffsetService;
+import dev.weir.broker.service.group.wire.GroupOffsetMessages;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.stub.StreamObserver;
 

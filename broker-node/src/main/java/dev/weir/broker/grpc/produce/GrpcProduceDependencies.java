@@ -1,16 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.grpc.produce;
 
-import dev.weir.broker.limits.ApiLimits;
-import dev.weir.broker.limits.MemoryBudget;
-import dev.weir.broker.limits.OpenStreamRegistry;
-import dev.weir.broker.limits.RequestResources;
-import dev.weir.broker.metrics.RequestMeters;
-import dev.weir.broker.produce.ProduceSession;
-import dev.weir.broker.routing.PartitionCountNotifier;
-import dev.weir.broker.security.RequestContext;
+import dev.weir.broker.cluster.routing.PartitionCountNotifier;
+import dev.weir.broker.foundation.limits.ApiLimits;
+import dev.weir.broker.foundation.limits.MemoryBudget;
+import dev.weir.broker.foundation.limits.OpenStreamRegistry;
+import dev.weir.broker.foundation.limits.RequestResources;
+import dev.weir.broker.foundation.metrics.RequestMeters;
+import dev.weir.broker.foundation.security.RequestContext;
+import dev.weir.broker.service.produce.ProduceSession;
 import dev.weir.time.Scheduler;
-
 import java.util.concurrent.Executor;
 
 /// The dependencies and limits shared by a node's gRPC produce streams and `Append` calls.

@@ -2,19 +2,18 @@
 package dev.weir.broker.grpc.produce;
 
 import dev.weir.api.v1.ProduceRequest;
-import dev.weir.broker.error.ApiError;
-import dev.weir.broker.error.ApiException;
-import dev.weir.broker.error.Failures;
+import dev.weir.broker.foundation.error.ApiError;
+import dev.weir.broker.foundation.error.ApiException;
+import dev.weir.broker.foundation.error.Failures;
+import dev.weir.broker.foundation.limits.ParsedRequestLimits;
+import dev.weir.broker.foundation.net.TopicRefs;
+import dev.weir.broker.foundation.net.WritableBytes;
+import dev.weir.broker.foundation.security.ResolvedTopic;
 import dev.weir.broker.grpc.produce.ProtoRecordBatchEncoder.Partitioner;
-import dev.weir.broker.limits.ParsedRequestLimits;
-import dev.weir.broker.net.TopicRefs;
-import dev.weir.broker.net.WritableBytes;
-import dev.weir.broker.produce.ProduceService;
-import dev.weir.broker.produce.ProduceSession;
-import dev.weir.broker.security.ResolvedTopic;
+import dev.weir.broker.service.produce.ProduceService;
+import dev.weir.broker.service.produce.ProduceSession;
 import dev.weir.record.RecordBatchFormat;
 import dev.weir.replica.core.Acks;
-
 import java.util.OptionalInt;
 
 /// Converts gRPC produce requests to record batches, appends them through a [ProduceSession], and

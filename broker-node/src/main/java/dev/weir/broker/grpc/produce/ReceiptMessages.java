@@ -3,10 +3,9 @@ package dev.weir.broker.grpc.produce;
 
 import dev.weir.api.v1.Durability;
 import dev.weir.api.v1.Receipt;
-import dev.weir.broker.net.TopicRefs;
+import dev.weir.broker.foundation.net.TopicRefs;
 import dev.weir.record.RecordBatch;
 import dev.weir.record.RecordBatchFormat;
-
 import java.nio.ByteBuffer;
 import java.util.UUID;
 

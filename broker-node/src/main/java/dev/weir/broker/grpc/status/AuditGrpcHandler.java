@@ -6,10 +6,9 @@ import dev.weir.api.v1.AuditEventType;
 import dev.weir.api.v1.AuditServiceGrpc;
 import dev.weir.api.v1.ListAuditEventsRequest;
 import dev.weir.api.v1.ListAuditEventsResponse;
-import dev.weir.broker.audit.AuditEntry;
-import dev.weir.broker.audit.AuditService;
 import dev.weir.broker.grpc.UnaryCallExecutor;
-
+import dev.weir.broker.service.audit.AuditEntry;
+import dev.weir.broker.service.audit.AuditService;
 import io.grpc.stub.StreamObserver;
 
 /// Implements the `weir.v1.AuditService` gRPC API with [AuditService].

@@ -10,16 +10,16 @@ import dev.weir.api.v1.ProgressSample;
 import dev.weir.api.v1.SearchGroupsResponse;
 import dev.weir.api.v1.SearchTopicsResponse;
 import dev.weir.api.v1.TopicRow;
-import dev.weir.broker.group.wire.GroupDescriptionMessages;
 import dev.weir.broker.grpc.admin.MetadataImageMessages;
-import dev.weir.broker.health.HealthService;
-import dev.weir.broker.status.GroupSearch;
-import dev.weir.broker.status.SearchQuery;
-import dev.weir.broker.status.TopicSearch;
-import dev.weir.broker.status.core.LagTrend;
-import dev.weir.broker.status.wire.LimitUsageCodec;
-import dev.weir.broker.status.wire.NodeStatusCodec;
-import dev.weir.broker.status.wire.ResourceUsageCodec;
+import dev.weir.broker.operations.diagnostics.health.HealthService;
+import dev.weir.broker.operations.diagnostics.status.GroupSearch;
+import dev.weir.broker.operations.diagnostics.status.SearchQuery;
+import dev.weir.broker.operations.diagnostics.status.TopicSearch;
+import dev.weir.broker.operations.diagnostics.status.core.LagTrend;
+import dev.weir.broker.operations.diagnostics.status.wire.LimitUsageCodec;
+import dev.weir.broker.operations.diagnostics.status.wire.NodeStatusCodec;
+import dev.weir.broker.operations.diagnostics.status.wire.ResourceUsageCodec;
+import dev.weir.broker.service.group.wire.GroupDescriptionMessages;
 
 /// Converts the results of cluster status queries (nodes, topics, groups, metadata changes) to
 /// protobuf responses.

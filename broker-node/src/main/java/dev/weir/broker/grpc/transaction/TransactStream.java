@@ -3,21 +3,19 @@ package dev.weir.broker.grpc.transaction;
 
 import dev.weir.api.v1.TransactRequest;
 import dev.weir.api.v1.TransactResponse;
-import dev.weir.broker.error.ApiError;
-import dev.weir.broker.error.ApiException;
-import dev.weir.broker.error.StreamErrors;
+import dev.weir.broker.foundation.error.ApiError;
+import dev.weir.broker.foundation.error.ApiException;
+import dev.weir.broker.foundation.error.StreamErrors;
+import dev.weir.broker.foundation.limits.OpenStreamRegistry;
+import dev.weir.broker.foundation.metrics.RequestMeters;
+import dev.weir.broker.foundation.net.ApiErrorMapper;
+import dev.weir.broker.foundation.security.RequestContext;
 import dev.weir.broker.grpc.ExpiringStream;
-import dev.weir.broker.limits.OpenStreamRegistry;
-import dev.weir.broker.metrics.RequestMeters;
-import dev.weir.broker.net.ApiErrorMapper;
-import dev.weir.broker.security.RequestContext;
-import dev.weir.broker.transact.TransactService;
-import dev.weir.broker.transact.TransactionSession;
+import dev.weir.broker.service.transaction.session.TransactService;
+import dev.weir.broker.service.transaction.session.TransactionSession;
 import dev.weir.replica.core.ProducerIdentity;
-
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
-
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 

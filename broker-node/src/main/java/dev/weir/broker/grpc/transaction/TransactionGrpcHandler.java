@@ -10,11 +10,10 @@ import dev.weir.api.v1.ListTransactionsResponse;
 import dev.weir.api.v1.TransactRequest;
 import dev.weir.api.v1.TransactResponse;
 import dev.weir.api.v1.TransactionServiceGrpc;
+import dev.weir.broker.foundation.limits.OpenStreamRegistry;
 import dev.weir.broker.grpc.CallerInterceptor;
 import dev.weir.broker.grpc.admin.TransactionAdminGrpcHandler;
-import dev.weir.broker.limits.OpenStreamRegistry;
-import dev.weir.broker.transact.TransactService;
-
+import dev.weir.broker.service.transaction.session.TransactService;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 

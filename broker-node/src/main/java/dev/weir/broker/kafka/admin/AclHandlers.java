@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka.admin;
 
-import dev.weir.broker.admin.AclService;
 import dev.weir.broker.kafka.KafkaCall;
 import dev.weir.broker.kafka.KafkaHandlerRegistry;
 import dev.weir.broker.kafka.protocol.KafkaApi;
+import dev.weir.broker.service.admin.AclService;
 import dev.weir.common.security.Acl;
 import java.util.Collections;
 import java.util.LinkedHashMap;

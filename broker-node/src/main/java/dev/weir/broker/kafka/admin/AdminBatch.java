@@ -1,17 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka.admin;
 
+import dev.weir.broker.foundation.metadata.CommandCombiner;
+import dev.weir.broker.foundation.security.RequestContext;
 import dev.weir.broker.kafka.AsyncResultCollector;
 import dev.weir.broker.kafka.KafkaCall;
-import dev.weir.broker.metadata.CommandCombiner;
-import dev.weir.broker.security.RequestContext;
 import dev.weir.time.Clock;
-
-import org.apache.kafka.common.protocol.ApiMessage;
-import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
-
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -19,6 +13,10 @@ import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import org.apache.kafka.common.protocol.ApiMessage;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /// Executes the parts of a Kafka admin request, such as the topics in CreateTopics, concurrently.
 /// Each part succeeds or fails independently, and their changes share metadata batches.

@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka.admin;
 
-import dev.weir.broker.admin.AdminServices;
-import dev.weir.broker.catalog.QuorumProgressService;
-import dev.weir.broker.catalog.ReplicaDiskUsageService;
 import dev.weir.broker.kafka.KafkaCall;
 import dev.weir.broker.kafka.KafkaClusterView;
 import dev.weir.broker.kafka.KafkaHandlerRegistry;
 import dev.weir.broker.kafka.protocol.KafkaApi;
-import dev.weir.broker.reassignment.ReassignmentService;
+import dev.weir.broker.operations.reassignment.ReassignmentService;
+import dev.weir.broker.service.admin.AdminServices;
+import dev.weir.broker.service.catalog.QuorumProgressService;
+import dev.weir.broker.service.catalog.ReplicaDiskUsageService;
 import org.apache.kafka.common.message.AlterConfigsRequestData;
 import org.apache.kafka.common.message.AlterPartitionReassignmentsRequestData;
 import org.apache.kafka.common.message.CreatePartitionsRequestData;

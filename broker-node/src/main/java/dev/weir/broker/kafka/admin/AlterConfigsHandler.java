@@ -1,17 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka.admin;
 
-import dev.weir.broker.admin.ConfigAdminService;
-import dev.weir.broker.admin.ConfigAdminService.Scope;
-import dev.weir.broker.admin.EffectiveConfigValue;
-import dev.weir.broker.error.ApiError;
-import dev.weir.broker.error.ApiException;
-import dev.weir.broker.error.ErrorReason;
-import dev.weir.broker.error.Failures;
+import dev.weir.broker.foundation.error.ApiError;
+import dev.weir.broker.foundation.error.ApiException;
+import dev.weir.broker.foundation.error.ErrorReason;
+import dev.weir.broker.foundation.error.Failures;
+import dev.weir.broker.foundation.security.RequestContext;
 import dev.weir.broker.kafka.EntriesByKey;
 import dev.weir.broker.kafka.KafkaCall;
 import dev.weir.broker.kafka.KafkaClusterView;
-import dev.weir.broker.security.RequestContext;
+import dev.weir.broker.service.admin.ConfigAdminService;
+import dev.weir.broker.service.admin.ConfigAdminService.Scope;
+import dev.weir.broker.service.admin.EffectiveConfigValue;
 import dev.weir.common.StableConstants;
 import dev.weir.common.config.ConfigKeys;
 import dev.weir.common.config.GroupConfigKeys;

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka.admin;
 
-import dev.weir.broker.admin.QuotaService;
-import dev.weir.broker.error.ApiException;
-import dev.weir.broker.error.MessageSanitizer;
+import dev.weir.broker.foundation.error.ApiException;
+import dev.weir.broker.foundation.error.MessageSanitizer;
 import dev.weir.broker.kafka.KafkaCall;
 import dev.weir.broker.kafka.KafkaHandlerRegistry;
 import dev.weir.broker.kafka.protocol.KafkaApi;
+import dev.weir.broker.service.admin.QuotaService;
 import dev.weir.common.security.QuotaChange;
 import dev.weir.common.security.QuotaEntity;
 import dev.weir.common.security.QuotaKey;

@@ -1,18 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka.admin;
 
-import dev.weir.broker.admin.TopicAdminService;
-import dev.weir.broker.admin.TopicAdminService.AlterRequest;
-import dev.weir.broker.error.ApiError;
-import dev.weir.broker.error.ApiException;
-import dev.weir.broker.error.ErrorReason;
+import dev.weir.broker.foundation.error.ApiError;
+import dev.weir.broker.foundation.error.ApiException;
+import dev.weir.broker.foundation.error.ErrorReason;
+import dev.weir.broker.foundation.security.RequestedTopic;
 import dev.weir.broker.kafka.EntriesByKey;
 import dev.weir.broker.kafka.KafkaApiHandler;
 import dev.weir.broker.kafka.KafkaCall;
 import dev.weir.broker.kafka.KafkaClusterView;
 import dev.weir.broker.kafka.MutationThrottle;
 import dev.weir.broker.kafka.protocol.KafkaApi;
-import dev.weir.broker.security.RequestedTopic;
+import dev.weir.broker.service.admin.TopicAdminService;
+import dev.weir.broker.service.admin.TopicAdminService.AlterRequest;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;

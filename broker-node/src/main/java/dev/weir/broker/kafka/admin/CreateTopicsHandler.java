@@ -1,12 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka.admin;
 
-import dev.weir.broker.admin.AdminServices;
-import dev.weir.broker.admin.EffectiveConfigValue;
-import dev.weir.broker.admin.TopicAdminService.NewTopic;
-import dev.weir.broker.error.ApiError;
-import dev.weir.broker.error.ApiException;
-import dev.weir.broker.error.ErrorReason;
+import dev.weir.broker.foundation.error.ApiError;
+import dev.weir.broker.foundation.error.ApiException;
+import dev.weir.broker.foundation.error.ErrorReason;
+import dev.weir.broker.foundation.metadata.TopicMetadata;
+import dev.weir.broker.foundation.security.RequestContext;
 import dev.weir.broker.kafka.EntriesByKey;
 import dev.weir.broker.kafka.KafkaApiHandler;
 import dev.weir.broker.kafka.KafkaCall;
@@ -14,8 +13,9 @@ import dev.weir.broker.kafka.KafkaClusterView;
 import dev.weir.broker.kafka.KafkaUuids;
 import dev.weir.broker.kafka.MutationThrottle;
 import dev.weir.broker.kafka.protocol.KafkaApi;
-import dev.weir.broker.metadata.TopicMetadata;
-import dev.weir.broker.security.RequestContext;
+import dev.weir.broker.service.admin.AdminServices;
+import dev.weir.broker.service.admin.EffectiveConfigValue;
+import dev.weir.broker.service.admin.TopicAdminService.NewTopic;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;

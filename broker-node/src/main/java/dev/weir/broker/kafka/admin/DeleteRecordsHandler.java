@@ -1,16 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka.admin;
 
-import dev.weir.broker.admin.DeleteRecordsOutcome;
-import dev.weir.broker.admin.DeleteRecordsService;
-import dev.weir.broker.admin.DeleteRecordsService.PartitionRequest;
-import dev.weir.broker.error.ApiException;
+import dev.weir.broker.cluster.routing.model.ReadStartPosition;
+import dev.weir.broker.foundation.error.ApiException;
+import dev.weir.broker.foundation.security.RequestContext;
+import dev.weir.broker.foundation.security.RequestedPartition;
+import dev.weir.broker.foundation.security.RequestedTopic;
 import dev.weir.broker.kafka.KafkaApiHandler;
 import dev.weir.broker.kafka.KafkaCall;
-import dev.weir.broker.routing.model.ReadStartPosition;
-import dev.weir.broker.security.RequestContext;
-import dev.weir.broker.security.RequestedPartition;
-import dev.weir.broker.security.RequestedTopic;
+import dev.weir.broker.service.admin.DeleteRecordsOutcome;
+import dev.weir.broker.service.admin.DeleteRecordsService;
+import dev.weir.broker.service.admin.DeleteRecordsService.PartitionRequest;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;

@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka.admin;
 
-import dev.weir.broker.admin.TopicAdminService;
+import dev.weir.broker.foundation.security.RequestContext;
+import dev.weir.broker.foundation.security.RequestedTopic;
 import dev.weir.broker.kafka.EntriesByKey;
 import dev.weir.broker.kafka.KafkaApiHandler;
 import dev.weir.broker.kafka.KafkaCall;
 import dev.weir.broker.kafka.KafkaUuids;
 import dev.weir.broker.kafka.MutationThrottle;
 import dev.weir.broker.kafka.protocol.KafkaApi;
-import dev.weir.broker.security.RequestContext;
-import dev.weir.broker.security.RequestedTopic;
+import dev.weir.broker.service.admin.TopicAdminService;
 import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.CompletionStage;

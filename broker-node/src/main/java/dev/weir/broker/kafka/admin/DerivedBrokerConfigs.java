@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka.admin;
 
-import static dev.weir.broker.group.GroupCoordinator.OFFSETS_TOPIC;
+import static dev.weir.broker.service.group.GroupCoordinator.OFFSETS_TOPIC;
 
-import dev.weir.broker.admin.EffectiveConfigValue;
-import dev.weir.broker.catalog.MetadataView;
-import dev.weir.broker.group.classic.core.ClassicGroupSettings;
-import dev.weir.broker.group.core.GroupCoordinatorSettings;
+import dev.weir.broker.service.admin.EffectiveConfigValue;
+import dev.weir.broker.service.catalog.MetadataView;
+import dev.weir.broker.service.group.classic.core.ClassicGroupSettings;
+import dev.weir.broker.service.group.core.GroupCoordinatorSettings;
 import dev.weir.common.config.ConfigKey;
 import dev.weir.common.config.ConfigKeys;
 import dev.weir.common.config.GroupConfigKeys;

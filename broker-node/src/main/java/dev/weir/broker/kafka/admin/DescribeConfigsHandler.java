@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka.admin;
 
-import dev.weir.broker.admin.EffectiveConfigValue;
-import dev.weir.broker.catalog.MetadataView;
 import dev.weir.broker.kafka.KafkaApiHandler;
 import dev.weir.broker.kafka.KafkaCall;
 import dev.weir.broker.kafka.KafkaClusterView;
+import dev.weir.broker.service.admin.EffectiveConfigValue;
+import dev.weir.broker.service.catalog.MetadataView;
 import dev.weir.common.config.ConfigKeys;
 import dev.weir.metadata.config.ConfigResolver.Source;
 import java.util.ArrayList;

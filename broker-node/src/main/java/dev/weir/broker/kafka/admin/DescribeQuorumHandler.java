@@ -2,11 +2,11 @@
 package dev.weir.broker.kafka.admin;
 
 import dev.weir.address.HostPort;
-import dev.weir.broker.catalog.QuorumProgressService;
-import dev.weir.broker.catalog.QuorumProgressService.Description;
 import dev.weir.broker.kafka.KafkaApiHandler;
 import dev.weir.broker.kafka.KafkaCall;
 import dev.weir.broker.kafka.KafkaUuids;
+import dev.weir.broker.service.catalog.QuorumProgressService;
+import dev.weir.broker.service.catalog.QuorumProgressService.Description;
 import dev.weir.metadata.quorum.QuorumStatus;
 import java.util.List;
 import org.apache.kafka.common.message.DescribeQuorumRequestData;

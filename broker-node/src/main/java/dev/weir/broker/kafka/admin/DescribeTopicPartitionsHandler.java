@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka.admin;
 
-import dev.weir.broker.catalog.MetadataView;
-import dev.weir.broker.error.ApiException;
+import dev.weir.broker.foundation.error.ApiException;
+import dev.weir.broker.foundation.metadata.TopicMetadata;
+import dev.weir.broker.foundation.security.RequestedTopic;
 import dev.weir.broker.kafka.KafkaApiHandler;
 import dev.weir.broker.kafka.KafkaCall;
 import dev.weir.broker.kafka.KafkaClusterView;
 import dev.weir.broker.kafka.KafkaErrors;
 import dev.weir.broker.kafka.KafkaUuids;
-import dev.weir.broker.metadata.TopicMetadata;
-import dev.weir.broker.security.RequestedTopic;
+import dev.weir.broker.service.catalog.MetadataView;
 import dev.weir.common.validation.TopicNameValidator;
 import dev.weir.metadata.record.PartitionState;
 import java.util.List;

@@ -1,25 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka.admin;
 
-import dev.weir.broker.admin.ClusterAdminService;
-import dev.weir.broker.admin.ClusterAdminService.Elected;
-import dev.weir.broker.catalog.MetadataView;
-import dev.weir.broker.error.ApiError;
-import dev.weir.broker.error.ApiException;
+import dev.weir.broker.foundation.error.ApiError;
+import dev.weir.broker.foundation.error.ApiException;
+import dev.weir.broker.foundation.security.RequestedPartition;
+import dev.weir.broker.foundation.security.RequestedTopic;
 import dev.weir.broker.kafka.KafkaApiHandler;
 import dev.weir.broker.kafka.KafkaCall;
 import dev.weir.broker.kafka.KafkaClusterView;
-import dev.weir.broker.security.RequestedPartition;
-import dev.weir.broker.security.RequestedTopic;
+import dev.weir.broker.service.admin.ClusterAdminService;
+import dev.weir.broker.service.admin.ClusterAdminService.Elected;
+import dev.weir.broker.service.catalog.MetadataView;
 import dev.weir.metadata.controller.core.ControllerCommand.ElectionKind;
 import dev.weir.metadata.record.PartitionState;
-
-import org.apache.kafka.common.message.ElectLeadersRequestData;
-import org.apache.kafka.common.message.ElectLeadersResponseData;
-import org.apache.kafka.common.message.ElectLeadersResponseData.PartitionResult;
-import org.apache.kafka.common.message.ElectLeadersResponseData.ReplicaElectionResult;
-import org.apache.kafka.common.protocol.Errors;
-
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -27,6 +20,11 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BiFunction;
+import org.apache.kafka.common.message.ElectLeadersRequestData;
+import org.apache.kafka.common.message.ElectLeadersResponseData;
+import org.apache.kafka.common.message.ElectLeadersResponseData.PartitionResult;
+import org.apache.kafka.common.message.ElectLeadersResponseData.ReplicaElectionResult;
+import org.apache.kafka.common.protocol.Errors;
 
 /// Handles `ElectLeaders`: triggers preferred or unclean leader elections and reports the outcome
 /// for each partition.

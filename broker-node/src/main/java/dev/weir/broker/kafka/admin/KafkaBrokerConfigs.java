@@ -7,8 +7,8 @@ import static dev.weir.broker.kafka.admin.KafkaConfigType.LIST;
 import static dev.weir.broker.kafka.admin.KafkaConfigType.LONG;
 import static dev.weir.broker.kafka.admin.KafkaConfigType.STRING;
 
-import dev.weir.broker.admin.EffectiveConfigValue;
-import dev.weir.broker.config.BrokerConfigKey;
+import dev.weir.broker.foundation.config.BrokerConfigKey;
+import dev.weir.broker.service.admin.EffectiveConfigValue;
 import dev.weir.common.config.ConfigKeys;
 import dev.weir.metadata.config.ConfigResolver.Source;
 import java.util.List;

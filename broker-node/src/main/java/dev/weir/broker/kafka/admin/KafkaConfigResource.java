@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka.admin;
 
-import dev.weir.broker.admin.ConfigAdminService.Scope;
-import dev.weir.broker.error.ApiError;
-import dev.weir.broker.error.ApiException;
+import dev.weir.broker.foundation.error.ApiError;
+import dev.weir.broker.foundation.error.ApiException;
+import dev.weir.broker.foundation.security.RequestedTopic;
 import dev.weir.broker.kafka.KafkaClusterView;
-import dev.weir.broker.security.RequestedTopic;
+import dev.weir.broker.service.admin.ConfigAdminService.Scope;
 
 /// The topic, broker or group that a Kafka config request refers to, like Kafka's `ConfigResource`.
 ///

@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka.admin;
 
-import dev.weir.broker.admin.ItemOutcomes;
-import dev.weir.broker.error.ApiException;
-
+import dev.weir.broker.foundation.error.ApiException;
+import dev.weir.broker.service.admin.ItemOutcomes;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;

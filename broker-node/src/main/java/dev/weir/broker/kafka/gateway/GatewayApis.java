@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka.gateway;
 
-import dev.weir.broker.gateway.GatewayService;
+import dev.weir.broker.cluster.routing.LeaderRequest.Retry;
+import dev.weir.broker.foundation.security.Authorizer.Operation;
+import dev.weir.broker.foundation.security.RequestedTopic;
 import dev.weir.broker.kafka.KafkaApiHandler;
 import dev.weir.broker.kafka.KafkaHandlerRegistry;
 import dev.weir.broker.kafka.protocol.KafkaApi;
-import dev.weir.broker.routing.LeaderRequest.Retry;
-import dev.weir.broker.security.Authorizer.Operation;
-import dev.weir.broker.security.RequestedTopic;
+import dev.weir.broker.service.gateway.GatewayService;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;

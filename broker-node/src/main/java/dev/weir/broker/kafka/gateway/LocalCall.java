@@ -1,17 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka.gateway;
 
+import dev.weir.broker.foundation.limits.FetchMemoryLimiter;
+import dev.weir.broker.foundation.security.RequestContext;
 import dev.weir.broker.kafka.KafkaCall;
 import dev.weir.broker.kafka.gateway.Relay.Reply;
-import dev.weir.broker.limits.FetchMemoryLimiter;
-import dev.weir.broker.security.RequestContext;
-
 import io.netty.channel.EventLoop;
-
-import org.apache.kafka.common.protocol.ApiMessage;
-
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
+import org.apache.kafka.common.protocol.ApiMessage;
 
 /// The part of a Kafka request that this node serves itself while it relays the other parts to
 /// other nodes (gateway mode). The regular handler sees an ordinary [KafkaCall], but its response

@@ -1,16 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka.gateway;
 
-import dev.weir.broker.error.ApiException;
-import dev.weir.broker.error.ErrorReason;
+import dev.weir.broker.cluster.routing.LeaderRequest.Retry;
+import dev.weir.broker.foundation.error.ApiException;
+import dev.weir.broker.foundation.error.ErrorReason;
+import dev.weir.broker.foundation.security.Authorizer.Operation;
+import dev.weir.broker.foundation.security.RequestedTopic;
 import dev.weir.broker.kafka.KafkaApiHandler;
 import dev.weir.broker.kafka.KafkaCall;
 import dev.weir.broker.kafka.ProducerBatchOrder;
 import dev.weir.broker.kafka.gateway.Relay.Reply;
-import dev.weir.broker.routing.LeaderRequest.Retry;
-import dev.weir.broker.security.Authorizer.Operation;
-import dev.weir.broker.security.RequestedTopic;
-
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.message.ProduceRequestData;
 import org.apache.kafka.common.message.ProduceRequestData.PartitionProduceData;
 import org.apache.kafka.common.message.ProduceRequestData.TopicProduceData;
@@ -18,11 +21,6 @@ import org.apache.kafka.common.message.ProduceResponseData;
 import org.apache.kafka.common.message.ProduceResponseData.PartitionProduceResponse;
 import org.apache.kafka.common.message.ProduceResponseData.TopicProduceResponse;
 import org.apache.kafka.common.protocol.Errors;
-
-import java.util.ArrayList;
-import java.util.HashMap;
-import java.util.Map;
-import java.util.concurrent.CompletableFuture;
 
 /// Handles `Produce` in gateway mode, in which clients reach the cluster only through this node.
 /// Each batch is sent to its partition's leader at most once.

@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka.gateway;
 
-import dev.weir.broker.gateway.GatewayService;
-import dev.weir.broker.gateway.GatewaySession;
+import dev.weir.broker.cluster.routing.LeaderRequest.Retry;
+import dev.weir.broker.foundation.security.RequestContext;
 import dev.weir.broker.kafka.ContextField;
 import dev.weir.broker.kafka.KafkaApiHandler;
 import dev.weir.broker.kafka.KafkaCall;
 import dev.weir.broker.kafka.protocol.KafkaApi;
 import dev.weir.broker.kafka.protocol.KafkaFrameCodec;
-import dev.weir.broker.routing.LeaderRequest.Retry;
-import dev.weir.broker.security.RequestContext;
+import dev.weir.broker.service.gateway.GatewayService;
+import dev.weir.broker.service.gateway.GatewaySession;
 import io.netty.buffer.ByteBufAllocator;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;

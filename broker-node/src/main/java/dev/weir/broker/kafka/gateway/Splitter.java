@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka.gateway;
 
-import dev.weir.broker.gateway.GatewayService;
+import dev.weir.broker.cluster.routing.model.RouteTarget;
+import dev.weir.broker.foundation.security.Authorizer.Operation;
+import dev.weir.broker.foundation.security.RequestContext;
+import dev.weir.broker.foundation.security.RequestedTopic;
 import dev.weir.broker.kafka.KafkaCall;
-import dev.weir.broker.routing.model.RouteTarget;
-import dev.weir.broker.security.Authorizer.Operation;
-import dev.weir.broker.security.RequestContext;
-import dev.weir.broker.security.RequestedTopic;
+import dev.weir.broker.service.gateway.GatewayService;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.IdentityHashMap;

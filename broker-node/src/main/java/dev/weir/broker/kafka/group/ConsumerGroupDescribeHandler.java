@@ -1,24 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka.group;
 
-import dev.weir.broker.group.GroupService;
-import dev.weir.broker.group.core.AssignmentStrategy;
-import dev.weir.broker.group.core.GroupSnapshot;
-import dev.weir.broker.group.core.VisibleGroup;
 import dev.weir.broker.kafka.KafkaApiHandler;
 import dev.weir.broker.kafka.KafkaCall;
 import dev.weir.broker.kafka.KafkaUuids;
 import dev.weir.broker.kafka.admin.AuthorizedOperations;
+import dev.weir.broker.service.group.GroupService;
+import dev.weir.broker.service.group.core.AssignmentStrategy;
+import dev.weir.broker.service.group.core.GroupSnapshot;
+import dev.weir.broker.service.group.core.VisibleGroup;
 import dev.weir.common.TopicIdPartition;
-
-import org.apache.kafka.common.message.ConsumerGroupDescribeRequestData;
-import org.apache.kafka.common.message.ConsumerGroupDescribeResponseData;
-import org.apache.kafka.common.message.ConsumerGroupDescribeResponseData.Assignment;
-import org.apache.kafka.common.message.ConsumerGroupDescribeResponseData.DescribedGroup;
-import org.apache.kafka.common.message.ConsumerGroupDescribeResponseData.Member;
-import org.apache.kafka.common.message.ConsumerGroupDescribeResponseData.TopicPartitions;
-import org.apache.kafka.common.protocol.Errors;
-
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -26,6 +17,13 @@ import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
+import org.apache.kafka.common.message.ConsumerGroupDescribeRequestData;
+import org.apache.kafka.common.message.ConsumerGroupDescribeResponseData;
+import org.apache.kafka.common.message.ConsumerGroupDescribeResponseData.Assignment;
+import org.apache.kafka.common.message.ConsumerGroupDescribeResponseData.DescribedGroup;
+import org.apache.kafka.common.message.ConsumerGroupDescribeResponseData.Member;
+import org.apache.kafka.common.message.ConsumerGroupDescribeResponseData.TopicPartitions;
+import org.apache.kafka.common.protocol.Errors;
 
 /// Handles `ConsumerGroupDescribe`: describes groups that use the consumer protocol (KIP-848), in
 /// which the coordinator assigns partitions.

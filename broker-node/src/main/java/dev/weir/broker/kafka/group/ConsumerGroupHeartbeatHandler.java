@@ -1,28 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka.group;
 
-import dev.weir.broker.error.ErrorReason;
-import dev.weir.broker.error.Failures;
-import dev.weir.broker.group.GroupService;
-import dev.weir.broker.group.core.AssignmentStrategy;
-import dev.weir.broker.group.core.GroupEffect;
-import dev.weir.broker.group.core.GroupEvent;
-import dev.weir.broker.group.core.MemberClientInfo;
-import dev.weir.broker.group.core.SubscriptionUpdate;
+import dev.weir.broker.foundation.error.ErrorReason;
+import dev.weir.broker.foundation.error.Failures;
+import dev.weir.broker.foundation.limits.core.BoundedRegex;
+import dev.weir.broker.foundation.limits.core.PatternCompileResult;
 import dev.weir.broker.kafka.KafkaApiHandler;
 import dev.weir.broker.kafka.KafkaCall;
 import dev.weir.broker.kafka.KafkaUuids;
-import dev.weir.broker.limits.core.BoundedRegex;
-import dev.weir.broker.limits.core.PatternCompileResult;
+import dev.weir.broker.service.group.GroupService;
+import dev.weir.broker.service.group.core.AssignmentStrategy;
+import dev.weir.broker.service.group.core.GroupEffect;
+import dev.weir.broker.service.group.core.GroupEvent;
+import dev.weir.broker.service.group.core.MemberClientInfo;
+import dev.weir.broker.service.group.core.SubscriptionUpdate;
 import dev.weir.common.TopicIdPartition;
-
-import org.apache.kafka.common.message.ConsumerGroupHeartbeatRequestData;
-import org.apache.kafka.common.message.ConsumerGroupHeartbeatResponseData;
-import org.apache.kafka.common.message.ConsumerGroupHeartbeatResponseData.Assignment;
-import org.apache.kafka.common.message.ConsumerGroupHeartbeatResponseData.TopicPartitions;
-import org.apache.kafka.common.protocol.Errors;
-import org.jspecify.annotations.Nullable;
-
 import java.util.List;
 import java.util.Optional;
 import java.util.SortedSet;
@@ -30,6 +22,12 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import org.apache.kafka.common.message.ConsumerGroupHeartbeatRequestData;
+import org.apache.kafka.common.message.ConsumerGroupHeartbeatResponseData;
+import org.apache.kafka.common.message.ConsumerGroupHeartbeatResponseData.Assignment;
+import org.apache.kafka.common.message.ConsumerGroupHeartbeatResponseData.TopicPartitions;
+import org.apache.kafka.common.protocol.Errors;
+import org.jspecify.annotations.Nullable;
 
 /// Handles `ConsumerGroupHeartbeat` (KIP-848), with which a consumer joins or leaves a group,
 /// reports its subscription and owned partitions, and receives its assignment.

@@ -1,12 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka.group;
 
-import dev.weir.broker.error.ApiException;
-import dev.weir.broker.error.ErrorReason;
-import dev.weir.broker.error.Failures;
-import dev.weir.broker.group.classic.core.ClassicGroupError;
+import dev.weir.broker.foundation.error.ApiException;
+import dev.weir.broker.foundation.error.ErrorReason;
+import dev.weir.broker.foundation.error.Failures;
 import dev.weir.broker.kafka.KafkaErrors;
-
+import dev.weir.broker.service.group.classic.core.ClassicGroupError;
 import org.apache.kafka.common.protocol.Errors;
 
 /// Maps group coordinator errors to Kafka error codes. Stateless.

@@ -1,12 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka.group;
 
-import dev.weir.broker.group.classic.core.ClassicRequest;
 import dev.weir.broker.kafka.KafkaCall;
-
-import org.jspecify.annotations.Nullable;
-
+import dev.weir.broker.service.group.classic.core.ClassicRequest;
 import java.util.UUID;
+import org.jspecify.annotations.Nullable;
 
 /// Helpers that convert a group member's identifying fields (member id, instance id, client id and
 /// host) between Kafka's and Weir's representations. Stateless.

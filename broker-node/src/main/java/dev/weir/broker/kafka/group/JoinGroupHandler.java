@@ -1,17 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka.group;
 
-import dev.weir.broker.group.GroupService;
-import dev.weir.broker.group.classic.core.ClassicGroupError;
-import dev.weir.broker.group.classic.core.ClassicGroupSettings;
-import dev.weir.broker.group.classic.core.ClassicMember;
-import dev.weir.broker.group.classic.core.ClassicProtocol;
-import dev.weir.broker.group.classic.core.ClassicRequest;
-import dev.weir.broker.group.classic.core.ClassicResponse;
-import dev.weir.broker.group.classic.core.OpaqueBytes;
 import dev.weir.broker.kafka.KafkaApiHandler;
 import dev.weir.broker.kafka.KafkaCall;
-
+import dev.weir.broker.service.group.GroupService;
+import dev.weir.broker.service.group.classic.core.ClassicGroupError;
+import dev.weir.broker.service.group.classic.core.ClassicGroupSettings;
+import dev.weir.broker.service.group.classic.core.ClassicMember;
+import dev.weir.broker.service.group.classic.core.ClassicProtocol;
+import dev.weir.broker.service.group.classic.core.ClassicRequest;
+import dev.weir.broker.service.group.classic.core.ClassicResponse;
+import dev.weir.broker.service.group.classic.core.OpaqueBytes;
 import org.apache.kafka.common.message.JoinGroupRequestData;
 import org.apache.kafka.common.message.JoinGroupResponseData;
 import org.apache.kafka.common.message.JoinGroupResponseData.JoinGroupResponseMember;

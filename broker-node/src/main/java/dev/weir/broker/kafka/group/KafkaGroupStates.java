@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka.group;
 
-import dev.weir.broker.group.classic.core.ConsumerProtocolParser;
-import dev.weir.broker.group.core.GroupSnapshot;
-import dev.weir.broker.group.core.GroupSummary;
+import dev.weir.broker.service.group.classic.core.ConsumerProtocolParser;
+import dev.weir.broker.service.group.core.GroupSnapshot;
+import dev.weir.broker.service.group.core.GroupSummary;
 
 /// Maps a group's type and state to the strings that Kafka uses, such as `classic` and
 /// `PreparingRebalance`. Stateless.

@@ -1,20 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka.group;
 
-import dev.weir.broker.error.ApiError;
-import dev.weir.broker.error.ErrorReason;
-import dev.weir.broker.group.GroupOffsetService.CommitResult;
-import dev.weir.broker.group.GroupService;
-import dev.weir.broker.group.classic.core.ClassicGroupError;
-import dev.weir.broker.group.core.CommittedOffset;
-import dev.weir.broker.group.model.GroupApiErrors;
-import dev.weir.broker.group.model.OffsetToSet;
+import dev.weir.broker.foundation.error.ApiError;
+import dev.weir.broker.foundation.error.ErrorReason;
+import dev.weir.broker.foundation.security.RequestedPartition;
+import dev.weir.broker.foundation.security.RequestedTopic;
 import dev.weir.broker.kafka.KafkaApiHandler;
 import dev.weir.broker.kafka.KafkaCall;
 import dev.weir.broker.kafka.KafkaErrors;
 import dev.weir.broker.kafka.KafkaUuids;
-import dev.weir.broker.security.RequestedPartition;
-import dev.weir.broker.security.RequestedTopic;
+import dev.weir.broker.service.group.GroupOffsetService.CommitResult;
+import dev.weir.broker.service.group.GroupService;
+import dev.weir.broker.service.group.classic.core.ClassicGroupError;
+import dev.weir.broker.service.group.core.CommittedOffset;
+import dev.weir.broker.service.group.model.GroupApiErrors;
+import dev.weir.broker.service.group.model.OffsetToSet;
 import java.util.ArrayList;
 import java.util.OptionalInt;
 import java.util.function.BiFunction;

@@ -1,22 +1,31 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka.group;
 
-import dev.weir.broker.error.ErrorReason;
-import dev.weir.broker.group.GroupOffsetService.GroupOffsets;
-import dev.weir.broker.group.GroupOffsetService.MemberEpochs;
-import dev.weir.broker.group.GroupOffsetService.TopicOffsets;
-import dev.weir.broker.group.GroupOffsetService.TopicPartitions;
-import dev.weir.broker.group.GroupService;
-import dev.weir.broker.group.core.CommittedOffset;
-import dev.weir.broker.group.core.GroupError;
+import dev.weir.broker.foundation.error.ErrorReason;
+import dev.weir.broker.foundation.security.RequestedTopic;
 import dev.weir.broker.kafka.AsyncResultCollector;
 import dev.weir.broker.kafka.KafkaApiHandler;
 import dev.weir.broker.kafka.KafkaCall;
 import dev.weir.broker.kafka.KafkaErrors;
 import dev.weir.broker.kafka.KafkaUuids;
-import dev.weir.broker.security.RequestedTopic;
+import dev.weir.broker.service.group.GroupOffsetService.GroupOffsets;
+import dev.weir.broker.service.group.GroupOffsetService.MemberEpochs;
+import dev.weir.broker.service.group.GroupOffsetService.TopicOffsets;
+import dev.weir.broker.service.group.GroupOffsetService.TopicPartitions;
+import dev.weir.broker.service.group.GroupService;
+import dev.weir.broker.service.group.core.CommittedOffset;
+import dev.weir.broker.service.group.core.GroupError;
 import dev.weir.common.TopicIdPartition;
-
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import java.util.stream.Stream;
 import org.apache.kafka.common.message.OffsetFetchRequestData;
 import org.apache.kafka.common.message.OffsetFetchRequestData.OffsetFetchRequestGroup;
 import org.apache.kafka.common.message.OffsetFetchRequestData.OffsetFetchRequestTopics;
@@ -28,17 +37,6 @@ import org.apache.kafka.common.message.OffsetFetchResponseData.OffsetFetchRespon
 import org.apache.kafka.common.message.OffsetFetchResponseData.OffsetFetchResponseTopics;
 import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
-
-import java.util.ArrayList;
-import java.util.HashMap;
-import java.util.Iterator;
-import java.util.LinkedHashMap;
-import java.util.List;
-import java.util.Objects;
-import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
-import java.util.function.Function;
-import java.util.stream.Stream;
 
 /// Handles `OffsetFetch`: returns the committed offsets of one or more groups. An unknown group is
 /// not an error; it has no offsets. With `require_stable`, a partition whose offset an open

@@ -1,17 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka.group;
 
-import dev.weir.broker.error.ApiError;
-import dev.weir.broker.error.ApiException;
-import dev.weir.broker.error.Failures;
-import dev.weir.broker.group.GroupService;
-import dev.weir.broker.group.model.OffsetToSet;
-import dev.weir.broker.group.model.TransactionalOffsetCommit;
+import dev.weir.broker.foundation.error.ApiError;
+import dev.weir.broker.foundation.error.ApiException;
+import dev.weir.broker.foundation.error.Failures;
+import dev.weir.broker.foundation.security.RequestedPartition;
+import dev.weir.broker.foundation.security.RequestedTopic;
 import dev.weir.broker.kafka.KafkaApiHandler;
 import dev.weir.broker.kafka.KafkaCall;
 import dev.weir.broker.kafka.KafkaErrors;
-import dev.weir.broker.security.RequestedPartition;
-import dev.weir.broker.security.RequestedTopic;
+import dev.weir.broker.service.group.GroupService;
+import dev.weir.broker.service.group.model.OffsetToSet;
+import dev.weir.broker.service.group.model.TransactionalOffsetCommit;
 import dev.weir.replica.core.ProducerIdentity;
 import java.util.ArrayList;
 import java.util.function.BiFunction;

@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka.records;
 
-import dev.weir.broker.admin.TopicAdminService;
-import dev.weir.broker.admin.TopicAdminService.NewTopic;
-import dev.weir.broker.catalog.MetadataView;
-import dev.weir.broker.error.ApiException;
-import dev.weir.broker.error.ErrorReason;
-import dev.weir.broker.error.Failures;
+import dev.weir.broker.foundation.error.ApiException;
+import dev.weir.broker.foundation.error.ErrorReason;
+import dev.weir.broker.foundation.error.Failures;
+import dev.weir.broker.foundation.metadata.CommandCombiner;
+import dev.weir.broker.foundation.security.RequestContext;
 import dev.weir.broker.kafka.KafkaCall;
-import dev.weir.broker.metadata.CommandCombiner;
-import dev.weir.broker.security.RequestContext;
+import dev.weir.broker.service.admin.TopicAdminService;
+import dev.weir.broker.service.admin.TopicAdminService.NewTopic;
+import dev.weir.broker.service.catalog.MetadataView;
 import dev.weir.common.validation.TopicNameValidator;
 import dev.weir.time.Clock;
 import java.util.Collection;

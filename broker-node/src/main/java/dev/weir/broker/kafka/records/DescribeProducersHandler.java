@@ -1,25 +1,23 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka.records;
 
-import dev.weir.broker.error.ApiException;
-import dev.weir.broker.error.ErrorReason;
-import dev.weir.broker.fetch.FetchService;
+import dev.weir.broker.foundation.error.ApiException;
+import dev.weir.broker.foundation.error.ErrorReason;
+import dev.weir.broker.foundation.security.RequestedTopic;
 import dev.weir.broker.kafka.KafkaApiHandler;
 import dev.weir.broker.kafka.KafkaCall;
 import dev.weir.broker.kafka.KafkaErrors;
-import dev.weir.broker.security.RequestedTopic;
+import dev.weir.broker.service.fetch.FetchService;
 import dev.weir.log.producer.ActiveProducer;
-
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.message.DescribeProducersRequestData;
 import org.apache.kafka.common.message.DescribeProducersResponseData;
 import org.apache.kafka.common.message.DescribeProducersResponseData.PartitionResponse;
 import org.apache.kafka.common.message.DescribeProducersResponseData.ProducerState;
 import org.apache.kafka.common.message.DescribeProducersResponseData.TopicResponse;
 import org.apache.kafka.common.protocol.Errors;
-
-import java.util.ArrayList;
-import java.util.List;
-import java.util.concurrent.CompletableFuture;
 
 /// Handles `DescribeProducers` (KIP-664): returns the state of the active producers of partitions
 /// that this node leads, with the first offset of each open transaction.

@@ -1,16 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka.records;
 
-import dev.weir.broker.fetch.FetchService;
+import dev.weir.broker.foundation.limits.HeapScale;
+import dev.weir.broker.foundation.limits.MemoryBudget;
+import dev.weir.broker.foundation.metrics.RequestMeters;
 import dev.weir.broker.kafka.KafkaApiHandler;
 import dev.weir.broker.kafka.KafkaCall;
 import dev.weir.broker.kafka.LeaderHintResolver;
-import dev.weir.broker.limits.HeapScale;
-import dev.weir.broker.limits.MemoryBudget;
-import dev.weir.broker.metrics.RequestMeters;
+import dev.weir.broker.service.fetch.FetchService;
 import dev.weir.time.Clock;
 import dev.weir.time.Scheduler;
-
 import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.message.FetchResponseData;
 import org.apache.kafka.common.protocol.Errors;

@@ -1,23 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka.records;
 
-import dev.weir.broker.error.ApiException;
-import dev.weir.broker.fetch.FetchService;
+import dev.weir.broker.foundation.error.ApiException;
+import dev.weir.broker.foundation.security.RequestedTopic;
+import dev.weir.broker.foundation.security.ResolvedTopic;
 import dev.weir.broker.kafka.KafkaCall;
 import dev.weir.broker.kafka.KafkaErrors;
 import dev.weir.broker.kafka.KafkaUuids;
 import dev.weir.broker.kafka.LeaderHintResolver;
-import dev.weir.broker.security.RequestedTopic;
-import dev.weir.broker.security.ResolvedTopic;
+import dev.weir.broker.service.fetch.FetchService;
 import dev.weir.replica.Partition;
-
+import java.util.List;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.FetchResponseData;
 import org.apache.kafka.common.message.FetchResponseData.NodeEndpoint;
 import org.apache.kafka.common.message.FetchResponseData.PartitionData;
 import org.apache.kafka.common.protocol.Errors;
-
-import java.util.List;
 
 /// Finds the local replica that serves a partition of a `Fetch` request, after checking
 /// authorization and the leader epoch. It may instead redirect the client to a preferred read

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka.records;
 
+import dev.weir.broker.foundation.metrics.RequestMeters;
+import dev.weir.broker.foundation.security.Principal;
 import dev.weir.broker.kafka.records.InFlightFetch.Stage;
-import dev.weir.broker.metrics.RequestMeters;
-import dev.weir.broker.security.Principal;
 import dev.weir.log.segment.LogSlice;
 import dev.weir.mailbox.OutputCork;
 import dev.weir.mailbox.SerialExecutor;

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka.records;
 
+import dev.weir.broker.foundation.limits.FetchMemoryLimiter;
 import dev.weir.broker.kafka.KafkaCall;
-import dev.weir.broker.limits.FetchMemoryLimiter;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.log.segment.LogSlice;
 import dev.weir.replica.FetchOutcome;

@@ -1,19 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka.records;
 
-import dev.weir.broker.catalog.MetadataView;
+import dev.weir.broker.foundation.metadata.TopicMetadata;
 import dev.weir.broker.kafka.KafkaCall;
 import dev.weir.broker.kafka.KafkaClusterView;
 import dev.weir.broker.kafka.KafkaUuids;
-import dev.weir.broker.metadata.TopicMetadata;
+import dev.weir.broker.service.catalog.MetadataView;
 import dev.weir.metadata.record.PartitionState;
 import dev.weir.time.Clock;
 import dev.weir.time.Scheduler;
-
-import org.apache.kafka.common.Uuid;
-import org.apache.kafka.common.message.MetadataRequestData;
-import org.apache.kafka.common.message.MetadataRequestData.MetadataRequestTopic;
-
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -21,6 +16,9 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.function.IntPredicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.message.MetadataRequestData;
+import org.apache.kafka.common.message.MetadataRequestData.MetadataRequestTopic;
 
 /// Delays a `Metadata` response for up to one second while a requested partition is electing a new
 /// leader.

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka.records;
 
-import dev.weir.broker.catalog.MetadataView;
-import dev.weir.broker.error.ApiException;
+import dev.weir.broker.foundation.error.ApiException;
+import dev.weir.broker.foundation.metadata.TopicMetadata;
+import dev.weir.broker.foundation.security.RequestedTopic;
 import dev.weir.broker.kafka.EntriesByKey;
 import dev.weir.broker.kafka.KafkaApiHandler;
 import dev.weir.broker.kafka.KafkaCall;
@@ -10,9 +11,10 @@ import dev.weir.broker.kafka.KafkaClusterView;
 import dev.weir.broker.kafka.KafkaErrors;
 import dev.weir.broker.kafka.KafkaUuids;
 import dev.weir.broker.kafka.admin.AuthorizedOperations;
-import dev.weir.broker.metadata.TopicMetadata;
-import dev.weir.broker.security.RequestedTopic;
-
+import dev.weir.broker.service.catalog.MetadataView;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Set;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.MetadataRequestData;
 import org.apache.kafka.common.message.MetadataRequestData.MetadataRequestTopic;
@@ -21,10 +23,6 @@ import org.apache.kafka.common.message.MetadataResponseData.MetadataResponseBrok
 import org.apache.kafka.common.message.MetadataResponseData.MetadataResponsePartition;
 import org.apache.kafka.common.message.MetadataResponseData.MetadataResponseTopic;
 import org.apache.kafka.common.protocol.Errors;
-
-import java.util.Comparator;
-import java.util.List;
-import java.util.Set;
 
 /// Handles `Metadata`: returns the brokers, and the leader, replicas and ISR of each partition of
 /// the requested topics.

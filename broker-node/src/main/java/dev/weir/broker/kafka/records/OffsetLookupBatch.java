@@ -1,20 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka.records;
 
-import dev.weir.broker.error.ApiException;
-import dev.weir.broker.error.PartitionErrors;
-import dev.weir.broker.fetch.FetchService;
+import dev.weir.broker.foundation.error.ApiException;
+import dev.weir.broker.foundation.error.PartitionErrors;
+import dev.weir.broker.foundation.security.RequestedTopic;
 import dev.weir.broker.kafka.KafkaCall;
 import dev.weir.broker.kafka.KafkaErrors;
-import dev.weir.broker.security.RequestedTopic;
+import dev.weir.broker.service.fetch.FetchService;
 import dev.weir.replica.ListOffsetsOutcome;
 import dev.weir.replica.core.OffsetQuery;
-
-import org.apache.kafka.common.protocol.ApiMessage;
-import org.apache.kafka.common.protocol.Errors;
-
 import java.util.OptionalInt;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.apache.kafka.common.protocol.ApiMessage;
+import org.apache.kafka.common.protocol.Errors;
 
 /// Runs the per-partition offset lookups of one `ListOffsets` or `OffsetForLeaderEpoch` request and
 /// sends the response when the last one completes.

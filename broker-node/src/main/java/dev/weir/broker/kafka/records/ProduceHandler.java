@@ -1,9 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka.records;
 
-import dev.weir.broker.error.ApiError;
-import dev.weir.broker.error.ApiException;
-import dev.weir.broker.error.ErrorReason;
+import dev.weir.broker.foundation.error.ApiError;
+import dev.weir.broker.foundation.error.ApiException;
+import dev.weir.broker.foundation.error.ErrorReason;
+import dev.weir.broker.foundation.limits.ApiLimits;
+import dev.weir.broker.foundation.metrics.RequestMeters;
+import dev.weir.broker.foundation.security.RequestedTopic;
+import dev.weir.broker.foundation.security.ResolvedTopic;
 import dev.weir.broker.kafka.KafkaApiHandler;
 import dev.weir.broker.kafka.KafkaCall;
 import dev.weir.broker.kafka.KafkaErrors;
@@ -11,20 +15,21 @@ import dev.weir.broker.kafka.KafkaUuids;
 import dev.weir.broker.kafka.LeaderHintResolver;
 import dev.weir.broker.kafka.LeaderHintResolver.Leader;
 import dev.weir.broker.kafka.ProducerBatchOrder;
-import dev.weir.broker.limits.ApiLimits;
-import dev.weir.broker.metrics.RequestMeters;
-import dev.weir.broker.produce.ProduceBatchListener;
-import dev.weir.broker.produce.ProduceService;
-import dev.weir.broker.produce.ProduceSession;
-import dev.weir.broker.security.RequestedTopic;
-import dev.weir.broker.security.ResolvedTopic;
+import dev.weir.broker.service.produce.ProduceBatchListener;
+import dev.weir.broker.service.produce.ProduceService;
+import dev.weir.broker.service.produce.ProduceSession;
 import dev.weir.mailbox.OutputCork;
 import dev.weir.record.RecordBatch;
 import dev.weir.record.RecordBatchFormat;
 import dev.weir.replica.core.Acks;
 import dev.weir.replica.core.ProduceReceipt;
 import dev.weir.time.Clock;
-
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.OptionalInt;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.ProduceRequestData;
 import org.apache.kafka.common.message.ProduceRequestData.PartitionProduceData;
@@ -37,13 +42,6 @@ import org.apache.kafka.common.message.ProduceResponseData.TopicProduceResponse;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.jspecify.annotations.Nullable;
-
-import java.nio.ByteBuffer;
-import java.util.ArrayList;
-import java.util.List;
-import java.util.Objects;
-import java.util.OptionalInt;
-import java.util.concurrent.atomic.AtomicInteger;
 
 /// Handles `Produce`: appends one record batch per partition, without re-encoding it, and responds
 /// according to `acks`.

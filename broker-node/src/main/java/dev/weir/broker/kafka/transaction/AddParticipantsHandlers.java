@@ -1,15 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka.transaction;
 
-import dev.weir.broker.error.ApiError;
+import dev.weir.broker.foundation.error.ApiError;
+import dev.weir.broker.foundation.security.RequestedPartition;
+import dev.weir.broker.foundation.security.RequestedTopic;
 import dev.weir.broker.kafka.KafkaCall;
 import dev.weir.broker.kafka.KafkaErrors;
-import dev.weir.broker.security.RequestedPartition;
-import dev.weir.broker.security.RequestedTopic;
-import dev.weir.broker.transaction.LocalTransactionService;
-import dev.weir.broker.transaction.core.TransactionSettings;
+import dev.weir.broker.service.transaction.LocalTransactionService;
+import dev.weir.broker.service.transaction.core.TransactionSettings;
 import dev.weir.replica.core.ProducerIdentity;
-
+import java.util.ArrayList;
+import java.util.Map;
+import java.util.function.Function;
 import org.apache.kafka.common.message.AddOffsetsToTxnRequestData;
 import org.apache.kafka.common.message.AddOffsetsToTxnResponseData;
 import org.apache.kafka.common.message.AddPartitionsToTxnRequestData;
@@ -18,10 +20,6 @@ import org.apache.kafka.common.message.AddPartitionsToTxnResponseData.AddPartiti
 import org.apache.kafka.common.message.AddPartitionsToTxnResponseData.AddPartitionsToTxnPartitionResultCollection;
 import org.apache.kafka.common.message.AddPartitionsToTxnResponseData.AddPartitionsToTxnTopicResult;
 import org.apache.kafka.common.protocol.Errors;
-
-import java.util.ArrayList;
-import java.util.Map;
-import java.util.function.Function;
 
 /// Handles `AddPartitionsToTxn` and `AddOffsetsToTxn`, with which a client without KIP-890 part 2
 /// opens a transaction and adds partitions and consumer groups to it.

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka.transaction;
 
-import dev.weir.broker.transaction.model.TransactionDetails;
+import dev.weir.broker.service.transaction.model.TransactionDetails;
 import java.util.Set;
 
 /// Translates the states of a transactional id to Kafka's names. Stateless.

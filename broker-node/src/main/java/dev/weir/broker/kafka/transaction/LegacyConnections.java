@@ -2,7 +2,7 @@
 package dev.weir.broker.kafka.transaction;
 
 import dev.weir.broker.kafka.KafkaCall;
-import dev.weir.broker.transaction.core.ProducerConnection;
+import dev.weir.broker.service.transaction.core.ProducerConnection;
 
 /// Identifies the connection on which an AddPartitionsToTxn, AddOffsetsToTxn or EndTxn request has
 /// arrived.

@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka.transaction;
 
+import dev.weir.broker.foundation.limits.core.BoundedRegex;
+import dev.weir.broker.foundation.limits.core.PatternCompileResult;
 import dev.weir.broker.kafka.KafkaApiHandler;
 import dev.weir.broker.kafka.KafkaCall;
-import dev.weir.broker.limits.core.BoundedRegex;
-import dev.weir.broker.limits.core.PatternCompileResult;
-import dev.weir.broker.transaction.TransactionService;
-import dev.weir.broker.transaction.model.TransactionDetails;
-import dev.weir.broker.transaction.model.TransactionFilter;
-import dev.weir.broker.transaction.model.TransactionListMemory;
+import dev.weir.broker.service.transaction.TransactionService;
+import dev.weir.broker.service.transaction.model.TransactionDetails;
+import dev.weir.broker.service.transaction.model.TransactionFilter;
+import dev.weir.broker.service.transaction.model.TransactionListMemory;
 import java.util.HashSet;
 import java.util.List;
 import java.util.OptionalLong;

@@ -1,12 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka.transaction;
 
-import dev.weir.broker.error.ApiError;
-import dev.weir.broker.error.ApiException;
-import dev.weir.broker.error.ErrorReason;
-import dev.weir.broker.error.Failures;
+import dev.weir.broker.foundation.error.ApiError;
+import dev.weir.broker.foundation.error.ApiException;
+import dev.weir.broker.foundation.error.ErrorReason;
+import dev.weir.broker.foundation.error.Failures;
 import dev.weir.broker.kafka.KafkaErrors;
-
 import org.apache.kafka.common.protocol.Errors;
 
 /// Maps the errors of the transaction coordinator to Kafka error codes. Stateless.

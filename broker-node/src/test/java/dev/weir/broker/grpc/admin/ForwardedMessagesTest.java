@@ -43,32 +43,32 @@ import dev.weir.api.v1.SearchRequest;
 import dev.weir.api.v1.SearchResponse;
 import dev.weir.api.v1.StartPosition;
 import dev.weir.api.v1.Subscribe;
-import dev.weir.broker.admin.wire.QuarantineCodec;
-import dev.weir.broker.catalog.ReplicaDiskUsageService;
-import dev.weir.broker.catalog.wire.MetadataPeers;
-import dev.weir.broker.error.ApiError;
-import dev.weir.broker.error.ErrorReason;
-import dev.weir.broker.error.PartitionErrors;
-import dev.weir.broker.explain.model.PartitionExplanation;
-import dev.weir.broker.explain.wire.ExplainCodec;
-import dev.weir.broker.fetch.wire.ReadCodec;
-import dev.weir.broker.fetch.wire.SearchCodec;
-import dev.weir.broker.group.core.GroupEffect;
-import dev.weir.broker.group.model.MemberStream;
-import dev.weir.broker.group.wire.GroupDescriptionMessages;
-import dev.weir.broker.group.wire.GroupMembershipMessages;
-import dev.weir.broker.group.wire.RemoteGroupClient;
+import dev.weir.broker.cluster.routing.model.RouteTarget;
+import dev.weir.broker.cluster.routing.wire.ListOffsetsCodec;
+import dev.weir.broker.foundation.error.ApiError;
+import dev.weir.broker.foundation.error.ErrorReason;
+import dev.weir.broker.foundation.error.PartitionErrors;
+import dev.weir.broker.foundation.net.ApiErrorMapper;
+import dev.weir.broker.foundation.net.PeerClient;
+import dev.weir.broker.foundation.net.TopicRefs;
+import dev.weir.broker.foundation.security.RequestContext;
+import dev.weir.broker.foundation.security.TestCallers;
 import dev.weir.broker.grpc.group.GroupGrpcHandler;
 import dev.weir.broker.grpc.status.ClusterStatusGrpcHandler;
-import dev.weir.broker.net.ApiErrorMapper;
-import dev.weir.broker.net.PeerClient;
-import dev.weir.broker.net.TopicRefs;
-import dev.weir.broker.routing.model.RouteTarget;
-import dev.weir.broker.routing.wire.ListOffsetsCodec;
-import dev.weir.broker.security.RequestContext;
-import dev.weir.broker.security.TestCallers;
-import dev.weir.broker.status.model.ChangeQuery;
-import dev.weir.broker.status.wire.ListChangesCodec;
+import dev.weir.broker.operations.diagnostics.explain.model.PartitionExplanation;
+import dev.weir.broker.operations.diagnostics.explain.wire.ExplainCodec;
+import dev.weir.broker.operations.diagnostics.status.model.ChangeQuery;
+import dev.weir.broker.operations.diagnostics.status.wire.ListChangesCodec;
+import dev.weir.broker.service.admin.wire.QuarantineCodec;
+import dev.weir.broker.service.catalog.ReplicaDiskUsageService;
+import dev.weir.broker.service.catalog.wire.MetadataPeers;
+import dev.weir.broker.service.fetch.wire.ReadCodec;
+import dev.weir.broker.service.fetch.wire.SearchCodec;
+import dev.weir.broker.service.group.core.GroupEffect;
+import dev.weir.broker.service.group.model.MemberStream;
+import dev.weir.broker.service.group.wire.GroupDescriptionMessages;
+import dev.weir.broker.service.group.wire.GroupMembershipMessages;
+import dev.weir.broker.service.group.wire.RemoteGroupClient;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.replica.core.IsolationLevel;
 import dev.weir.replica.core.OffsetQuery;
@@ -245,7 +245,7 @@ class ForwardedMessagesTest {
 
         Object decoded =
                 invoke(
-                        Class.forName("dev.weir.broker.produce.wire.GrpcUpstreamProduceStream"),
+                        Class.forName("dev.weir.broker.service.produce.wire.GrpcUpstreamProduceStream"),
                         "receipt",
                         receipt);
 

@@ -4,9 +4,9 @@ package dev.weir.broker.grpc.admin;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.api.v1.Membership;
-import dev.weir.broker.catalog.TestMetadataReads;
-import dev.weir.broker.security.Authorizer;
-import dev.weir.broker.security.TestCallers;
+import dev.weir.broker.foundation.security.Authorizer;
+import dev.weir.broker.foundation.security.TestCallers;
+import dev.weir.broker.service.catalog.TestMetadataReads;
 import dev.weir.common.Endpoint;
 import dev.weir.metadata.image.ApplyResult;
 import dev.weir.metadata.image.ClusterImage;

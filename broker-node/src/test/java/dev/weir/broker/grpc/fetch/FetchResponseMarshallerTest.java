@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import dev.weir.api.v1.FetchResponse;
 import dev.weir.api.v1.FetchServiceGrpc;
-import dev.weir.broker.net.EventLoops;
+import dev.weir.broker.foundation.net.EventLoops;
 import dev.weir.log.segment.LogSlice;
 import io.grpc.Drainable;
 import io.netty.buffer.ByteBuf;

@@ -3,11 +3,10 @@ package dev.weir.broker.kafka.records;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.weir.broker.limits.MemoryBudget;
-import dev.weir.broker.security.Principal;
-import dev.weir.broker.security.RequestContext;
+import dev.weir.broker.foundation.limits.MemoryBudget;
+import dev.weir.broker.foundation.security.Principal;
+import dev.weir.broker.foundation.security.RequestContext;
 import dev.weir.time.Clock;
-
 import org.junit.jupiter.api.Test;
 
 /// Tests the eviction policy and the size limits of [FetchSessionCache], with a manual clock.

@@ -4,9 +4,8 @@ package dev.weir.broker.grpc.fetch;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.weir.api.v1.SearchRequest;
-import dev.weir.broker.error.ApiException;
-import dev.weir.broker.fetch.wire.SearchCodec;
-
+import dev.weir.broker.foundation.error.ApiException;
+import dev.weir.broker.service.fetch.wire.SearchCodec;
 import org.junit.jupiter.api.Test;
 
 /// Tests the validation of `Search` requests.

@@ -1,0 +1,125 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.foundation.error;
+
+import dev.weir.broker.foundation.net.StatusCodes;
+
+/// Generates `docs/reference/errors.md` from [ErrorReason] and [StatusCodes].
+final class ErrorsDocGenerator {
+
+    private ErrorsDocGenerator() {}
+
+    static String text() {
+        var page = new StringBuilder();
+        page.append(
+                """
+                # Errors
+
+                This page lists the errors of Weir's gRPC API, what to do about each, and whether a client can retry. It is generated
+                from `ErrorReason` in the code, and a test keeps it up to date.
+
+                ## Error format
+
+                Every error is a `google.rpc.Status`. It has a gRPC status code, a one-line message that states the cause and the
+                remedy, and these machine-readable details:
+
+                - `ErrorInfo{domain: "weir", reason, metadata}` is always present. Handle an error by its `reason`. If your application
+                  does not recognize the reason, use the status code.
+                - `RetryInfo{retry_delay}` is present if the same call may succeed later. Wait at least this long before you retry.
+                - `BadRequest{field_violations}` names the invalid fields of a request.
+                - `QuotaFailure{violations}` names the limits that a request exceeded.
+
+                A failed call also has the reason in its `weir-reason` trailer, and any retry delay in its `weir-retry-after-ms`
+                trailer. Both are plain text, so you can read them without the `google.rpc` message classes:
+
+                ```
+                Python   dict(error.trailing_metadata() or ()).get("weir-reason")
+                Node     error.metadata.get("weir-reason")[0]
+                Go       trailer.Get("weir-reason")            // pass grpc.Trailer(&trailer) as a call option
+                Java     Status.trailersFromThrowable(e)
+                             .get(io.grpc.Metadata.Key.of("weir-reason", io.grpc.Metadata.ASCII_STRING_MARSHALLER))
+                ```
+
+                ## Errors on streams
+
+                A unary call ends with the error as its status. On a produce or fetch stream, the error of one request is returned in
+                its response (`ProduceResponse.error` or `FetchResponse.error`), and the stream stays open. Only these errors end the
+                stream itself:
+
+                - `IDLE_STREAM` and `NODE_STOPPING`.
+                - An error that rejects the stream when it is opened, such as `NODE_NOT_READY`, `NODE_OVERLOADED` or `WRONG_CLUSTER`.
+                - `INVALID_REQUEST`, if the node cannot tell which request on the stream caused the error.
+                - `MESSAGE_TOO_LARGE`, if a message exceeds `grpc.max.message.bytes` or has too many fields and list elements.
+
+                ## When to retry
+
+                The Retry column below shows whether an application can retry a request automatically.
+
+                The records of a failed produce request may have been stored in two cases: the error is `OUTCOME_UNKNOWN`, or the call
+                ended without a response. If the request has a sequence number (see the [protocol reference](protocol.md)), a retry is
+                safe and returns the original result. Without a sequence number, a retry may store the records twice.
+
+                If a connection is refused or lost, gRPC itself reports `UNAVAILABLE`, without a `weir-reason` trailer. In that case,
+                try another node.
+
+                ## Error reasons
+
+                | Reason | gRPC code | Description | What to do | Retry |
+                |---|---|---|---|---|
+                """);
+        for (var reason : ErrorReason.values()) {
+            page.append(
+                    "| `%s` | `%s` | %s | %s | %s |\n"
+                            .formatted(
+                                    reason.name(),
+                                    StatusCodes.of(reason).name(),
+                                    reason.description(),
+                                    reason.remedy(),
+                                    reason.retry().label()));
+        }
+        page.append(
+                """
+
+                ## Values in `ErrorInfo.metadata`
+
+                Some errors carry additional values in the `metadata` map of `ErrorInfo`.
+
+                | Key | Reasons | Value |
+                |---|---|---|
+                | `limit` | `MESSAGE_TOO_LARGE`, `SUBSCRIPTION_LIMIT`, `DECOMPRESSED_SIZE_EXCEEDED`; `PARTITION_LIMIT`, unless the controller reported it | The limit that was exceeded. |
+                | `log_start`, `high_watermark` | `OFFSET_OUT_OF_RANGE` | The log start offset (inclusive) and the high watermark (exclusive), which bound the readable records. |
+                | `log_end` | `OFFSET_OUT_OF_RANGE`, for a batch that is copied with its original offsets | The log end offset, at which the next batch must start. |
+                | `leader_hint` | `NOT_LEADER`, `FENCED_LEADER_EPOCH`, `NO_CONTROLLER` | The node ID of the partition leader or the controller, if it is known. |
+                | `epoch` | `NOT_LEADER`, `FENCED_LEADER_EPOCH` | The latest leader epoch that is known to this node. |
+                | `epoch` | `NOT_COORDINATOR` | The latest leader epoch of the group's partition of `__consumer_offsets`, if it is known. |
+                | `epoch` | `PRODUCER_FENCED` | The producer's latest epoch. |
+                | `producer_id` | `OUT_OF_ORDER_SEQUENCE`, `UNKNOWN_PRODUCER_ID`; `PRODUCER_FENCED`, for a batch | The producer ID of the rejected batch. |
+                | `expected_sequence`, `actual_sequence` | `OUT_OF_ORDER_SEQUENCE` | The sequence number that the next new batch must have, and the one that was received. |
+                | `isr`, `min_insync_replicas` | `NOT_ENOUGH_REPLICAS` | The current and the required number of in-sync replicas. |
+                | `stored_partitions` | Any reason, for a `RecordSet` whose records went to several partitions | The partitions that stored their records despite the error. |
+                | `rejected_partitions` | `FENCED_MEMBER_EPOCH` | The partitions whose offsets were not committed, as a comma-separated list of `TOPIC-PARTITION`. |
+                | `topic`, `partition` | `STORED_BATCH_CORRUPT` | The topic name and the number of the corrupt partition. |
+                | `offset` | `STORED_BATCH_CORRUPT`, for a read | The offset of the corrupt batch. |
+                | `next_offset` | `STORED_BATCH_CORRUPT`, for a read | The offset at which reading can resume, if it is known. |
+                | `corruption` | `STORED_BATCH_CORRUPT`, for a read | A description of the corruption. |
+                | `credit` | `CREDIT_OVERRUN` | The flow-control credit that the stream had left, in bytes. |
+                | `earliest`, `latest` | `METADATA_OFFSET_UNAVAILABLE` | The range of metadata offsets that are available. |
+                | `latest` | `METADATA_OFFSET_NOT_REACHED` | The latest metadata offset that the node has applied. |
+                | `stream_idle_ms` | `IDLE_STREAM` | The time without activity after which a stream is closed, in milliseconds. |
+                | `timestamp_ms`, `limit_ms` | `INVALID_TIMESTAMP`, for a timestamp too far in the future | The record's timestamp, and the latest timestamp that is currently accepted. |
+
+                ## Errors from the gRPC transport
+
+                The gRPC transport rejects the following input itself. These errors have no `ErrorInfo` and no `weir-reason` trailer.
+
+                | Input | Result |
+                |---|---|
+                | A message larger than `grpc.max.message.bytes` that arrives while the call's credentials are being checked | The call may end with `RESOURCE_EXHAUSTED` instead of `MESSAGE_TOO_LARGE`. |
+                | An unknown service or method | The call ends with `UNIMPLEMENTED`. |
+                | Bytes that are not a valid protobuf message | The call ends with `INTERNAL` or `CANCELLED`. |
+                | Headers larger than 8 KiB, or 24 KiB if tokens are enabled | The stream or the connection is closed. |
+                | More concurrent calls on one connection than `connection.calls.max` (default 256) | The stream or the connection is closed. |
+                | More than 1,000 HTTP/2 stream resets on one connection in 30 seconds | The connection is closed. |
+                """);
+        return page.toString();
+    }
+}

@@ -1,8 +1,0 @@
-// SPDX-License-Identifier: Apache-2.0
-
-/// The admission of connections: the limits of a listener before and after a login, for all of its
-/// protocols.
-@NullMarked
-package dev.weir.broker.admission;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,8 +1,0 @@
-// SPDX-License-Identifier: Apache-2.0
-
-/// The audit log of logins and denials. [AuditRecorder] collects a node's events, [AuditTopic]
-/// stores them in an internal topic, and [AuditService] searches that topic.
-@NullMarked
-package dev.weir.broker.audit;
-
-import org.jspecify.annotations.NullMarked;

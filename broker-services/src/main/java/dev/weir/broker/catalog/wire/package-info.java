@@ -1,7 +1,0 @@
-// SPDX-License-Identifier: Apache-2.0
-
-/// The calls with which metadata reads query other nodes.
-@NullMarked
-package dev.weir.broker.catalog.wire;
-
-import org.jspecify.annotations.NullMarked;

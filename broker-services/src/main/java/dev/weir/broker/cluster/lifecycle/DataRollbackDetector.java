@@ -1,0 +1,56 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.cluster.lifecycle;
+
+import dev.weir.metadata.image.BrokerState;
+import dev.weir.metadata.image.ClusterImage;
+import dev.weir.metadata.image.ImageDelta;
+import dev.weir.metadata.watch.ImageListener;
+import java.util.List;
+import java.util.UUID;
+import org.jspecify.annotations.Nullable;
+
+/// Detects that this node started from an older copy of its data directory, such as a restored
+/// backup.
+///
+/// That is the case if this process replaces a registration whose incarnation id the directory has
+/// not recorded; the controller uses the same test (ADR 0020). The detector only reports. It does
+/// not examine a registration that arrives as part of a snapshot.
+///
+/// Not thread-safe; images arrive one at a time.
+public final class DataRollbackDetector implements ImageListener {
+
+    private final int nodeId;
+    private final UUID incarnation;
+    private final List<UUID> knownIncarnations;
+    private final Runnable onRollback;
+    private @Nullable UUID registered;
+
+    /// @param incarnation this process's incarnation id
+    /// @param knownIncarnations the incarnation ids recorded in the directory; empty if unknown
+    /// @param onRollback called at most once; must not block
+    public DataRollbackDetector(
+            int nodeId, UUID incarnation, List<UUID> knownIncarnations, Runnable onRollback) {
+        this.nodeId = nodeId;
+        this.incarnation = incarnation;
+        this.knownIncarnations = List.copyOf(knownIncarnations);
+        this.onRollback = onRollback;
+    }
+
+    @Override
+    public void onSnapshot(ClusterImage image) {
+        registered = image.brokers().broker(nodeId).map(BrokerState::incarnation).orElse(null);
+    }
+
+    @Override
+    public void onDelta(ClusterImage image, ImageDelta delta) {
+        var replaced = registered;
+        onSnapshot(image);
+        // A newly formatted directory has recorded only this process.
+        if (incarnation.equals(registered)
+                && replaced != null
+                && knownIncarnations.size() > 1
+                && !knownIncarnations.contains(replaced)) {
+            onRollback.run();
+        }
+    }
+}

@@ -1,0 +1,52 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.cluster.peertls;
+
+import dev.weir.broker.foundation.config.BrokerConfig;
+import dev.weir.broker.foundation.config.Listener;
+import dev.weir.broker.foundation.metrics.ConnectionRefusals;
+import dev.weir.broker.foundation.metrics.NodeMetrics;
+import dev.weir.broker.foundation.metrics.RefusalCause;
+import dev.weir.broker.foundation.net.PeerEncryption;
+import dev.weir.broker.foundation.net.SenderVerifier;
+import dev.weir.broker.foundation.security.AuditLog;
+import dev.weir.broker.foundation.security.tls.NodeTls;
+import dev.weir.broker.foundation.security.tls.ServerTls;
+import dev.weir.metadata.quorum.peer.VoterConnections;
+import org.jspecify.annotations.Nullable;
+
+/// Groups the components that secure a node's connections to other nodes with TLS. Thread-safe.
+///
+/// @param encryption for connections to internal listeners; null if they use plaintext
+/// @param voters for connections to and from quorum ports
+/// @param probe diagnoses connections of both kinds
+/// @param senders checks the calls on the internal listener; null without `tls.dir`
+public record PeerSecurity(
+        @Nullable PeerEncryption encryption,
+        VoterConnections voters,
+        PeerTlsProbe probe,
+        @Nullable SenderVerifier senders) {
+
+    /// Returns the parts for a node without `tls.dir`.
+    public static PeerSecurity plaintext() {
+        return new PeerSecurity(null, VoterConnections.PLAINTEXT, new PeerTlsProbe(null), null);
+    }
+
+    /// Returns the parts for a node with `tls.dir`.
+    public static PeerSecurity of(
+            BrokerConfig config, NodeTls files, NodeMetrics metrics, AuditLog audit) {
+        var contexts = new PeerContexts(files.node());
+        var tls =
+                new PeerTls(
+                        config,
+                        contexts,
+                        new ServerTls(files, config, Listener.QUORUM, metrics, audit));
+        var refusals = new ConnectionRefusals(metrics, Listener.INTERNAL.label());
+        boolean isPlaintext = tls.connectsInPlaintext();
+        return new PeerSecurity(
+                isPlaintext ? null : tls,
+                VoterConnections.of(tls),
+                new PeerTlsProbe(isPlaintext ? null : contexts),
+                new SenderVerifier(
+                        (peer, reason) -> refusals.record(RefusalCause.WRONG_NODE, peer, reason)));
+    }
+}

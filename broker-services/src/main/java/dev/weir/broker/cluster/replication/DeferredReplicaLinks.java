@@ -1,0 +1,84 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.cluster.replication;
+
+import dev.weir.common.TopicIdPartition;
+import dev.weir.replica.ReplicaLinks;
+import dev.weir.replica.core.IsolationLevel;
+import dev.weir.replica.core.ReplicaMessage;
+import dev.weir.replica.core.ReplicationLane;
+import java.nio.ByteBuffer;
+import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
+
+/// A [ReplicaLinks] proxy that lets partitions be opened before the replication transport has
+/// started. Messages sent before [#setDelegate] are dropped.
+///
+/// Thread-safe.
+public final class DeferredReplicaLinks implements ReplicaLinks {
+
+    private volatile ReplicaLinks delegate = NONE;
+    private volatile ReplicaReader reader = NONE::readFromReplica;
+    private volatile LeadershipCheck leadershipCheck = NONE::confirmLeadership;
+
+    /// Reads records from another node's replica; see [ReplicaLinks#readFromReplica].
+    @FunctionalInterface
+    public interface ReplicaReader {
+
+        CompletableFuture<ByteBuffer> read(
+                int fromNode,
+                TopicIdPartition partition,
+                long offset,
+                int maxBytes,
+                IsolationLevel isolation);
+    }
+
+    /// Confirms a leader epoch; see [ReplicaLinks#confirmLeadership].
+    @FunctionalInterface
+    public interface LeadershipCheck {
+
+        CompletableFuture<Boolean> confirm(
+                TopicIdPartition partition, int leaderEpoch, OptionalLong receivedNs);
+    }
+
+    /// Sends all further messages through `links`.
+    public void setDelegate(ReplicaLinks links) {
+        delegate = links;
+    }
+
+    /// Sends all further replica reads through `newReader`.
+    public void setReader(ReplicaReader newReader) {
+        reader = newReader;
+    }
+
+    /// Confirms all further leader epochs with `check`.
+    public void setLeadershipCheck(LeadershipCheck check) {
+        leadershipCheck = check;
+    }
+
+    @Override
+    public CompletableFuture<Boolean> confirmLeadership(
+            TopicIdPartition partition, int leaderEpoch, OptionalLong receivedNs) {
+        return leadershipCheck.confirm(partition, leaderEpoch, receivedNs);
+    }
+
+    @Override
+    public CompletableFuture<ByteBuffer> readFromReplica(
+            int fromNode,
+            TopicIdPartition partition,
+            long offset,
+            int maxBytes,
+            IsolationLevel isolation) {
+        return reader.read(fromNode, partition, offset, maxBytes, isolation);
+    }
+
+    @Override
+    public void send(
+            int toNode, ReplicationLane lane, TopicIdPartition partition, ReplicaMessage message) {
+        delegate.send(toNode, lane, partition, message);
+    }
+
+    @Override
+    public boolean isWritable(int toNode, ReplicationLane lane, Runnable resume) {
+        return delegate.isWritable(toNode, lane, resume);
+    }
+}

@@ -1,7 +1,0 @@
-// SPDX-License-Identifier: Apache-2.0
-/// The service behind `weir explain`, [ExplainService]. It gathers the facts that the subpackage
-/// `core` evaluates.
-@NullMarked
-package dev.weir.broker.explain;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,7 +1,0 @@
-// SPDX-License-Identifier: Apache-2.0
-/// The parameters and results of reads, subscriptions and record searches. Both the services and
-/// their codecs in `wire` use this package, so it must not depend on either.
-@NullMarked
-package dev.weir.broker.fetch.model;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,448 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.foundation.error;
+
+import dev.weir.common.StableConstants;
+
+/// The error codes that a node returns to clients (`ErrorInfo.reason` in gRPC), each with its
+/// retriability, description and remedy. `docs/reference/errors.md` is generated from this list,
+/// and a test checks that it is current.
+///
+/// Once released, a reason never changes its meaning or the status code that a protocol adapter
+/// maps it to. New reasons may be added; a client that does not recognize a reason should act on
+/// the status code.
+@StableConstants
+public enum ErrorReason {
+    INVALID_REQUEST(
+            Retry.NO,
+            "A request field is missing, is out of range, or conflicts with another field.",
+            "Correct the fields that are listed in `BadRequest`."),
+    INVALID_TOPIC_NAME(
+            Retry.NO,
+            "The topic name is empty, is `.` or `..`, is longer than 249 characters, or contains a"
+                    + " character other than `a-z A-Z 0-9 . _ -`.",
+            "Choose another name."),
+    INVALID_CONFIG(
+            Retry.NO,
+            "A configuration key is unknown for this kind of resource, or its value is invalid.",
+            "See `docs/reference/configuration.md` for keys, units and ranges."),
+    INVALID_REPLICATION_FACTOR(
+            Retry.NO,
+            "The replication factor is greater than the number of live brokers.",
+            "Use a replication factor of at most the number of live brokers (see `weir cluster"
+                    + " describe`), or start more brokers."),
+    INVALID_PARTITION_COUNT(
+            Retry.NO,
+            "The partition count is not positive, or is lower than the topic's current count.",
+            "Use a positive count that is at least the current one. Partitions cannot be removed."),
+    INVALID_TIMESTAMP(
+            Retry.NO,
+            "A record's timestamp is more than `message.timestamp.after.max.ms` ahead of the node's"
+                + " clock or more than `message.timestamp.before.max.ms` behind it, or a structured"
+                + " (unbatched) record has a negative timestamp.",
+            "Correct the producer's clock, or omit the timestamp."),
+    INVALID_RECORD(
+            Retry.NO,
+            "A record without a key was sent to a compacted topic. No record of its batch was"
+                    + " stored.",
+            "Set a key on every record, or use a topic with `cleanup.policy=delete`."),
+    CORRUPT_BATCH(
+            Retry.NO,
+            "The record batch is malformed: it has a wrong CRC, length, record count or offsets, a"
+                + " truncated field, or records that cannot be decompressed. Transactional batches"
+                + " are also rejected with this error. No record of the batch was stored.",
+            "Encode the batch again; `docs/internals/formats.md` describes the format."),
+    DECOMPRESSED_SIZE_EXCEEDED(
+            Retry.NO,
+            "The records of a compressed batch exceed `limit` bytes when decompressed. No record of"
+                    + " the batch was stored.",
+            "Send fewer records per batch."),
+    UNKNOWN_TOPIC_OR_PARTITION(
+            Retry.NO,
+            "The topic does not exist, or it has no partition with this number. The gRPC API never"
+                    + " creates topics automatically.",
+            "Check the name, or create the topic with `weir topic create NAME`."),
+    UNKNOWN_TOPIC_ID(
+            Retry.REFRESH,
+            "No topic has this ID. The topic was deleted, and may have been re-created with a new"
+                    + " ID.",
+            "Look up the topic by name."),
+    UNKNOWN_BROKER(
+            Retry.NO,
+            "No broker with this ID is registered.",
+            "List the brokers with `weir cluster describe`."),
+    UNKNOWN_VOTER(
+            Retry.NO,
+            "The metadata quorum has no voter with this node ID and directory ID.",
+            "List the voters with `weir cluster quorum`."),
+    UNKNOWN_USER(
+            Retry.NO,
+            "No user with this name has a password.",
+            "List the users with `weir user list`."),
+    USER_EXISTS(
+            Retry.NO,
+            "A user with this name already has a password.",
+            "Change it with `weir user set-password`."),
+    VOTER_EXISTS(
+            Retry.NO,
+            "The node is already a voter of the metadata quorum, with a different directory ID.",
+            "Use `weir cluster replace-voter`."),
+    QUORUM_AT_RISK(
+            Retry.NO,
+            "After the change, the live voters would not form a majority, and the cluster could no"
+                    + " longer commit metadata changes.",
+            "First restart the voters that are down, or add a voter. `weir cluster quorum` shows"
+                    + " their state."),
+    VOTER_NOT_READY(
+            Retry.NO,
+            "A node cannot serve as a voter: it is down, its quorum address cannot be used, or it"
+                    + " did not catch up with the metadata log.",
+            "Start the node or correct its address, as the message says, and repeat the request."),
+    VOTER_CHANGE_IN_PROGRESS(
+            Retry.YES,
+            "Another voter change is in progress.",
+            "Retry after the delay in `RetryInfo`."),
+    SALVAGE_REQUIRED(
+            Retry.NO,
+            "Replicas of the partition have lost files. An unclean election would discard the"
+                    + " records that are still intact.",
+            "Run `weir topic salvage`."),
+    SALVAGE_FAILED(
+            Retry.NO,
+            "The partition does not need to be salvaged, a replica is unavailable, or rebuilding"
+                    + " the log failed. No intact record was deleted.",
+            "Fix the cause given in the message, and run `weir topic salvage` again."),
+    BROKER_IN_USE(
+            Retry.NO,
+            "The broker cannot be removed because it is live, is a voter, or still hosts replicas.",
+            "Run `weir cluster decommission ID`, which reassigns the replicas first."),
+    INVALID_REPLICA_ASSIGNMENT(
+            Retry.NO,
+            "A list of replicas is empty, repeats a node, or contains a node that is unknown or"
+                + " cannot receive replicas. Also returned if a reassignment cannot be cancelled"
+                + " because no original replica is in sync.",
+            "Choose distinct nodes from `weir cluster describe`."),
+    NO_REASSIGNMENT_IN_PROGRESS(
+            Retry.NO,
+            "The partition has no reassignment to cancel. It may have completed.",
+            "List the reassignments with `weir cluster reassignments`."),
+    INSUFFICIENT_DISK_SPACE(
+            Retry.NO,
+            "A target node does not have enough free disk space for the replicas that it would"
+                    + " receive.",
+            "Free or add disk space, or choose other nodes."),
+    FEATURE_LEVEL_TOO_LOW(
+            Retry.NO,
+            "The request needs a higher feature level than the cluster has.",
+            "Upgrade all nodes, and then run `weir cluster upgrade --finalize`."),
+    UPGRADE_INCOMPLETE(
+            Retry.NO,
+            "The feature level cannot be raised, because a registered node last ran a version that"
+                    + " does not support it.",
+            "Start that node with the new version, or remove it. `weir cluster upgrade` lists the"
+                    + " versions."),
+    TOPIC_EXISTS(
+            Retry.NO,
+            "A topic with this name already exists.",
+            "Use the existing topic, or choose another name."),
+    OFFSET_OUT_OF_RANGE(
+            Retry.NO,
+            "The offset is below the log start offset or beyond the log end offset.",
+            "Use an offset between `log_start` and `high_watermark`."),
+    POLICY_VIOLATION(
+            Retry.NO,
+            "Records cannot be deleted from a topic with `cleanup.policy=compact`, which retains"
+                    + " the latest record of each key regardless of its age.",
+            "Send a tombstone (a record with the key and no value), or add `delete` to"
+                    + " `cleanup.policy`."),
+    DELETION_NOT_CONFIRMED(
+            Retry.NO,
+            "The configuration change would delete stored records, or a partition leader could not"
+                    + " report whether it would. Nothing was changed.",
+            "Review the `deletion_plan` that `validate_only` returns, then set `allow_deletion`"
+                    + " (`--dry-run` and `--yes` on the command line)."),
+    NODE_UNREACHABLE(
+            Retry.NO,
+            "The request operates on the files of one node, which did not respond or failed to"
+                    + " carry it out.",
+            "Check that the node is running (`weir cluster describe`) and read its log, then"
+                    + " retry."),
+    METADATA_OFFSET_UNAVAILABLE(
+            Retry.NO,
+            "The metadata offset is older than the retained metadata history, or has not been"
+                    + " written yet.",
+            "Use an offset between `earliest` and `latest`."),
+    METADATA_OFFSET_NOT_REACHED(
+            Retry.YES,
+            "The node's metadata did not reach `min_metadata_offset` within the call's deadline.",
+            "Retry the call on this node or another one."),
+    MESSAGE_TOO_LARGE(
+            Retry.NO,
+            "A record, batch or message is larger than `limit` bytes.",
+            "Send smaller records or batches. `GetServerInfo` returns the limits."),
+    CREDIT_OVERRUN(
+            Retry.YES,
+            "The client exceeded its flow-control credit on a produce stream. The request was not"
+                    + " processed, and the stream remains open.",
+            "Wait for credit before sending; see `docs/reference/protocol.md`."),
+    NODE_OVERLOADED(
+            Retry.YES,
+            "The node's request memory or one of its queues is full. The request was not"
+                    + " processed.",
+            "Retry after the delay in `RetryInfo`."),
+    SUBSCRIPTION_LIMIT(
+            Retry.NO,
+            "The fetch stream or the node has reached its maximum number of subscriptions.",
+            "Unsubscribe from some partitions. If the stream's limit was reached, open another"
+                    + " stream."),
+    WATCH_LIMIT(
+            Retry.YES,
+            "The node has reached its maximum number of metadata watches.",
+            "Use another node, retry later, or increase `metadata.watches.max`."),
+    WATCH_TOO_SLOW(
+            Retry.YES,
+            "The client read a metadata watch too slowly, and the watch's queue overflowed.",
+            "Start a new watch with `after_offset` set to the last offset received."),
+    PARTITION_LIMIT(
+            Retry.NO,
+            "The request creates or refers to more partitions than allowed.",
+            "Use fewer partitions, or raise the limit that the message names."),
+    LOG_DIR_FULL(
+            Retry.YES,
+            "The disk of the partition's leader is full, or too few replicas are in sync because"
+                    + " their disks are full. Nothing was stored. Reads still work.",
+            "Free up bytes or inodes (see `df` and `df -i`) or delete topics, then retry."),
+    LOG_DIR_OFFLINE(
+            Retry.YES,
+            "The data directory that holds the partition has failed and accepts no more records.",
+            "Repair or replace the disk. The node's log shows the first error."),
+    STORED_BATCH_CORRUPT(
+            Retry.NO,
+            "A stored batch is corrupt, and no other in-sync replica has an intact copy. The batch"
+                    + " is not served.",
+            "Bring another replica back online, so that the batch is repaired from it. To give up"
+                    + " the records instead, resume at `next_offset`, or skip corrupt batches"
+                    + " (`skip_corrupt`, `weir consume --skip-corrupt`)."),
+    NOT_LEADER(
+            Retry.REFRESH,
+            "This node is not the partition's leader, or has not yet reached the leader epoch in"
+                    + " the request.",
+            "Refresh the metadata and retry on the node in `leader_hint`."),
+    FENCED_LEADER_EPOCH(
+            Retry.REFRESH,
+            "The leader epoch in the request is older than the leader's.",
+            "Refresh the metadata and retry with the leader epoch in `epoch`."),
+    NO_LEADER(
+            Retry.YES,
+            "The partition has no leader, or its leader is still opening its log.",
+            "Retry. `weir explain partition` shows which replicas are unavailable, and why."),
+    NOT_ENOUGH_REPLICAS(
+            Retry.YES,
+            "Fewer replicas are in sync than `min.insync.replicas` requires. Nothing was stored.",
+            "Start the brokers that are down, and retry. `weir explain partition` lists them."),
+    HIGH_WATERMARK_NOT_READY(
+            Retry.YES,
+            "A newly elected leader has not yet established its high watermark.",
+            "Retry after the delay in `RetryInfo`."),
+    OUTCOME_UNKNOWN(
+            Retry.SEQUENCED,
+            "The records were appended to the leader's log but may or may not be committed: the"
+                    + " node lost leadership, its disk failed, or the request timed out.",
+            "An idempotent producer can retry the request unchanged. Without sequence numbers, a"
+                    + " retry may store the records twice."),
+    OUT_OF_ORDER_SEQUENCE(
+            Retry.NO,
+            "The batch's sequence number does not follow the producer's last one in this"
+                    + " partition.",
+            "Send the batch with `expected_sequence` first, or bump the producer epoch with"
+                    + " `InitProducer`."),
+    UNKNOWN_PRODUCER_ID(
+            Retry.NO,
+            "The partition has no state for this producer ID and epoch: the producer has not"
+                    + " written to it, or its state expired.",
+            "Bump the producer epoch with `InitProducer` and restart at sequence number 0."),
+    PRODUCER_FENCED(
+            Retry.NO,
+            "A newer epoch of this producer ID has been assigned or has written records.",
+            "Stop producing. Another instance has taken over this producer ID or transactional"
+                    + " ID."),
+    TRANSACTION_ABORTED(
+            Retry.NO,
+            "The transaction was aborted because it timed out, its stream broke, or an operator"
+                    + " aborted it. Readers of committed records see none of its records.",
+            "Abort the transaction, and repeat its work in a new one."),
+    UNKNOWN_TRANSACTIONAL_ID(
+            Retry.NO,
+            "The transactional ID was never initialized, has expired, or does not own the producer"
+                    + " ID in the request.",
+            "Initialize the transactional ID again. `weir transaction list` shows the known IDs."),
+    CONCURRENT_TRANSACTIONS(
+            Retry.YES,
+            "The producer's previous transaction has not ended yet, or the transaction coordinator"
+                    + " has not confirmed the current one in time. The request had no effect.",
+            "Retry after the delay in `RetryInfo`."),
+    UNSTABLE_OFFSET_COMMIT(
+            Retry.YES,
+            "An open transaction has a pending offset for one of the group's partitions, so the"
+                    + " committed offset may still change. The request had no effect.",
+            "Retry after the delay in `RetryInfo`. `weir explain group` shows the transaction's"
+                    + " producer."),
+    INVALID_TRANSACTION_STATE(
+            Retry.NO,
+            "The request contradicts the state of the transaction. For example, it aborts a"
+                    + " transaction that has been committed.",
+            "Correct the order of the application's calls."),
+    INVALID_TRANSACTION_TIMEOUT(
+            Retry.NO,
+            "The transaction timeout is not positive, or is greater than the node's"
+                    + " `transaction.max.timeout.ms`.",
+            "Use a timeout of at most `limit` milliseconds."),
+    NOT_COORDINATOR(
+            Retry.YES,
+            "The coordinator of the group or transactional ID is unavailable: a new coordinator is"
+                    + " loading its state, or its partition of `__consumer_offsets` or"
+                    + " `__transaction_state` has no leader.",
+            "Retry the call, or reopen the stream. A group member keeps its member ID, and can keep"
+                    + " consuming in the meantime."),
+    UNKNOWN_GROUP(
+            Retry.NO,
+            "The group does not exist: it has no members and no committed offsets.",
+            "List the groups with `weir group list`."),
+    UNKNOWN_MEMBER(
+            Retry.NO,
+            "The member is not in the group: it left, or was disconnected for too long. Its"
+                    + " partitions have been reassigned.",
+            "Stop consuming, and rejoin without a member ID."),
+    MEMBER_MOVED(
+            Retry.NO,
+            "The same member ID joined the group on another stream.",
+            "Use the newer stream. Two processes must not share a member ID."),
+    REBALANCE_TIMED_OUT(
+            Retry.NO,
+            "The member did not acknowledge the revocation of partitions within its rebalance"
+                    + " timeout. Its partitions have been reassigned.",
+            "Rejoin without a member ID. Process fewer records at a time, or increase the rebalance"
+                    + " timeout."),
+    FENCED_MEMBER_EPOCH(
+            Retry.NO,
+            "The member no longer owns the partitions in `rejected_partitions`, so their offsets"
+                    + " were not committed. The offsets of the other partitions were committed.",
+            "No action is needed. The new owner resumes at the last committed offset."),
+    INSTANCE_ID_IN_USE(
+            Retry.NO,
+            "A live member of the group already has this group instance ID.",
+            "Give each member a unique instance ID, or do not set one."),
+    GROUP_FULL(
+            Retry.NO,
+            "The group has reached its maximum number of members, or its coordinator has no memory"
+                    + " for more groups, members or offsets.",
+            "Use fewer members, delete unused groups, or increase `WEIR_HEAP`."),
+    GROUP_NOT_EMPTY(
+            Retry.NO,
+            "The group has members, so the group or its offsets cannot be changed or deleted; or"
+                    + " its members use a different group protocol.",
+            "Stop the group's members first. `weir group describe` lists them."),
+    NO_CONTROLLER(
+            Retry.YES,
+            "There is no active controller, or it did not respond to a request that is safe to"
+                    + " retry.",
+            "Retry after the delay in `RetryInfo`."),
+    CHANGE_OUTCOME_UNKNOWN(
+            Retry.NO,
+            "The controller or a group coordinator failed or stopped responding while it processed"
+                    + " a change. The change may or may not have been applied.",
+            "Check the current state of the topic, configuration or group before retrying."),
+    UNAUTHENTICATED(
+            Retry.NO,
+            "The call has no credentials, or its certificate, password or token was refused. The"
+                    + " message gives the cause.",
+            "Set `WEIR_PROFILE`, or send valid credentials. See `docs/guides/authentication.md`."),
+    CREDENTIALS_EXPIRED(
+            Retry.YES,
+            "The certificate or token with which the stream was opened has expired, or the user's"
+                    + " password has been changed or deleted.",
+            "Open the stream again with current credentials."),
+    QUOTA_EXCEEDED(
+            Retry.YES,
+            "The client has exceeded its quota by more than the node can delay the request.",
+            "Retry after the delay in `RetryInfo`."),
+    ACL_DENIED(
+            Retry.NO,
+            "The principal is not authorized for this operation. The error is the same whether or"
+                    + " not the resource exists. The metadata key `denied_resource` has the"
+                    + " resource's type, such as `topic`, `group` or `cluster`.",
+            "Ask an administrator for permission."),
+    IDLE_STREAM(
+            Retry.YES,
+            "The node closed a stream that was idle for longer than `stream_idle_ms`.",
+            "Open a new stream when it is needed."),
+    NODE_NOT_READY(
+            Retry.YES,
+            "The node is starting.",
+            "Retry after the delay in `RetryInfo`, or use another node."),
+    NODE_STOPPING(
+            Retry.YES,
+            "The node is shutting down and accepts no new requests.",
+            "Retry on another node."),
+    WRONG_CLUSTER(
+            Retry.NO,
+            "The call's `weir-cluster-id` header identifies a different cluster than the one that"
+                    + " the node belongs to. The request was not processed.",
+            "Connect through a node of the intended cluster, and set `advertised.address` on its"
+                    + " nodes to addresses that their clients can reach."),
+    UNSUPPORTED(
+            Retry.NO,
+            "This version of Weir does not support the operation.",
+            "Check `features` in `GetServerInfo`."),
+    INTERNAL_ERROR(
+            Retry.NO,
+            "An unexpected error occurred on the node. Its log has the details.",
+            "Report it as a bug, with the node's log.");
+
+    /// Whether a client may retry a call automatically after an error.
+    public enum Retry {
+        /// A retry would fail in the same way.
+        NO("no"),
+        /// A retry may succeed.
+        YES("yes"),
+        /// A retry may succeed after a metadata refresh.
+        REFRESH("after a metadata refresh"),
+        /// A retry is safe only if the request has a sequence number.
+        SEQUENCED("with a sequence number");
+
+        private final String label;
+
+        Retry(String label) {
+            this.label = label;
+        }
+
+        /// Returns the text for the error reference.
+        public String label() {
+            return label;
+        }
+    }
+
+    private final Retry retry;
+    private final String description;
+    private final String remedy;
+
+    ErrorReason(Retry retry, String description, String remedy) {
+        this.retry = retry;
+        this.description = description;
+        this.remedy = remedy;
+    }
+
+    /// Returns whether a retry can succeed.
+    public Retry retry() {
+        return retry;
+    }
+
+    /// Returns the description of the error, in Markdown.
+    public String description() {
+        return description;
+    }
+
+    /// Returns what the client or operator can do, in Markdown.
+    public String remedy() {
+        return remedy;
+    }
+}

@@ -1,0 +1,156 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.foundation.limits;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import dev.weir.common.FairShare;
+import dev.weir.common.ResourceOwner;
+import dev.weir.common.ResourceUsage;
+
+/// Limits the total memory of several [MemoryBudget]s, so that their individual limits can safely
+/// add up to more than the heap. Each owner (a user or client) has a share of this total. A request
+/// must fit both that share and its own budget, so an owner that fills all budgets at once still
+/// leaves memory for the others.
+///
+/// Requests can wait for memory, but new connections and subscriptions cannot. An owner's requests
+/// therefore stop a little before its share is full. Conversely, the budgets of low priority, such
+/// as those for connections, subscriptions and fetched records, may take only four fifths of the
+/// share, so that requests do not starve.
+///
+/// A large request may fit its owner's share neither here nor in its own budget. One budget at a
+/// time may **overdraw** the total for such a request. Memory use is thus bounded by the limit, the
+/// small excess that each budget allows, and one request.
+///
+/// Nodes and super users are counted, but only the individual budgets limit them.
+///
+/// Thread-safe. It calls nothing while it holds its lock.
+public final class ParentMemoryBudget {
+
+    /// The fractions of its own size that memory of low and of normal priority leaves unused.
+    private static final int LOW_HEADROOM_DIVISOR = 4;
+
+    private static final int NORMAL_HEADROOM_DIVISOR = 16;
+
+    /// A reservation leaves this fraction of the remaining limit free, as a single owner does.
+    private static final int FREE_DIVISOR = 5;
+
+    private final long limitBytes;
+
+    @GuardedBy("this")
+    private final MemoryLedger ledger;
+
+    /// The bytes of low priority that each user or address holds.
+    @GuardedBy("this")
+    private final FairShare lowPriority = new FairShare(Long.MAX_VALUE);
+
+    /// The size that the reservation has once the owners have released enough.
+    @GuardedBy("this")
+    private long wantedBytes;
+
+    @GuardedBy("this")
+    private long reservedBytes;
+
+    @GuardedBy("this")
+    private boolean isOverdrawn;
+
+    @GuardedBy("this")
+    private boolean isOverdraftAwaited;
+
+    /// @param limitBytes the number of bytes that all children may hold at once; above 0
+    public ParentMemoryBudget(long limitBytes) {
+        this.limitBytes = limitBytes;
+        this.ledger = new MemoryLedger(limitBytes);
+    }
+
+    /// Withholds a part of the limit for another use, in place of the part withheld before. What
+    /// the owners hold of that part is withheld as they release it. They cannot grow until then,
+    /// but smaller owners can.
+    ///
+    /// @param bytes less than the limit
+    public synchronized void reserve(long bytes) {
+        wantedBytes = bytes;
+        adjustReservation();
+    }
+
+    @GuardedBy("this")
+    private void adjustReservation() {
+        long spareBytes =
+                limitBytes - ledger.sharedBytes() - (limitBytes - wantedBytes) / FREE_DIVISOR;
+        long change = Math.min(wantedBytes - reservedBytes, Math.max(0, spareBytes));
+        ledger.addToShare(ResourceOwner.SYSTEM, change);
+        reservedBytes += change;
+    }
+
+    /// Returns whether the owner's share has space for the bytes.
+    synchronized boolean admits(ResourceOwner owner, long bytes, boolean isLowPriority) {
+        long lowBytes = lowPriority.usedBy(owner.withoutClientId());
+        long normalBytes = Math.max(0, ledger.sharedBy(owner) - lowBytes);
+        long headroomBytes =
+                isLowPriority
+                        ? Math.max(0, lowBytes / LOW_HEADROOM_DIVISOR - normalBytes)
+                        : normalBytes / NORMAL_HEADROOM_DIVISOR;
+        return owner.kind() == ResourceOwner.Kind.SYSTEM
+                || ledger.admits(owner, bytes + headroomBytes);
+    }
+
+    /// Counts `bytes` if the owner's share has space for `neededBytes`, which include them.
+    synchronized boolean tryAdd(
+            ResourceOwner owner, long bytes, long neededBytes, boolean isLowPriority) {
+        boolean fits = admits(owner, neededBytes, isLowPriority);
+        if (fits) {
+            ledger.addToShare(owner, bytes);
+            countPriority(owner, bytes, isLowPriority);
+        }
+        return fits;
+    }
+
+    /// Counts bytes even if they do not fit.
+    synchronized void add(ResourceOwner owner, long bytes, boolean isLowPriority) {
+        ledger.add(owner, bytes);
+        countPriority(owner, bytes, isLowPriority);
+    }
+
+    @GuardedBy("this")
+    private void countPriority(ResourceOwner owner, long change, boolean isLowPriority) {
+        if (isLowPriority) {
+            lowPriority.add(owner.withoutClientId(), change);
+        }
+    }
+
+    /// Returns whether the calling budget may overdraw the parent until [#endOverdraft].
+    synchronized boolean tryStartOverdraft() {
+        isOverdraftAwaited = isOverdrawn;
+        isOverdrawn = true;
+        return !isOverdraftAwaited;
+    }
+
+    synchronized void endOverdraft() {
+        isOverdrawn = false;
+        isOverdraftAwaited = false;
+    }
+
+    /// Returns whether another budget has been refused since the current overdraft started.
+    synchronized boolean isOverdraftAwaited() {
+        return isOverdraftAwaited;
+    }
+
+    synchronized void subtract(ResourceOwner owner, long bytes, boolean isLowPriority) {
+        ledger.subtract(owner, bytes);
+        countPriority(owner, -bytes, isLowPriority);
+        if (reservedBytes < wantedBytes) {
+            adjustReservation();
+        }
+    }
+
+    /// Returns who holds the memory that is not [reserved][#reserve], under the name `resource`.
+    public synchronized ResourceUsage usage(String resource) {
+        var totals = ledger.totals();
+        totals.add(ResourceOwner.SYSTEM, -reservedBytes);
+        var usage = ResourceUsage.of(resource, totals);
+        return new ResourceUsage(
+                resource,
+                usage.usedBytes(),
+                usage.limitBytes() - reservedBytes,
+                usage.owners(),
+                usage.clientIds());
+    }
+}

@@ -1,0 +1,50 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.foundation.metadata;
+
+import dev.weir.metadata.controller.ControllerGateway;
+import dev.weir.metadata.history.ImageLookupResult;
+import dev.weir.metadata.history.MetadataHistory;
+import dev.weir.metadata.quorum.QuorumStatus;
+import dev.weir.metadata.watch.ImageListener;
+import dev.weir.metadata.watch.ImageSubscription;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/// A node's copy of the cluster metadata. A voter keeps it in its Raft log, and an observer
+/// receives it from a voter. The node reads it through a [MetadataSource], which documents the
+/// methods that both interfaces have.
+///
+/// Thread-safe; no method blocks.
+public interface MetadataReplica {
+    ImageSubscription subscribe(ImageListener listener);
+
+    CompletionStage<ImageLookupResult> imageAt(long offset);
+
+    default <T> CompletionStage<Optional<T>> readHistory(Function<MetadataHistory, T> query) {
+        return CompletableFuture.completedStage(Optional.empty());
+    }
+
+    QuorumStatus status();
+
+    default List<QuorumStatus.Progress> voterProgress() {
+        return List.of();
+    }
+
+    /// Returns the last known quorum leader.
+    OptionalInt leader();
+
+    /// Returns the voters to try while no leader is known.
+    default List<Integer> voters() {
+        return List.of();
+    }
+
+    /// Returns the controller in this process, or null on an observer.
+    default @Nullable ControllerGateway localController() {
+        return null;
+    }
+}

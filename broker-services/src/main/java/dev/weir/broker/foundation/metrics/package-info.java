@@ -1,0 +1,12 @@
+// SPDX-License-Identifier: Apache-2.0
+
+/// The node's metrics and the HTTP endpoint that serves them to Prometheus.
+/// [dev.weir.broker.foundation.metrics.NodeMetric] lists the metrics, and
+/// [dev.weir.broker.foundation.metrics.NodeMetrics] owns the registry.
+///
+/// This is the only package of the module that depends on Micrometer. No metric is per partition,
+/// topic or client, so the number of series does not grow with use.
+@NullMarked
+package dev.weir.broker.foundation.metrics;
+
+import org.jspecify.annotations.NullMarked;

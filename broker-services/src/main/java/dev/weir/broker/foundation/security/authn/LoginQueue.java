@@ -1,0 +1,216 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.foundation.security.authn;
+
+import dev.weir.broker.foundation.security.authn.LoginResult.Rejected;
+import dev.weir.time.Clock;
+import dev.weir.time.Scheduler;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/// Runs the checks of passwords and tokens on a thread pool, and slows down addresses that fail.
+///
+/// Each address has one check running at a time, so it cannot delay other addresses by more than
+/// that. After [#FREE_FAILURES] failures, each further one pauses the address. The pause precedes
+/// its next check, because a client that guesses passwords need not wait for a delayed response.
+///
+/// Many clients may share the address of a load balancer. Its checks therefore run in the order of
+/// their [Priority], and a full queue gives up a check of a lower priority for one of a higher.
+///
+/// Thread-safe.
+final class LoginQueue {
+
+    static final int FREE_FAILURES = 5;
+    static final long MAX_PAUSE_MS = 100;
+    static final int MAX_WAITING_PER_ADDRESS = 512;
+
+    private static final Logger LOG = LoggerFactory.getLogger(LoginQueue.class);
+
+    private static final long PAUSE_STEP_MS = 10;
+    private static final long FAILURE_MEMORY_MS = 60_000;
+    private static final long MAX_WAIT_MS = 10_000;
+
+    /// Above half of this, only addresses without waiting checks may add one.
+    private static final int MAX_WAITING = 4_096;
+
+    private static final int MAX_FAILED_ADDRESSES = 10_000;
+    private static final int MAX_FAILED_NAMES = 16;
+    private static final int MAX_SUCCESSES = 10_000;
+    private static final LoginResult OVERLOADED = new Rejected(LoginFailure.OVERLOADED);
+
+    private final Scheduler scheduler;
+    private final Clock clock;
+
+    /// The addresses that have a check running, or are paused.
+    private final Map<String, List<Check>> active = new HashMap<>();
+
+    /// Ordered by the last failure.
+    private final LinkedHashMap<String, Failures> failures = new LinkedHashMap<>();
+
+    /// Ordered by the last success.
+    private final LinkedHashSet<Name> successes = new LinkedHashSet<>();
+
+    private int waitingCount;
+
+    private record Check(
+            int nameHash,
+            long queuedMs,
+            Supplier<LoginResult> work,
+            CompletableFuture<LoginResult> result) {}
+
+    /// The last outcome for a name at an address, from the highest priority to the lowest.
+    private enum Priority {
+        SUCCEEDED,
+        UNKNOWN,
+        FAILED
+    }
+
+    private record Name(String address, int hash) {}
+
+    private static final class Failures {
+        private final LinkedHashSet<Integer> nameHashes = new LinkedHashSet<>();
+        private long count;
+        private long lastMs;
+    }
+
+    /// @param scheduler runs the checks on the thread pool for logins
+    LoginQueue(Scheduler scheduler, Clock clock) {
+        this.scheduler = scheduler;
+        this.clock = clock;
+    }
+
+    /// Queues a check, or refuses it with [LoginFailure#OVERLOADED].
+    ///
+    /// @param name the claimed user name, or the token; only its hash code is kept
+    synchronized CompletableFuture<LoginResult> submit(
+            String address, String name, Supplier<LoginResult> work) {
+        var check =
+                new Check(name.hashCode(), clock.monotonicMs(), work, new CompletableFuture<>());
+        var waiting = active.get(address);
+        int size = waiting == null ? 0 : waiting.size();
+        boolean isFull =
+                size >= MAX_WAITING_PER_ADDRESS
+                        || waitingCount >= (size == 0 ? MAX_WAITING : MAX_WAITING / 2);
+        if (isFull && (waiting == null || !evictFor(check, address, waiting))) {
+            return CompletableFuture.completedFuture(OVERLOADED);
+        }
+        if (waiting == null) {
+            var added = new ArrayList<Check>();
+            active.put(address, added);
+            var _ = scheduler.schedule(0, () -> runNext(address, added));
+            waiting = added;
+        }
+        waiting.add(check);
+        waitingCount++;
+        return check.result;
+    }
+
+    /// Refuses the newest check of the lowest priority, if that is lower than `newcomer`'s.
+    private boolean evictFor(Check newcomer, String address, List<Check> waiting) {
+        var order = byPriority(address);
+        var lowest = waiting.reversed().stream().max(order).orElse(newcomer);
+        if (order.compare(lowest, newcomer) <= 0) {
+            return false;
+        }
+        waiting.remove(lowest);
+        waitingCount--;
+        // The result's callbacks must not run under the lock.
+        var _ = scheduler.schedule(0, () -> lowest.result.complete(OVERLOADED));
+        return true;
+    }
+
+    private Comparator<Check> byPriority(String address) {
+        var recent = recentFailures(address);
+        return Comparator.comparing(
+                check -> {
+                    if (successes.contains(new Name(address, check.nameHash))) {
+                        return Priority.SUCCEEDED;
+                    }
+                    return recent != null && recent.nameHashes.contains(check.nameHash)
+                            ? Priority.FAILED
+                            : Priority.UNKNOWN;
+                });
+    }
+
+    private void runNext(String address, List<Check> waiting) {
+        var check = poll(address, waiting);
+        if (check == null) {
+            return;
+        }
+        var result = run(check);
+        if (result instanceof LoginResult.Login) {
+            recordSuccess(address, check.nameHash);
+        }
+        boolean hasFailed = result instanceof Rejected(var failure, _) && !failure.isTemporary();
+        long pauseMs = hasFailed ? recordFailure(address, check.nameHash) : 0;
+        var _ = scheduler.schedule(pauseMs, () -> runNext(address, waiting));
+        check.result.complete(result);
+    }
+
+    private LoginResult run(Check check) {
+        if (clock.monotonicMs() - check.queuedMs > MAX_WAIT_MS) {
+            return OVERLOADED;
+        }
+        try {
+            return check.work.get();
+        } catch (RuntimeException | Error e) {
+            // The exception's message may quote the credentials.
+            LOG.warn("Failed to check a client's credentials: {}", e.getClass().getName());
+            return new Rejected(LoginFailure.MALFORMED);
+        }
+    }
+
+    /// Removes the oldest check of the highest priority.
+    private synchronized @Nullable Check poll(String address, List<Check> waiting) {
+        if (waiting.isEmpty()) {
+            active.remove(address);
+            return null;
+        }
+        var check = Collections.min(waiting, byPriority(address));
+        waiting.remove(check);
+        waitingCount--;
+        return check;
+    }
+
+    private synchronized void recordSuccess(String address, int nameHash) {
+        successes.addLast(new Name(address, nameHash));
+        if (successes.size() > MAX_SUCCESSES) {
+            successes.removeFirst();
+        }
+    }
+
+    /// Returns the pause before the address's next check, in milliseconds.
+    private synchronized long recordFailure(String address, int nameHash) {
+        var recent = Objects.requireNonNullElseGet(recentFailures(address), Failures::new);
+        successes.remove(new Name(address, nameHash));
+        recent.count++;
+        recent.lastMs = clock.monotonicMs();
+        recent.nameHashes.addLast(nameHash);
+        if (recent.nameHashes.size() > MAX_FAILED_NAMES) {
+            recent.nameHashes.removeFirst();
+        }
+        failures.putLast(address, recent);
+        if (failures.size() > MAX_FAILED_ADDRESSES) {
+            failures.pollFirstEntry();
+        }
+        return Math.clamp((recent.count - FREE_FAILURES) * PAUSE_STEP_MS, 0, MAX_PAUSE_MS);
+    }
+
+    private @Nullable Failures recentFailures(String address) {
+        var found = failures.get(address);
+        return found == null || clock.monotonicMs() - found.lastMs > FAILURE_MEMORY_MS
+                ? null
+                : found;
+    }
+}

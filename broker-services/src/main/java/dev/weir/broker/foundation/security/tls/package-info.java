@@ -1,0 +1,7 @@
+// SPDX-License-Identifier: Apache-2.0
+
+/// The certificates of a node: loading, validation, reloading and expiry.
+@NullMarked
+package dev.weir.broker.foundation.security.tls;
+
+import org.jspecify.annotations.NullMarked;

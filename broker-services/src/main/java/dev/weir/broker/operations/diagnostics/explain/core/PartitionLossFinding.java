@@ -1,0 +1,49 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.operations.diagnostics.explain.core;
+
+import dev.weir.common.FeatureLevels;
+import dev.weir.metadata.image.ClusterImage;
+import java.util.List;
+import java.util.Optional;
+
+/// Reports in `weir explain` that a partition may have lost records, for example in an unclean
+/// election, until an operator acknowledges that.
+public final class PartitionLossFinding {
+
+    private PartitionLossFinding() {}
+
+    static Optional<Finding> of(PartitionFacts facts) {
+        if (!facts.state().hasUnacknowledgedLoss()) {
+            return Optional.empty();
+        }
+        int epoch = facts.state().uncleanEpoch();
+        var options =
+                " --topic %s --partition %d --epoch %d"
+                        .formatted(facts.topic().name(), facts.partition(), epoch);
+        return Optional.of(
+                Finding.of(
+                                FindingCode.POSSIBLE_DATA_LOSS,
+                                List.of(),
+                                "acknowledged records may be missing: leader epoch "
+                                        + epoch
+                                        + " began without a replica that was known to have all"
+                                        + " committed records")
+                        .withAdvice(
+                                "look for the missing records with 'weir quarantine list', and"
+                                    + " restore or produce again what is missing; reset the"
+                                    + " consumer groups that had read the lost records, or they may"
+                                    + " skip new ones; "
+                                        + acknowledgeAdvice(facts.image(), options)));
+    }
+
+    /// Returns the steps that acknowledge a loss, as a clause.
+    ///
+    /// @param options appended to the command
+    public static String acknowledgeAdvice(ClusterImage image, String options) {
+        var upgrade =
+                image.featureLevel() < FeatureLevels.RECOVERY_LEVEL
+                        ? "finalize the upgrade and "
+                        : "";
+        return "then " + upgrade + "run 'weir cluster acknowledge-loss" + options + "'";
+    }
+}

@@ -1,0 +1,50 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.operations.diagnostics.explain.model;
+
+import dev.weir.broker.operations.diagnostics.explain.core.Finding;
+import dev.weir.broker.service.admin.core.UncleanElectionPreview;
+import dev.weir.metadata.record.PartitionState;
+import dev.weir.replica.core.OffsetInspection;
+import dev.weir.replica.core.ReplicaProgress;
+import java.util.List;
+import java.util.Optional;
+
+/// The diagnosis of a partition or of one of its records.
+///
+/// @param findings most important first
+/// @param state lacks the directories and internal epochs if it comes from another node
+/// @param leaderAddress the leader's client address; empty if there is no leader
+/// @param log empty if the leader is unavailable
+/// @param content what the log contains at the record's offset; present if that is a batch
+/// @param nodeId the node that made the diagnosis
+/// @param metadataOffset the offset of that node's metadata
+/// @param uncleanElection the log ends of the replicas; present if the partition has no leader
+public record PartitionExplanation(
+        List<Finding> findings,
+        int partition,
+        PartitionState state,
+        String leaderAddress,
+        Optional<LeaderLog> log,
+        Optional<OffsetInspection> content,
+        int nodeId,
+        long metadataOffset,
+        Optional<UncleanElectionPreview> uncleanElection) {
+
+    /// Returns a copy with the log ends of an offline partition.
+    public PartitionExplanation with(UncleanElectionPreview preview) {
+        return new PartitionExplanation(
+                findings,
+                partition,
+                state,
+                leaderAddress,
+                log,
+                content,
+                nodeId,
+                metadataOffset,
+                Optional.of(preview));
+    }
+
+    /// The leader's offsets, and its view of the replicas.
+    public record LeaderLog(
+            long startOffset, long highWatermark, long endOffset, List<ReplicaProgress> replicas) {}
+}

@@ -1,0 +1,70 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.operations.diagnostics.health.core;
+
+import dev.weir.broker.foundation.problem.core.HealthCode;
+import dev.weir.broker.foundation.security.core.Visibility;
+import dev.weir.broker.operations.diagnostics.explain.core.PartitionLossFinding;
+import dev.weir.broker.operations.diagnostics.health.core.ClusterFinding.Subject;
+import dev.weir.broker.service.admin.core.UnacknowledgedLosses;
+import dev.weir.common.text.DisplayText;
+import dev.weir.metadata.image.ClusterImage;
+import java.util.ArrayList;
+import java.util.List;
+
+/// Reports a health problem for events that may have lost records, such as unclean elections, until
+/// an operator acknowledges them. One finding covers all affected partitions.
+///
+/// These findings do not hold up a rolling restart, because stopping a node does not make a past
+/// loss worse.
+final class LossFindings {
+
+    private static final String PREVIEW_COMMAND = "weir cluster acknowledge-loss --dry-run";
+
+    private LossFindings() {}
+
+    static List<ClusterFinding> of(ClusterImage image, Visibility visibility) {
+        var losses = UnacknowledgedLosses.of(image, _ -> true, visibility.topics());
+        var remedy = DisplayText.sentence(PartitionLossFinding.acknowledgeAdvice(image, ""));
+        var findings = new ArrayList<ClusterFinding>();
+        if (losses.totalPartitions() > 0) {
+            findings.add(partitions(losses, remedy));
+        }
+        if (losses.recoveryEpoch().isPresent()) {
+            findings.add(quorumRecovered(remedy));
+        }
+        return findings;
+    }
+
+    private static ClusterFinding partitions(UnacknowledgedLosses losses, String remedy) {
+        var count = DisplayText.partitions(losses.totalPartitions());
+        var problem = " may have lost acknowledged records";
+        var example = losses.partitions().stream().findFirst();
+        var name = example.map(loss -> loss.topic() + "-" + loss.id().partition()).orElse("");
+        var finding =
+                ClusterFinding.degraded(
+                        HealthCode.POSSIBLE_DATA_LOSS,
+                        example.map(loss -> Subject.topic(loss.topic())).orElse(Subject.cluster()),
+                        losses.totalPartitions() == 1
+                                ? "Partition " + name + problem
+                                : count + problem + ", " + name + " among them",
+                        "A leader was elected although no replica was known to have all committed"
+                            + " records. Look for the missing records with 'weir quarantine list',"
+                            + " and restore or produce again what is missing. Reset the consumer"
+                            + " groups that had read the lost records, or they may skip new ones. "
+                                + remedy);
+        return example.isPresent()
+                ? finding.withCommand(PREVIEW_COMMAND)
+                : finding.withheld(count + problem);
+    }
+
+    private static ClusterFinding quorumRecovered(String remedy) {
+        return ClusterFinding.degraded(
+                        HealthCode.QUORUM_RECOVERED,
+                        Subject.cluster(),
+                        "Records and metadata changes may have been lost in a quorum recovery",
+                        "The cluster continues with the metadata of one voter, which may have been"
+                                + " out of date. Check the topics, configuration, users and ACLs. "
+                                + remedy)
+                .withCommand(PREVIEW_COMMAND);
+    }
+}

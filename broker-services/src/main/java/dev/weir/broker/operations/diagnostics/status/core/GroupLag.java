@@ -1,0 +1,157 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.operations.diagnostics.status.core;
+
+import dev.weir.broker.operations.diagnostics.status.core.NodeReport.GroupReport;
+import dev.weir.broker.operations.diagnostics.status.core.NodeReport.LedPartition;
+import dev.weir.broker.service.group.core.GroupSummary;
+import dev.weir.common.TopicIdPartition;
+import dev.weir.replica.core.LogBounds;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.UUID;
+import org.jspecify.annotations.Nullable;
+
+/// The lag of a consumer group, in records and in time, in total and per partition. Immutable.
+///
+/// @param lag an upper bound on the number of unconsumed records, since offsets may have gaps.
+///   Excludes partitions whose lag is unknown
+/// @param lagMs the age of the oldest unconsumed record; 0 if there is none or its timestamp is
+///   unknown
+/// @param lastCommitMs the time of the last commit in epoch milliseconds; empty if there was none
+/// @param committedOffsetSum the sum of the committed offsets, used to derive the consumption rate
+/// @param endOffsetSum the sum of the high watermarks, used to derive the production rate
+/// @param partitions the partitions that the group subscribes to or has committed offsets for
+public record GroupLag(
+        GroupSummary summary,
+        long lag,
+        long lagMs,
+        OptionalLong lastCommitMs,
+        long committedOffsetSum,
+        long endOffsetSum,
+        List<PartitionLag> partitions) {
+
+    /// The group's lag in one partition.
+    ///
+    /// @param owner the id of the assigned member; empty if the partition is unassigned
+    /// @param committed the committed offset, if any
+    /// @param lag in records; empty if there is no committed offset or no leader reported the high
+    ///   watermark
+    /// @param lagMs the age of the oldest unconsumed record; 0 if there is none or its timestamp is
+    ///   unknown
+    public record PartitionLag(
+            TopicIdPartition id,
+            String owner,
+            OptionalLong committed,
+            OptionalLong lag,
+            long lagMs) {}
+
+    /// Returns the number of partitions whose lag is unknown.
+    public int unknownLagPartitions() {
+        return (int) partitions.stream().filter(partition -> partition.lag.isEmpty()).count();
+    }
+
+    /// Returns the lag in the given topics alone. The sums of the offsets are 0.
+    public GroupLag restrictedTo(Set<UUID> topicIds) {
+        var kept =
+                partitions.stream().filter(each -> topicIds.contains(each.id.topicId())).toList();
+        long keptLag = kept.stream().mapToLong(each -> each.lag.orElse(0)).sum();
+        long keptLagMs = kept.stream().mapToLong(PartitionLag::lagMs).max().orElse(0);
+        return new GroupLag(summary, keptLag, keptLagMs, lastCommitMs, 0, 0, kept);
+    }
+
+    /// Computes the lag of a group.
+    ///
+    /// @param ends the partitions as reported by their leaders
+    /// @param firstUnreadTimestamps the known timestamps of first unconsumed records
+    /// @param nowMs epoch milliseconds
+    public static GroupLag of(
+            GroupReport group,
+            Map<TopicIdPartition, LedPartition> ends,
+            Map<RecordPosition, Long> firstUnreadTimestamps,
+            long nowMs) {
+        var partitions = new ArrayList<PartitionLag>();
+        long lag = 0;
+        long lagMs = 0;
+        long committedSum = 0;
+        long endSum = 0;
+        var lastCommitMs = OptionalLong.empty();
+        var all = new TreeSet<>(group.subscribed());
+        all.addAll(group.offsets().keySet());
+        for (var id : all) {
+            var partitionLag = ofPartition(id, group, ends.get(id), firstUnreadTimestamps, nowMs);
+            partitions.add(partitionLag);
+            lag += partitionLag.lag.orElse(0);
+            lagMs = Math.max(lagMs, partitionLag.lagMs);
+            var committed = group.offsets().get(id);
+            if (committed != null && ends.containsKey(id)) {
+                committedSum += committed.offset();
+                endSum += Math.max(committed.offset(), ends.get(id).endOffset());
+            }
+            if (committed != null) {
+                lastCommitMs =
+                        OptionalLong.of(
+                                Math.max(lastCommitMs.orElse(0), committed.committedAtMs()));
+            }
+        }
+        return new GroupLag(
+                group.summary(),
+                lag,
+                lagMs,
+                lastCommitMs,
+                committedSum,
+                endSum,
+                List.copyOf(partitions));
+    }
+
+    private static PartitionLag ofPartition(
+            TopicIdPartition id,
+            GroupReport group,
+            @Nullable LedPartition led,
+            Map<RecordPosition, Long> firstUnreadTimestamps,
+            long nowMs) {
+        var owner = group.owners().getOrDefault(id, "");
+        var offset = group.offsets().get(id);
+        var committed = offset == null ? OptionalLong.empty() : OptionalLong.of(offset.offset());
+        if (led == null || offset == null) {
+            return new PartitionLag(id, owner, committed, OptionalLong.empty(), 0);
+        }
+        long next = firstUnread(offset.offset(), led);
+        long lag =
+                new LogBounds(led.startOffset(), led.endOffset(), led.lastStableOffset())
+                        .lag(offset.offset());
+        var time = lag == 0 ? null : firstUnreadTimestamps.get(new RecordPosition(id, next));
+        long lagMs = time == null ? 0 : Math.max(1, nowMs - time);
+        return new PartitionLag(id, owner, committed, OptionalLong.of(lag), lagMs);
+    }
+
+    /// Returns the next offset that the group can read. Records below the log start offset have
+    /// been deleted.
+    private static long firstUnread(long committed, LedPartition led) {
+        return Math.max(led.startOffset(), committed);
+    }
+
+    /// The partition and offset of a record.
+    public record RecordPosition(TopicIdPartition partition, long offset) {}
+
+    /// Returns the position of the group's first unconsumed record in each partition that has lag.
+    static List<RecordPosition> firstUnread(
+            GroupReport group, Map<TopicIdPartition, LedPartition> ends) {
+        var positions = new ArrayList<RecordPosition>();
+        for (var entry : group.offsets().entrySet()) {
+            var id = entry.getKey();
+            var led = ends.get(id);
+            if (led == null) {
+                continue;
+            }
+            long next = firstUnread(entry.getValue().offset(), led);
+            if (next < led.lastStableOffset()) {
+                positions.add(new RecordPosition(id, next));
+            }
+        }
+        return positions;
+    }
+}

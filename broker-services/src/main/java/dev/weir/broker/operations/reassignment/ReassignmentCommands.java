@@ -1,0 +1,170 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.operations.reassignment;
+
+import dev.weir.broker.foundation.error.ApiError;
+import dev.weir.broker.foundation.error.ApiException;
+import dev.weir.broker.foundation.error.ControllerErrors;
+import dev.weir.broker.foundation.error.Failures;
+import dev.weir.broker.foundation.security.RequestContext;
+import dev.weir.broker.foundation.security.core.Visibility;
+import dev.weir.broker.operations.reassignment.core.PlacementPlan;
+import dev.weir.broker.service.admin.CommandSubmitter;
+import dev.weir.broker.service.admin.CommittedCommandResult;
+import dev.weir.common.FeatureLevels;
+import dev.weir.common.TopicIdPartition;
+import dev.weir.metadata.controller.core.CommandResult;
+import dev.weir.metadata.controller.core.ControllerCommand;
+import dev.weir.metadata.controller.core.ControllerCommand.AlterReassignments;
+import dev.weir.metadata.controller.core.ControllerCommand.ElectionKind;
+import dev.weir.metadata.controller.core.ControllerCommand.MembershipChange;
+import dev.weir.metadata.controller.core.FeatureGate;
+import dev.weir.metadata.image.ClusterImage;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
+import java.util.stream.Gatherers;
+
+/// Sends the commands of one reassignment request to the controller. The returned futures complete
+/// on `executor`, with the metadata offset that this node has then applied, or fail with an
+/// [ApiException].
+///
+/// @param caller the author of the changes; empty if the cluster makes them by itself
+/// @param visibility the topics that the request's response may name
+record ReassignmentCommands(
+        CommandSubmitter submitter,
+        Executor executor,
+        Optional<RequestContext> caller,
+        Visibility visibility) {
+
+    /// Returns metadata that includes every change that was committed before this call. A plan from
+    /// older metadata could undo a reassignment that another node has just started.
+    CompletionStage<ClusterImage> latestImage() {
+        FeatureGate.require(
+                        submitter.metadata().image(),
+                        FeatureLevels.REASSIGNMENT_LEVEL,
+                        "partition reassignment")
+                .ifPresent(
+                        rejection -> {
+                            throw new ApiException(ControllerErrors.of(rejection));
+                        });
+        return latestImageAtAnyLevel();
+    }
+
+    /// Like [#latestImage], but returns this node's metadata if the feature level is too low. The
+    /// controller may then run an older version, which does not know the command.
+    CompletionStage<ClusterImage> latestImageAtAnyLevel() {
+        var metadata = submitter.metadata();
+        return metadata.image().featureLevel() < FeatureLevels.REASSIGNMENT_LEVEL
+                ? CompletableFuture.completedStage(metadata.image())
+                : send(new AlterReassignments(new TreeMap<>(), true))
+                        .thenApply(_ -> metadata.image());
+    }
+
+    /// Returns a copy whose commands have no author, so that no user's share applies to them.
+    ReassignmentCommands withoutAuthor() {
+        return new ReassignmentCommands(submitter, executor, Optional.empty(), visibility);
+    }
+
+    /// Stores the targets of a plan. Also moves the leadership of the partitions whose replicas are
+    /// only reordered, which the controller would do only at its next periodic check.
+    CompletionStage<Long> execute(PlacementPlan plan, boolean validateOnly) {
+        var stored = store(plan.targets(), validateOnly);
+        var reordered =
+                plan.partitions().stream()
+                        .filter(PlacementPlan.PartitionChange::changesOnlyLeader)
+                        .map(PlacementPlan.PartitionChange::id)
+                        .toList();
+        return validateOnly
+                ? stored
+                : stored.thenCompose(offset -> electPreferredLeaders(reordered, offset));
+    }
+
+    /// Stores targets, where an empty list cancels a reassignment. If they need several commands,
+    /// the controller validates all of them before the first one takes effect.
+    CompletionStage<Long> store(
+            SortedMap<TopicIdPartition, List<Integer>> targets, boolean validateOnly) {
+        var batches =
+                batches(List.copyOf(targets.keySet())).stream()
+                        .map(
+                                ids -> {
+                                    var batch = new TreeMap<TopicIdPartition, List<Integer>>();
+                                    ids.forEach(id -> batch.put(id, targets.get(id)));
+                                    return batch;
+                                })
+                        .toList();
+        var commands = new ArrayList<ControllerCommand>();
+        if (validateOnly || batches.size() > 1) {
+            batches.forEach(batch -> commands.add(new AlterReassignments(batch, true)));
+        }
+        if (!validateOnly) {
+            batches.forEach(batch -> commands.add(new AlterReassignments(batch, false)));
+        }
+        return sendInOrder(commands, submitter.metadata().image().offset());
+    }
+
+    /// @param offset the result if there are no partitions
+    CompletionStage<Long> electPreferredLeaders(List<TopicIdPartition> partitions, long offset) {
+        return sendInOrder(
+                batches(partitions).stream()
+                        .<ControllerCommand>map(
+                                ids ->
+                                        new ControllerCommand.ElectLeaders(
+                                                new TreeSet<>(ids), ElectionKind.PREFERRED))
+                        .toList(),
+                offset);
+    }
+
+    CompletionStage<Long> changeMembership(
+            int nodeId, MembershipChange change, boolean validateOnly) {
+        return send(new ControllerCommand.ChangeMembership(nodeId, change, validateOnly));
+    }
+
+    private static List<List<TopicIdPartition>> batches(List<TopicIdPartition> partitions) {
+        return partitions.stream()
+                .gather(Gatherers.windowFixed(AlterReassignments.MAX_PARTITIONS))
+                .toList();
+    }
+
+    private CompletionStage<Long> sendInOrder(List<ControllerCommand> commands, long offset) {
+        CompletionStage<Long> stage = CompletableFuture.completedStage(offset);
+        for (var command : commands) {
+            stage = stage.thenCompose(_ -> send(command));
+        }
+        return stage;
+    }
+
+    private CompletionStage<Long> send(ControllerCommand command) {
+        return caller.map(author -> submitter.submit(command, CommandResult.class, author))
+                .orElseGet(() -> submitter.submitWithoutAuthor(command, CommandResult.class))
+                .exceptionally(
+                        failure -> {
+                            if (Failures.unwrap(failure) instanceof ApiException rejection) {
+                                throw withoutHiddenTopics(rejection);
+                            }
+                            throw new CompletionException(Failures.unwrap(failure));
+                        })
+                .thenApplyAsync(CommittedCommandResult::metadataOffset, executor);
+    }
+
+    /// Any text from the controller may name any topic, so a caller from whom some are hidden
+    /// receives only the reason.
+    private ApiException withoutHiddenTopics(ApiException rejection) {
+        if (visibility.showsEveryTopic(submitter.metadata().image())) {
+            return rejection;
+        }
+        var reason = rejection.error().reason();
+        return new ApiException(
+                ApiError.of(
+                        reason,
+                        reason.description()
+                                + " The details are shown only to users who may describe all"
+                                + " topics."));
+    }
+}

@@ -1,8 +1,0 @@
-// SPDX-License-Identifier: Apache-2.0
-
-/// The value types for health problems: [dev.weir.broker.problem.core.NodeProblem], and its code
-/// and severity.
-@NullMarked
-package dev.weir.broker.problem.core;
-
-import org.jspecify.annotations.NullMarked;

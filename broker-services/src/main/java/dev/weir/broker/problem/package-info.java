@@ -1,8 +1,0 @@
-// SPDX-License-Identifier: Apache-2.0
-
-/// Collects the problems that a node's components detect, so that the cluster health evaluation can
-/// report them. [dev.weir.broker.problem.NodeProblemRegistry] is the registry.
-@NullMarked
-package dev.weir.broker.problem;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,6 +1,0 @@
-// SPDX-License-Identifier: Apache-2.0
-/// The protobuf form of a node's disk usage, and the call that reads it from another node.
-@NullMarked
-package dev.weir.broker.reassignment.wire;
-
-import org.jspecify.annotations.NullMarked;

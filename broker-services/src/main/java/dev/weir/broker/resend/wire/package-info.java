@@ -1,7 +1,0 @@
-// SPDX-License-Identifier: Apache-2.0
-
-/// Reads the protobuf responses that the resend service needs.
-@NullMarked
-package dev.weir.broker.resend.wire;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,7 +1,0 @@
-// SPDX-License-Identifier: Apache-2.0
-package dev.weir.broker.routing.model;
-
-import java.util.UUID;
-
-/// The number of partitions that a topic had at `metadataOffset`.
-public record PartitionCount(String topic, UUID topicId, int partitions, long metadataOffset) {}

@@ -1,6 +1,0 @@
-// SPDX-License-Identifier: Apache-2.0
-/// The result of authorization in a form that pure decision logic can use.
-@NullMarked
-package dev.weir.broker.security.core;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,158 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.service.admin;
+
+import dev.weir.broker.foundation.error.ApiError;
+import dev.weir.broker.foundation.error.ApiException;
+import dev.weir.broker.foundation.error.ErrorReason;
+import dev.weir.broker.foundation.metadata.MetadataSource;
+import dev.weir.broker.foundation.security.AccessControl;
+import dev.weir.broker.foundation.security.Authorizer.Operation;
+import dev.weir.broker.foundation.security.Authorizer.Resource;
+import dev.weir.broker.foundation.security.RequestContext;
+import dev.weir.broker.foundation.security.RequestedTopic;
+import dev.weir.common.config.ConfigKeys;
+import dev.weir.common.config.ConfigScope;
+import dev.weir.common.validation.GroupIdValidator;
+import dev.weir.metadata.config.GroupConfigPolicy;
+import dev.weir.metadata.controller.core.CommandResult.Done;
+import dev.weir.metadata.controller.core.ControllerCommand;
+import dev.weir.metadata.image.ClusterImage;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.concurrent.CompletionStage;
+
+/// Alters the configuration of the cluster, brokers, topics and consumer groups. Thread-safe.
+///
+/// A rejected request throws, or fails its stage with, an [ApiException].
+public final class ConfigAdminService {
+
+    private final MetadataSource metadata;
+    private final AccessControl access;
+    private final EffectiveConfigs configs;
+    private final CommandSubmitter submitter;
+    private final GroupConfigShare groupShare;
+
+    ConfigAdminService(
+            MetadataSource metadata,
+            AccessControl access,
+            EffectiveConfigs configs,
+            CommandSubmitter submitter) {
+        this.metadata = metadata;
+        this.access = access;
+        this.configs = configs;
+        this.submitter = submitter;
+        this.groupShare = new GroupConfigShare(access);
+    }
+
+    /// The resource that a configuration applies to.
+    public sealed interface Scope {
+
+        /// The cluster-wide defaults, which apply unless a topic or broker overrides them.
+        record Cluster() implements Scope {}
+
+        record Broker(int nodeId) implements Scope {}
+
+        record Topic(RequestedTopic key) implements Scope {}
+
+        /// A consumer group, which does not have to exist yet.
+        record Group(String name) implements Scope {}
+    }
+
+    /// Returns the effective configuration that a topic created now would have, or empty if the
+    /// caller lacks `DESCRIBE_CONFIGS` on it (KIP-525).
+    ///
+    /// @param overrides the topic's own configuration values
+    public Optional<List<EffectiveConfigValue>> describeNewTopic(
+            String name,
+            Map<String, String> overrides,
+            int replicationFactor,
+            RequestContext caller) {
+        return access.allows(caller, Operation.DESCRIBE_CONFIGS, new Resource.Topic(name))
+                ? Optional.of(configs.ofNewTopic(metadata.image(), overrides, replicationFactor))
+                : Optional.empty();
+    }
+
+    /// Returns the effective configuration to a caller that may alter it, for a change that depends
+    /// on the current values.
+    public List<EffectiveConfigValue> valuesToAlter(Scope scope, RequestContext caller) {
+        var image = metadata.image();
+        return configs.of(image, resolve(image, access, scope, caller, Operation.ALTER_CONFIGS));
+    }
+
+    /// Alters configuration values atomically. Requires `ALTER_CONFIGS` on the topic or group, or
+    /// otherwise on the cluster. For [operational][ConfigKeys#isOperational] keys, `OPERATE` on the
+    /// cluster is enough.
+    ///
+    /// @param values the new values by key; an empty value removes the resource's override
+    /// @param validateOnly whether to validate the change without applying it
+    public CompletionStage<CommittedCommandResult<Done>> alter(
+            Scope scope,
+            SortedMap<String, Optional<String>> values,
+            boolean validateOnly,
+            RequestContext caller) {
+        var resolved = resolveScope(scope, values.keySet(), caller);
+        var command =
+                new ControllerCommand.AlterConfigs(
+                        new ControllerCommand.ConfigTarget.OfScope(resolved), values, validateOnly);
+        var image = metadata.image();
+        if (resolved instanceof ConfigScope.Group group
+                && GroupConfigPolicy.addsGroup(image.configs(), group, values)) {
+            return groupShare.addGroup(
+                    image, caller, () -> submitter.submit(command, Done.class, caller));
+        }
+        return submitter.submit(command, Done.class, caller);
+    }
+
+    /// Authorizes a change of `keys`.
+    ConfigScope resolveScope(Scope scope, Set<String> keys, RequestContext caller) {
+        boolean isOperation =
+                (scope instanceof Scope.Cluster || scope instanceof Scope.Broker)
+                        && !keys.isEmpty()
+                        && keys.stream().allMatch(ConfigKeys::isOperational)
+                        && access.allows(caller, Operation.OPERATE, new Resource.Cluster());
+        var operation = isOperation ? Operation.OPERATE : Operation.ALTER_CONFIGS;
+        return resolve(metadata.image(), access, scope, caller, operation);
+    }
+
+    /// Authorizes `operation` on a resource, and checks that a topic or broker exists.
+    public static ConfigScope resolve(
+            ClusterImage image,
+            AccessControl access,
+            Scope scope,
+            RequestContext caller,
+            Operation operation) {
+        return switch (scope) {
+            case Scope.Cluster() -> {
+                access.requireCluster(caller, operation);
+                yield new ConfigScope.Cluster();
+            }
+            case Scope.Broker(int nodeId) -> {
+                access.requireCluster(caller, operation);
+                requireBroker(image, nodeId);
+                yield new ConfigScope.Broker(nodeId);
+            }
+            case Scope.Group(var name) -> {
+                var problem = GroupIdValidator.validate(name);
+                if (problem.isPresent()) {
+                    throw new ApiException(ApiError.badField("group", problem.get()));
+                }
+                access.requireGroup(caller, operation, name);
+                yield new ConfigScope.Group(name);
+            }
+            case Scope.Topic(var key) ->
+                    new ConfigScope.Topic(
+                            access.resolveTopic(image, key, caller, operation).topicId());
+        };
+    }
+
+    static void requireBroker(ClusterImage image, int nodeId) {
+        if (image.brokers().broker(nodeId).isEmpty()) {
+            throw new ApiException(
+                    ApiError.of(
+                            ErrorReason.UNKNOWN_BROKER, "broker " + nodeId + " is not registered"));
+        }
+    }
+}

@@ -1,0 +1,227 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.service.admin;
+
+import dev.weir.broker.foundation.error.ApiException;
+import dev.weir.broker.foundation.error.TopicErrors;
+import dev.weir.broker.foundation.limits.ApiLimits;
+import dev.weir.broker.foundation.limits.QuotaEnforcer;
+import dev.weir.broker.foundation.metadata.MetadataSource;
+import dev.weir.broker.foundation.metadata.TopicMetadata;
+import dev.weir.broker.foundation.security.AccessControl;
+import dev.weir.broker.foundation.security.Authorizer.Operation;
+import dev.weir.broker.foundation.security.RequestContext;
+import dev.weir.broker.foundation.security.RequestedTopic;
+import dev.weir.common.FeatureLevels;
+import dev.weir.common.ResourceOwner;
+import dev.weir.common.validation.TopicNameValidator;
+import dev.weir.metadata.controller.core.CommandResult.TopicCreatedOrAltered;
+import dev.weir.metadata.controller.core.CommandResult.TopicRemoved;
+import dev.weir.metadata.controller.core.ControllerCommand;
+import dev.weir.metadata.image.TopicImage;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.concurrent.CompletionStage;
+
+/// Creates, alters and deletes topics by submitting commands to the controller. Stateless.
+///
+/// A rejected request throws, or fails its stage with, an [ApiException].
+public final class TopicAdminService {
+
+    private final MetadataSource metadata;
+    private final AccessControl access;
+    private final ApiLimits limits;
+    private final EffectiveConfigs configs;
+    private final CommandSubmitter submitter;
+    private final QuotaEnforcer quotas;
+    private final boolean rejectsOverQuota;
+
+    TopicAdminService(
+            MetadataSource metadata,
+            AccessControl access,
+            ApiLimits limits,
+            EffectiveConfigs configs,
+            CommandSubmitter submitter,
+            QuotaEnforcer quotas,
+            boolean rejectsOverQuota) {
+        this.metadata = metadata;
+        this.access = access;
+        this.limits = limits;
+        this.configs = configs;
+        this.submitter = submitter;
+        this.quotas = quotas;
+        this.rejectsOverQuota = rejectsOverQuota;
+    }
+
+    /// Returns a service that counts changes against `controller_mutation_rate`, but rejects them
+    /// only if `isRejecting`. Otherwise the caller must delay the client's next change.
+    public TopicAdminService rejectingOverQuota(boolean isRejecting) {
+        return new TopicAdminService(
+                metadata, access, limits, configs, submitter, quotas, isRejecting);
+    }
+
+    /// A request to create a topic.
+    ///
+    /// @param partitions the partition count, or empty for this node's `num.partitions`
+    /// @param replicationFactor the replication factor, or empty for this node's
+    ///   `default.replication.factor`
+    /// @param configs the topic's overrides of the cluster configuration
+    /// @param validateOnly whether to validate the request without creating the topic
+    /// @param replicaAssignment the node ids of each partition's replicas, or empty to let the
+    ///   controller place them. It takes the place of the defaults for both counts.
+    public record NewTopic(
+            String name,
+            OptionalInt partitions,
+            OptionalInt replicationFactor,
+            Map<String, String> configs,
+            boolean validateOnly,
+            List<List<Integer>> replicaAssignment) {
+
+        /// Creates a request that lets the controller place the replicas.
+        public NewTopic(
+                String name,
+                OptionalInt partitions,
+                OptionalInt replicationFactor,
+                Map<String, String> configs,
+                boolean validateOnly) {
+            this(name, partitions, replicationFactor, configs, validateOnly, List.of());
+        }
+    }
+
+    public CompletionStage<TopicChange> create(NewTopic request, RequestContext caller) {
+        access.requireCreateTopic(caller, request.name);
+        TopicErrors.requireName(request.name);
+        var assignment = request.replicaAssignment;
+        int partitions =
+                request.partitions.orElse(
+                        assignment.isEmpty() ? configs.defaultPartitions() : assignment.size());
+        limits.requirePartitions(Math.max(partitions, assignment.size()));
+        // Applications often create a topic just to learn that it exists.
+        if (!request.validateOnly && metadata.image().topics().topic(request.name).isEmpty()) {
+            quotas.admitMutation(partitions, rejectsOverQuota, caller);
+        }
+        var command =
+                new ControllerCommand.CreateTopic(
+                        UUID.randomUUID(),
+                        request.name,
+                        OptionalInt.of(partitions),
+                        request.replicationFactor.isPresent() || !assignment.isEmpty()
+                                ? request.replicationFactor
+                                : configs.configuredReplicationFactor(),
+                        new TreeMap<>(request.configs),
+                        request.validateOnly,
+                        false,
+                        assignment,
+                        ownerOf(caller));
+        return submitter
+                .submit(command, TopicCreatedOrAltered.class, caller)
+                .thenApply(
+                        committed -> {
+                            var created = committed.result();
+                            var decided =
+                                    new TopicMetadata(
+                                            created.topicId(),
+                                            created.name(),
+                                            created.partitions());
+                            return new TopicChange(
+                                    latest(decided), List.of(), committed.metadataOffset());
+                        });
+    }
+
+    /// Returns no owner while an older node may be the controller, which would reject the command.
+    private ResourceOwner ownerOf(RequestContext caller) {
+        return metadata.image().featureLevel() >= FeatureLevels.CLIENT_ISOLATION_LEVEL
+                ? caller.owner()
+                : ResourceOwner.UNKNOWN;
+    }
+
+    public CompletionStage<CommittedCommandResult<TopicRemoved>> delete(
+            RequestedTopic key, RequestContext caller) {
+        var topic = access.resolveTopic(metadata.image(), key, caller, Operation.DELETE);
+        quotas.admitMutation(topic.partitions().size(), rejectsOverQuota, caller);
+        return submitter.submit(
+                new ControllerCommand.DeleteTopic(byId(topic)), TopicRemoved.class, caller);
+    }
+
+    /// A request to alter a topic.
+    ///
+    /// @param partitions the new partition count, or empty to keep it
+    /// @param configs the new values by key; an empty value removes the topic's override
+    /// @param validateOnly whether to validate the request without applying it
+    /// @param replicaAssignment the node ids of each added partition's replicas, or empty to let
+    ///   the controller place them
+    public record AlterRequest(
+            OptionalInt partitions,
+            SortedMap<String, Optional<String>> configs,
+            boolean validateOnly,
+            List<List<Integer>> replicaAssignment) {}
+
+    /// The result of creating or altering a topic.
+    ///
+    /// @param topic its latest state on this node; for a validate-only creation, the state that it
+    ///   would have
+    /// @param warnings side effects of the change, one sentence each
+    public record TopicChange(TopicMetadata topic, List<String> warnings, long metadataOffset) {}
+
+    public CompletionStage<TopicChange> alter(
+            RequestedTopic key, AlterRequest request, RequestContext caller) {
+        var topic = authorize(key, request, caller);
+        int partitions = request.partitions.orElse(0);
+        limits.requirePartitions(Math.max(partitions, request.replicaAssignment.size()));
+        if (partitions > 0 && TopicNameValidator.isInternal(topic.name())) {
+            throw new ApiException(TopicErrors.internal(topic.name()));
+        }
+        if (!request.validateOnly && partitions > 0) {
+            quotas.admitMutation(partitions - topic.partitions().size(), rejectsOverQuota, caller);
+        }
+        var warnings =
+                partitions > topic.partitions().size()
+                        ? List.of(
+                                "adding partitions changes which partition a key maps to, so"
+                                        + " ordering per key is not preserved across this change")
+                        : List.<String>of();
+        var command =
+                new ControllerCommand.AlterTopic(
+                        byId(topic),
+                        request.partitions,
+                        request.configs,
+                        request.validateOnly,
+                        request.replicaAssignment,
+                        ownerOf(caller));
+        return submitter
+                .submit(command, TopicCreatedOrAltered.class, caller)
+                .thenApply(
+                        committed ->
+                                new TopicChange(
+                                        latest(TopicMetadata.of(topic)),
+                                        warnings,
+                                        committed.metadataOffset()));
+    }
+
+    /// Returns the topic if the caller may make the change. The configuration needs
+    /// `ALTER_CONFIGS`, and everything else `ALTER`.
+    TopicImage authorize(RequestedTopic key, AlterRequest request, RequestContext caller) {
+        var operation = request.configs.isEmpty() ? Operation.ALTER : Operation.ALTER_CONFIGS;
+        var topic = access.resolveTopic(metadata.image(), key, caller, operation);
+        if (request.partitions.isPresent() || !request.replicaAssignment.isEmpty()) {
+            access.requireTopic(caller, Operation.ALTER, topic.name());
+        }
+        return topic;
+    }
+
+    private TopicMetadata latest(TopicMetadata known) {
+        return metadata.image()
+                .topics()
+                .topic(known.topicId())
+                .map(TopicMetadata::of)
+                .orElse(known);
+    }
+
+    private static ControllerCommand.TopicRef byId(TopicImage topic) {
+        return new ControllerCommand.TopicRef.ById(topic.topicId());
+    }
+}

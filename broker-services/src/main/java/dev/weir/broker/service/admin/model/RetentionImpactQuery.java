@@ -1,0 +1,36 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.service.admin.model;
+
+import dev.weir.common.TopicIdPartition;
+import dev.weir.log.LogConfig;
+import dev.weir.log.RetentionPolicy;
+import java.util.Optional;
+
+/// A request to a partition's leader to estimate how many records stricter retention or compaction
+/// settings would delete.
+///
+/// @param retention the limits that become stricter; the others are unlimited
+/// @param compacts whether additional records become subject to compaction
+public record RetentionImpactQuery(
+        TopicIdPartition partition, RetentionPolicy retention, boolean compacts) {
+
+    /// Returns the query for a change of settings, or empty if they become no stricter.
+    public static Optional<RetentionImpactQuery> of(
+            TopicIdPartition partition, LogConfig before, LogConfig after) {
+        var retention =
+                new RetentionPolicy(
+                        ifStricter(before.retention().ageMs(), after.retention().ageMs()),
+                        ifStricter(before.retention().bytes(), after.retention().bytes()));
+        boolean compacts =
+                after.compaction().isEnabled()
+                        && (!before.compaction().isEnabled()
+                                || after.compaction().minLagMs() < before.compaction().minLagMs());
+        return retention.equals(RetentionPolicy.FOREVER) && !compacts
+                ? Optional.empty()
+                : Optional.of(new RetentionImpactQuery(partition, retention, compacts));
+    }
+
+    private static long ifStricter(long before, long after) {
+        return before < 0 || after < before ? after : -1;
+    }
+}

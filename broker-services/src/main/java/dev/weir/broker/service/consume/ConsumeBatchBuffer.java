@@ -1,0 +1,212 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.service.consume;
+
+import dev.weir.broker.service.fetch.model.RecordCopies;
+import dev.weir.client.ClientException;
+import dev.weir.client.FetchedBatch;
+import dev.weir.client.TopicPartition;
+import dev.weir.record.Record;
+import dev.weir.record.RecordFormatException;
+import dev.weir.record.RecordReader;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalLong;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/// Buffers the record batches that a `Consume` stream has fetched but not yet delivered, in arrival
+/// order, and splits them into deliveries.
+///
+/// Batches are kept in their stored form, so they take no more than the stream's credit plus one
+/// batch. Only the first is decoded. Not thread-safe.
+final class ConsumeBatchBuffer implements AutoCloseable {
+
+    /// The maximum record bytes in one delivery; a larger record is sent alone. gRPC clients reject
+    /// messages above 4 MiB by default.
+    static final int MAX_BYTES = 1024 * 1024;
+
+    /// The records of one partition for one delivery.
+    ///
+    /// @param records empty if the batches contained nothing to deliver
+    /// @param nextOffset the offset to commit once the records are processed
+    record DeliveryChunk(TopicPartition partition, List<Record> records, long nextOffset) {}
+
+    private final boolean skipCorrupt;
+    private final ArrayDeque<FetchedBatch> batches = new ArrayDeque<>();
+
+    /// The reader of the first batch, or null if it has not been opened.
+    private @Nullable PeekingRecordReader reader;
+
+    private long skippedBatches;
+
+    /// Creates a buffer that skips undecodable batches if `skipCorrupt` is set.
+    ConsumeBatchBuffer(boolean skipCorrupt) {
+        this.skipCorrupt = skipCorrupt;
+    }
+
+    boolean isEmpty() {
+        return batches.isEmpty();
+    }
+
+    void add(FetchedBatch batch) {
+        batches.add(batch);
+    }
+
+    /// Returns whether the next delivery has room for more than the buffered batches.
+    boolean hasCapacity(int maxRecords) {
+        long records = 0;
+        long bytes = 0;
+        var partition = batches.isEmpty() ? null : batches.getFirst().partition();
+        for (var each : batches) {
+            if (!each.partition().equals(partition)) {
+                return false;
+            }
+            records += each.batch().recordCount();
+            bytes += each.batch().sizeBytes();
+        }
+        return records < maxRecords && bytes < ConsumeOptions.CREDIT_BYTES;
+    }
+
+    /// Removes and returns the records of the next delivery. The buffer must not be empty.
+    ///
+    /// @throws ClientException.CorruptBatch if the next record cannot be decoded; it stays in the
+    ///   buffer
+    DeliveryChunk next(int maxRecords) {
+        var partition = batches.getFirst().partition();
+        var records = new ArrayList<Record>();
+        long bytes = 0;
+        long nextOffset = batches.getFirst().fromOffset();
+        while (!batches.isEmpty() && batches.getFirst().partition().equals(partition)) {
+            var fetched = batches.getFirst();
+            try {
+                var batch = open(fetched);
+                for (var record = batch.peek(); record != null; record = batch.peek()) {
+                    long size = RecordCopies.sizeOf(record);
+                    boolean isFull = records.size() >= maxRecords || bytes + size > MAX_BYTES;
+                    if (isFull && !records.isEmpty()) {
+                        stopAt(nextOffset);
+                        return new DeliveryChunk(partition, records, nextOffset);
+                    }
+                    records.add(RecordCopies.copy(record, Integer.MAX_VALUE));
+                    bytes += size;
+                    nextOffset = record.offset() + 1;
+                    batch.advance();
+                }
+            } catch (RecordFormatException e) {
+                if (!skipCorrupt) {
+                    stopAt(nextOffset);
+                    close();
+                    if (records.isEmpty()) {
+                        throw corruptBatch(fetched, e);
+                    }
+                    return new DeliveryChunk(partition, records, nextOffset);
+                }
+                skippedBatches++;
+            }
+            close();
+            batches.remove();
+            nextOffset = fetched.batch().nextOffset();
+        }
+        return new DeliveryChunk(partition, records, nextOffset);
+    }
+
+    private static ClientException.CorruptBatch corruptBatch(
+            FetchedBatch fetched, RecordFormatException cause) {
+        return new ClientException.CorruptBatch(
+                fetched.partition(),
+                fetched.batch().baseOffset(),
+                OptionalLong.of(fetched.batch().nextOffset()),
+                String.valueOf(cause.getMessage()),
+                cause);
+    }
+
+    private PeekingRecordReader open(FetchedBatch fetched) {
+        var batch = reader;
+        if (batch == null) {
+            batch = new PeekingRecordReader(fetched);
+            reader = batch;
+        }
+        return batch;
+    }
+
+    /// Records that the next delivery from the first batch starts at `offset`.
+    private void stopAt(long offset) {
+        var first = batches.removeFirst();
+        batches.addFirst(
+                FetchedBatch.of(
+                        first.partition(), Math.max(offset, first.fromOffset()), first.batch()));
+    }
+
+    /// Drops all batches.
+    ///
+    /// @return the first undelivered offset of each partition
+    Map<TopicPartition, Long> clear() {
+        var offsets = new HashMap<TopicPartition, Long>();
+        batches.forEach(batch -> offsets.merge(batch.partition(), batch.fromOffset(), Math::min));
+        close();
+        batches.clear();
+        return offsets;
+    }
+
+    /// Drops the batches of partitions that were revoked or lost.
+    void drop(Set<TopicPartition> partitions) {
+        if (!batches.isEmpty() && partitions.contains(batches.getFirst().partition())) {
+            close();
+        }
+        batches.removeIf(each -> partitions.contains(each.partition()));
+    }
+
+    /// Returns the number of corrupt batches that were skipped.
+    long skippedBatches() {
+        return skippedBatches;
+    }
+
+    @Override
+    public void close() {
+        if (reader != null) {
+            reader.close();
+            reader = null;
+        }
+    }
+
+    /// Iterates over the records of a fetched batch from the requested offset, with one record of
+    /// lookahead. It decompresses incrementally, so it holds little more than one record however
+    /// large the batch is. Not thread-safe.
+    private static final class PeekingRecordReader implements AutoCloseable {
+
+        private final long fromOffset;
+        private final RecordReader records;
+        private @Nullable Record next;
+
+        /// Opens the batch.
+        ///
+        /// @throws dev.weir.record.RecordFormatException if it cannot be decoded
+        PeekingRecordReader(FetchedBatch fetched) {
+            this.fromOffset = fetched.fromOffset();
+            this.records = RecordReader.open(fetched.batch());
+        }
+
+        /// Returns the next record without consuming it, or null at the end. See [#advance].
+        ///
+        /// @throws dev.weir.record.RecordFormatException if the record cannot be decoded
+        @Nullable Record peek() {
+            while (next == null && records.hasNext()) {
+                var record = records.next();
+                next = record.offset() < fromOffset ? null : record;
+            }
+            return next;
+        }
+
+        void advance() {
+            next = null;
+        }
+
+        @Override
+        public void close() {
+            records.close();
+        }
+    }
+}

@@ -1,0 +1,13 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.service.consume;
+
+import dev.weir.client.TopicPartition;
+import dev.weir.record.Record;
+import java.util.List;
+
+/// Records of one partition that a [ConsumeStream] sends to its client in one message.
+///
+/// @param id identifies the delivery in the client's acknowledgement; a stream counts from 1
+/// @param records in offset order, and never empty. They share no memory with their batches, so the
+///   receiver may keep them
+public record ConsumeDelivery(long id, TopicPartition partition, List<Record> records) {}

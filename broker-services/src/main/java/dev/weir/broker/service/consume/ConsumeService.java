@@ -1,0 +1,98 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.service.consume;
+
+import dev.weir.broker.foundation.error.ApiError;
+import dev.weir.broker.foundation.limits.FetchMemoryLimiter;
+import dev.weir.broker.foundation.limits.MemoryBudget;
+import dev.weir.broker.foundation.limits.OpenStreamRegistry;
+import dev.weir.broker.foundation.limits.RequestResources;
+import dev.weir.broker.foundation.security.RequestContext;
+import dev.weir.broker.service.transaction.session.ResultCommitter;
+import dev.weir.broker.service.transaction.session.TransactService;
+import dev.weir.time.Clock;
+import java.util.function.Function;
+
+/// Opens [ConsumeStream]s and runs each on its own virtual thread. Every stream reserves the memory
+/// for its read-ahead from one budget, which limits the number of streams.
+///
+/// This service does not authorize. A stream joins, fetches and commits on behalf of its client,
+/// and the services that receive those requests authorize them.
+///
+/// Thread-safe; never blocks.
+public final class ConsumeService {
+
+    /// Creates the committer of a stream when its client sends the first result.
+    @FunctionalInterface
+    public interface CommitterFactory {
+
+        /// See [TransactService#openResults].
+        ResultCommitter open(RequestContext caller, String group, String clientId);
+    }
+
+    // Shared with the streams.
+    final Function<RequestContext, ConsumeBackend> backends;
+    final CommitterFactory committers;
+    final FetchMemoryLimiter largeBatches;
+    final RequestResources resources;
+    final Clock clock;
+
+    private final MemoryBudget readAheadMemory;
+    private final OpenStreamRegistry streams;
+
+    /// @param backends creates the backend of one stream, on that stream's thread
+    /// @param readAheadMemory limits the read-ahead of all streams together
+    /// @param largeBatches limits the batches that are larger than a stream's read-ahead
+    /// @param streams ends the streams at shutdown
+    public ConsumeService(
+            Function<RequestContext, ConsumeBackend> backends,
+            CommitterFactory committers,
+            MemoryBudget readAheadMemory,
+            FetchMemoryLimiter largeBatches,
+            RequestResources resources,
+            OpenStreamRegistry streams,
+            Clock clock) {
+        this.backends = backends;
+        this.committers = committers;
+        this.readAheadMemory = readAheadMemory;
+        this.largeBatches = largeBatches;
+        this.resources = resources;
+        this.streams = streams;
+        this.clock = clock;
+    }
+
+    /// Creates a stream, which holds no resources until [ConsumeStream#start].
+    public ConsumeStream openStream(
+            RequestContext caller, ConsumeOptions options, ConsumeStream.Responder responder) {
+        return new ConsumeStream(this, caller, options, responder);
+    }
+
+    /// Counts a failed stream in the metrics. An adapter calls this only if it could not open a
+    /// stream, because an open stream counts its own error.
+    public void recordRejection(RequestContext caller, ApiError error) {
+        resources.meters(caller).rejected("group", error.reason().name());
+    }
+
+    /// Reserves the stream's memory and starts its thread.
+    ///
+    /// @return false if the caller's share of the memory is exhausted
+    boolean tryRun(ConsumeStream stream, RequestContext caller) {
+        var share = readAheadMemory.forOwner(caller.owner());
+        if (!share.tryAcquireWithinShare(ConsumeOptions.CREDIT_BYTES)) {
+            return false;
+        }
+        streams.add(stream);
+        resources.meters(caller).streams("group", 1);
+        Runnable task =
+                () -> {
+                    try {
+                        stream.run();
+                    } finally {
+                        resources.meters(caller).streams("group", -1);
+                        streams.remove(stream);
+                        share.release(ConsumeOptions.CREDIT_BYTES);
+                    }
+                };
+        var _ = Thread.ofVirtual().name("weir-consume").start(task);
+        return true;
+    }
+}

@@ -1,0 +1,580 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.service.consume;
+
+import dev.weir.broker.foundation.error.ApiError;
+import dev.weir.broker.foundation.error.ApiException;
+import dev.weir.broker.foundation.error.ErrorReason;
+import dev.weir.broker.foundation.error.Failures;
+import dev.weir.broker.foundation.error.InternalErrors;
+import dev.weir.broker.foundation.error.StreamErrors;
+import dev.weir.broker.foundation.limits.FetchMemoryLimiter;
+import dev.weir.broker.foundation.limits.OpenStreamRegistry;
+import dev.weir.broker.foundation.limits.Throttle;
+import dev.weir.broker.foundation.net.ApiErrorMapper;
+import dev.weir.broker.foundation.security.RequestContext;
+import dev.weir.broker.service.transaction.session.SessionRequest;
+import dev.weir.client.ClientException;
+import dev.weir.client.ConsumerRebalanceListener;
+import dev.weir.client.FetchedBatch;
+import dev.weir.client.StartPosition;
+import dev.weir.client.TopicPartition;
+import dev.weir.common.security.QuotaKey;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.LongConsumer;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/// Runs a consumer group member on behalf of one client. The stream fetches records, delivers them,
+/// and commits the offsets that the client reports as processed.
+///
+/// ```
+///   poll ─▶ delivery ─▶ client ─▶ processed ─▶ commit
+///            at most `max_deliveries` unprocessed at a time
+/// ```
+///
+/// A revoked partition is released once its deliveries are processed or
+/// [ConsumeOptions#revocationTimeout] expires. In the second case, the next owner reads them again.
+///
+/// If the client sends results instead, each commit is a transaction that also writes them
+/// ([ConsumeResults]). A result cannot be split by partition, so the stream then ends with
+/// `TRANSACTION_ABORTED` whenever it gives up a partition that has uncommitted deliveries.
+///
+/// Thread-safe. All blocking work runs on the stream's own virtual thread, which the public methods
+/// wake. The adapter passes one request for each [Responder#requestNext], and does not call
+/// [#onProcessed], [#onResult] and [#halfClose] concurrently.
+public final class ConsumeStream implements OpenStreamRegistry.Stream {
+
+    /// The transport of a stream's responses. Its methods must not block. [#requestNext] can be
+    /// called on any thread at any time, and the others are called one at a time.
+    public interface Responder {
+
+        /// Returns whether the transport has sent the earlier deliveries. If not, it calls
+        /// [ConsumeStream#onTransportReady] when it has.
+        boolean isReady();
+
+        /// Returns whether the client has cancelled the stream or disconnected.
+        boolean isCancelled();
+
+        /// Lets the client send one more request.
+        void requestNext();
+
+        /// Encodes and sends a delivery.
+        ///
+        /// @param chargeQuota must be called before sending, with the encoded size in bytes
+        void send(ConsumeDelivery delivery, LongConsumer chargeQuota);
+
+        /// Ends the stream; normally if `error` is null. Called at most once.
+        void end(@Nullable ApiError error);
+    }
+
+    private static final Duration POLL_TIMEOUT = Duration.ofSeconds(5);
+    private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(2);
+    private static final long SIGNAL_WAIT_MS = 100;
+
+    private record SentDelivery(long id, TopicPartition partition, long nextOffset) {}
+
+    /// The reason for ending the stream.
+    ///
+    /// @param error empty if the client ended it, or the group has reached the end offsets
+    private record EndReason(Optional<ApiError> error) {}
+
+    private final ConsumeService service;
+    private final RequestContext caller;
+    private final Responder responder;
+    private final ConsumeOptions options;
+
+    /// The highest delivery id that the client has processed. Like `end`, it is written by other
+    /// threads, which then release `signal`.
+    private final AtomicLong lastProcessedId = new AtomicLong();
+
+    private final AtomicReference<@Nullable EndReason> end = new AtomicReference<>();
+    private final Semaphore signal = new Semaphore(0);
+    private volatile @Nullable ConsumeMember joinedMember;
+
+    private final AtomicBoolean isMemoryRevoked = new AtomicBoolean();
+
+    /// Counts a held batch that exceeds the stream's credit, and the next one, which the member
+    /// reads ahead.
+    private final FetchMemoryLimiter.Lease memory;
+
+    private final Throttle throttle;
+    private final ConsumeBatchBuffer buffered;
+    private final List<SentDelivery> unprocessed = new ArrayList<>();
+    private final Map<TopicPartition, Long> uncommitted = new HashMap<>();
+    private CompletableFuture<Void> commit = CompletableFuture.completedFuture(null);
+    private final ConsumeResults results;
+
+    /// Completes when the latest result is accepted or rejected. Not used by the stream's thread.
+    private CompletableFuture<Void> admission = CompletableFuture.completedFuture(null);
+
+    /// The delivery id up to which offsets have been moved to `uncommitted`.
+    private long collectedId;
+
+    private volatile long lastDeliveryId;
+    private long countedSkips;
+
+    /// Whether fetching is paused because the client is slow or memory is short.
+    private boolean isPaused;
+
+    /// Null unless the client has set `until_end`.
+    private @Nullable ConsumeEndOffsets endOffsets;
+
+    ConsumeStream(
+            ConsumeService service,
+            RequestContext caller,
+            ConsumeOptions options,
+            Responder responder) {
+        this.service = service;
+        this.caller = caller;
+        this.responder = responder;
+        this.options = options;
+        this.memory = service.largeBatches.lease(caller.owner(), this::revokeMemory);
+        this.throttle =
+                service.resources
+                        .quotas()
+                        .throttle(QuotaKey.CONSUMER_BYTE_RATE, caller, options.config().clientId());
+        this.results =
+                new ConsumeResults(
+                        () ->
+                                service.committers.open(
+                                        caller,
+                                        options.config().groupId(),
+                                        options.config().clientId()));
+        this.buffered = new ConsumeBatchBuffer(options.config().reader().skipCorrupt());
+    }
+
+    /// Starts the stream's thread and asks for the next request. If the client's share of the
+    /// read-ahead memory is exhausted, ends the stream with `NODE_OVERLOADED` instead.
+    public void start() {
+        if (service.tryRun(this, caller)) {
+            responder.requestNext();
+        } else {
+            sendError(
+                    ApiError.of(
+                            ErrorReason.NODE_OVERLOADED,
+                            "the node has no memory for another Consume stream; connect to another"
+                                    + " node"));
+        }
+    }
+
+    /// Reports that the client has processed all deliveries up to and including `deliveryId`. Ends
+    /// the stream with `INVALID_REQUEST` if the client has sent a result before.
+    public void onProcessed(long deliveryId) {
+        try {
+            results.onProcessed();
+            markProcessed(deliveryId);
+            responder.requestNext();
+        } catch (ApiException e) {
+            fail(e.error());
+        }
+    }
+
+    /// Adds the result of all deliveries up to and including `deliveryId`. The outputs are written
+    /// in one transaction with the offsets of those deliveries.
+    ///
+    /// Ends the stream with `INVALID_REQUEST` if the client has used [#onProcessed], or if the
+    /// delivery has not been sent or already has a result.
+    public void onResult(long deliveryId, List<SessionRequest.Write> outputs) {
+        try {
+            admission =
+                    results.add(deliveryId, outputs, lastDeliveryId)
+                            .handle(
+                                    (_, failure) -> {
+                                        onResultAdded(deliveryId, failure);
+                                        return null;
+                                    });
+        } catch (ApiException e) {
+            fail(e.error());
+        }
+    }
+
+    /// Reads no further request unless the result was accepted, because a later result would commit
+    /// the offsets of this one.
+    private void onResultAdded(long deliveryId, @Nullable Throwable failure) {
+        if (failure == null) {
+            markProcessed(deliveryId);
+            results.whenReady(responder::requestNext);
+        } else {
+            fail(Failures.toError("the Consume stream", failure));
+        }
+    }
+
+    private void markProcessed(long deliveryId) {
+        lastProcessedId.accumulateAndGet(deliveryId, Math::max);
+        wake();
+    }
+
+    /// Reports that [Responder#isReady] may have become true.
+    public void onTransportReady() {
+        wake();
+    }
+
+    /// Ends the stream after its client has gone, and aborts its open transaction at once.
+    public void cancel() {
+        results.abort("the stream was cancelled");
+        end(Optional.empty());
+    }
+
+    /// Reports that the client sends no more requests. The stream commits the processed deliveries
+    /// and then ends normally.
+    public void halfClose() {
+        var _ = admission.thenRun(() -> end(Optional.empty()));
+    }
+
+    /// Makes the stream commit the processed deliveries and then end with `error`. Does nothing if
+    /// the stream is already ending.
+    public void fail(ApiError error) {
+        end(Optional.of(error));
+    }
+
+    @Override
+    public void stop() {
+        fail(StreamErrors.stopping());
+    }
+
+    private void end(Optional<ApiError> error) {
+        end.compareAndSet(null, new EndReason(error));
+        wake();
+    }
+
+    /// Wakes the stream's thread, for example when the transport becomes ready or a request
+    /// arrives.
+    private void wake() {
+        signal.release();
+        var polling = joinedMember;
+        if (polling != null) {
+            polling.wakeup();
+        }
+    }
+
+    private void revokeMemory() {
+        isMemoryRevoked.set(true);
+        wake();
+    }
+
+    /// Runs the stream until it ends. Called on the stream's own thread.
+    void run() {
+        EndReason reason;
+        try (var backend = service.backends.apply(caller)) {
+            reason = consume(backend);
+        } catch (ClientException e) {
+            reason = new EndReason(Optional.of(ApiErrorMapper.toError(e)));
+        } catch (RuntimeException | Error e) {
+            reason =
+                    new EndReason(
+                            Optional.of(InternalErrors.logAndConvert("the Consume stream", e)));
+        }
+        results.abort("the stream has ended");
+        if (!responder.isCancelled()) {
+            reason.error().ifPresentOrElse(this::sendError, () -> responder.end(null));
+        }
+    }
+
+    private void sendError(ApiError error) {
+        service.recordRejection(caller, error);
+        responder.end(error);
+    }
+
+    private EndReason consume(ConsumeBackend backend) {
+        if (options.untilEnd()) {
+            endOffsets = new ConsumeEndOffsets(backend, options.config(), service.clock);
+            if (endOffsets.checkReached()) {
+                return new EndReason(Optional.empty());
+            }
+        }
+        var member = backend.join(options.config(), new RebalanceHandler());
+        joinedMember = member;
+        try (buffered;
+                memory;
+                throttle) {
+            return serve(member);
+        } catch (ClientException.CorruptBatch corruption) {
+            // Commit the records delivered before the corrupt batch, so that they are not
+            // redelivered.
+            awaitAndCommit(member, _ -> true);
+            throw corruption;
+        } finally {
+            member.close(CLOSE_TIMEOUT);
+        }
+    }
+
+    private EndReason serve(ConsumeMember member) {
+        while (true) {
+            var endReason = end.get();
+            commitProcessed(member);
+            if (endReason != null) {
+                commitRemaining(member);
+            }
+            var failure = results.failure();
+            if (failure.isPresent()) {
+                end(failure);
+                return new EndReason(failure);
+            }
+            if (endReason != null) {
+                return endReason;
+            }
+            if (endOffsets != null && endOffsets.isCheckDue() && isSettled()) {
+                if (endOffsets.checkReached()) {
+                    return new EndReason(Optional.empty());
+                }
+                uncommitted.putAll(endOffsets.uncommittedPositions(member));
+                startCommit(member);
+            }
+            if (isMemoryRevoked.getAndSet(false)) {
+                dropReadAhead(member);
+            }
+            if (canDeliver() && !buffered.isEmpty()) {
+                deliver(buffered.next(options.maxRecords()));
+            } else if (canDeliver() && !memory.isWaiting()) {
+                isPaused = false;
+                member.resume(
+                        endOffsets == null ? member.assignment() : endOffsets.readable(member));
+                pollBatches(member);
+            } else if (memory.isWaiting() || !awaitSignal()) {
+                // The client is slow or throttled, or memory is short. Keep polling while paused,
+                // because rebalances are handled in polls.
+                isPaused = true;
+                member.pause(member.assignment());
+                poll(member, pollTimeout()).ifPresent(buffered::add);
+            }
+            countSkips(member);
+        }
+    }
+
+    /// Returns whether everything below the member's positions is processed, and no commit is
+    /// pending.
+    private boolean isSettled() {
+        return buffered.isEmpty()
+                && unprocessed.isEmpty()
+                && uncommitted.isEmpty()
+                && commit.isDone()
+                && results.failure().isEmpty();
+    }
+
+    private Duration pollTimeout() {
+        return endOffsets == null ? POLL_TIMEOUT : ConsumeEndOffsets.CHECK_INTERVAL;
+    }
+
+    private Optional<FetchedBatch> poll(ConsumeMember member, Duration timeout) {
+        return member.pollBatch(timeout)
+                .filter(batch -> endOffsets == null || endOffsets.admit(member, batch));
+    }
+
+    private boolean canDeliver() {
+        return unprocessed.size() < options.maxDeliveries()
+                && responder.isReady()
+                && throttle.tryAdmit(this::wake);
+    }
+
+    /// Waits for a batch, then adds those that are already available, so that small batches share a
+    /// delivery.
+    private void pollBatches(ConsumeMember member) {
+        var next = poll(member, pollTimeout());
+        memory.release();
+        while (next.isPresent()) {
+            buffered.add(next.get());
+            int sizeBytes = next.get().batch().sizeBytes();
+            if (sizeBytes > ConsumeOptions.CREDIT_BYTES && !memory.tryAdd(2L * sizeBytes)) {
+                dropReadAhead(member);
+                memory.await(2L * sizeBytes, this::wake);
+                return;
+            }
+            next =
+                    buffered.hasCapacity(options.maxRecords())
+                            ? pollWithoutWaiting(member)
+                            : Optional.empty();
+        }
+    }
+
+    /// Frees every batch that has been read and not delivered. They are read again after a resume.
+    private void dropReadAhead(ConsumeMember member) {
+        var undelivered = buffered.clear();
+        for (var partition : member.assignment()) {
+            var first = undelivered.get(partition);
+            var position = first == null ? member.position(partition) : OptionalLong.of(first);
+            position.ifPresent(offset -> member.seek(partition, StartPosition.at(offset)));
+        }
+        isPaused = true;
+        member.pause(member.assignment());
+        memory.release();
+    }
+
+    private Optional<FetchedBatch> pollWithoutWaiting(ConsumeMember member) {
+        try {
+            return poll(member, Duration.ZERO);
+        } catch (ClientException.CorruptBatch _) {
+            // Deliver the buffered records first. The next poll throws the same error again.
+            return Optional.empty();
+        }
+    }
+
+    private void deliver(ConsumeBatchBuffer.DeliveryChunk next) {
+        var partition = next.partition();
+        if (next.records().isEmpty()) {
+            skipTo(partition, next.nextOffset());
+            return;
+        }
+        long deliveryId = lastDeliveryId + 1;
+        lastDeliveryId = deliveryId;
+        unprocessed.add(new SentDelivery(deliveryId, partition, next.nextOffset()));
+        responder.send(
+                new ConsumeDelivery(deliveryId, partition, next.records()), throttle::charge);
+    }
+
+    /// Commits past offsets that have nothing to deliver, such as markers and aborted records:
+    /// together with the partition's last unprocessed delivery, or else at once. They do not count
+    /// towards `max_deliveries`.
+    private void skipTo(TopicPartition partition, long nextOffset) {
+        for (int i = unprocessed.size() - 1; i >= 0; i--) {
+            if (unprocessed.get(i).partition().equals(partition)) {
+                unprocessed.set(
+                        i, new SentDelivery(unprocessed.get(i).id(), partition, nextOffset));
+                return;
+            }
+        }
+        uncommitted.put(partition, nextOffset);
+    }
+
+    private void countSkips(ConsumeMember member) {
+        long skips = member.skippedBatches() + buffered.skippedBatches();
+        if (skips > countedSkips) {
+            service.resources.meters(caller).skipped(skips - countedSkips);
+            countedSkips = skips;
+        }
+    }
+
+    /// Waits, up to the revocation timeout, for the client to process its deliveries from the
+    /// matching partitions, and commits their offsets.
+    private void awaitAndCommit(ConsumeMember member, Predicate<TopicPartition> partitions) {
+        long deadlineNs = service.clock.monotonicNs() + options.revocationTimeout().toNanos();
+        commitProcessed(member);
+        while (unprocessed.stream().anyMatch(each -> partitions.test(each.partition()))
+                && service.clock.monotonicNs() - deadlineNs < 0
+                && end.get() == null
+                && results.failure().isEmpty()) {
+            var _ = awaitSignal();
+            commitProcessed(member);
+        }
+        commitRemaining(member);
+    }
+
+    /// Commits the offsets that [#commitProcessed] has recorded, and waits for the result.
+    private void commitRemaining(ConsumeMember member) {
+        if (results.isUsed()) {
+            commit.exceptionally(_ -> null).join();
+            startCommit(member);
+            commit.exceptionally(_ -> null).join();
+        } else if (!uncommitted.isEmpty()) {
+            member.commitSync(takeUncommitted(member));
+        }
+    }
+
+    /// Records the offsets that the client has processed, and commits them unless a commit is in
+    /// flight.
+    private void commitProcessed(ConsumeMember member) {
+        long processedId = lastProcessedId.get();
+        while (!unprocessed.isEmpty() && unprocessed.getFirst().id() <= processedId) {
+            var next = unprocessed.removeFirst();
+            uncommitted.put(next.partition(), next.nextOffset());
+        }
+        collectedId = processedId;
+        if (commit.isDone()) {
+            startCommit(member);
+        }
+    }
+
+    private void startCommit(ConsumeMember member) {
+        if (uncommitted.isEmpty()) {
+            return;
+        }
+        if (results.isUsed()) {
+            if (commit.isCompletedExceptionally()) {
+                // It preceded the first result, and could still overwrite a transaction's offsets.
+                results.abort("an offset commit has failed");
+            }
+            commit = results.commit(member, collectedId, Map.copyOf(uncommitted));
+            uncommitted.clear();
+        } else {
+            commit = member.commitAsync(takeUncommitted(member));
+        }
+        var _ = commit.whenComplete((_, _) -> wake());
+    }
+
+    private Map<TopicPartition, Long> takeUncommitted(ConsumeMember member) {
+        var offsets = new HashMap<>(uncommitted);
+        offsets.keySet().retainAll(member.assignment());
+        uncommitted.clear();
+        return offsets;
+    }
+
+    private final class RebalanceHandler implements ConsumerRebalanceListener {
+
+        @Override
+        public void onPartitionsAssigned(Set<TopicPartition> partitions) {
+            var member = joinedMember;
+            if (member != null && isPaused) {
+                member.pause(partitions);
+            }
+        }
+
+        @Override
+        public void onPartitionsRevoked(Set<TopicPartition> partitions) {
+            var member = joinedMember;
+            if (member == null) {
+                return;
+            }
+            buffered.drop(partitions);
+            awaitAndCommit(member, partitions::contains);
+            dropUnprocessed(partitions);
+        }
+
+        @Override
+        public void onPartitionsLost(Set<TopicPartition> partitions) {
+            buffered.drop(partitions);
+            if (uncommitted.keySet().removeAll(partitions)) {
+                results.abort("the member has lost its partitions");
+            }
+            dropUnprocessed(partitions);
+        }
+
+        /// Discards unprocessed deliveries so that they are never committed, even if the partition
+        /// is assigned again: another member may have advanced, or the topic may have been
+        /// recreated.
+        private void dropUnprocessed(Set<TopicPartition> partitions) {
+            if (unprocessed.removeIf(each -> partitions.contains(each.partition()))) {
+                results.abort("a partition was reassigned before its deliveries had a result");
+            }
+            if (results.failure().isPresent()) {
+                wake(); // Ends the poll that has called the listener.
+            }
+        }
+    }
+
+    /// Waits briefly for [#wake].
+    ///
+    /// @return whether the thread was woken or interrupted
+    private boolean awaitSignal() {
+        try {
+            boolean isSignalled = signal.tryAcquire(SIGNAL_WAIT_MS, TimeUnit.MILLISECONDS);
+            signal.drainPermits();
+            return isSignalled;
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            end.compareAndSet(null, new EndReason(Optional.of(StreamErrors.stopping())));
+            return true;
+        }
+    }
+}

@@ -1,0 +1,259 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.service.fetch;
+
+import dev.weir.broker.cluster.routing.LeaderRequest;
+import dev.weir.broker.cluster.routing.LeaderRequest.Retry;
+import dev.weir.broker.cluster.routing.LeaderRouter;
+import dev.weir.broker.cluster.routing.OffsetLookupService;
+import dev.weir.broker.cluster.routing.PartitionCountNotifier;
+import dev.weir.broker.cluster.routing.RequestPartitionResolver;
+import dev.weir.broker.cluster.routing.model.RouteTarget;
+import dev.weir.broker.foundation.error.ApiException;
+import dev.weir.broker.foundation.limits.ApiLimits;
+import dev.weir.broker.foundation.limits.FetchMemoryLimiter;
+import dev.weir.broker.foundation.limits.MemoryBudget;
+import dev.weir.broker.foundation.limits.OpenStreamRegistry;
+import dev.weir.broker.foundation.limits.RequestResources;
+import dev.weir.broker.foundation.limits.Throttle;
+import dev.weir.broker.foundation.net.PeerClient;
+import dev.weir.broker.foundation.security.AccessControl;
+import dev.weir.broker.foundation.security.Authorizer.Operation;
+import dev.weir.broker.foundation.security.RequestContext;
+import dev.weir.broker.foundation.security.RequestedTopic;
+import dev.weir.broker.foundation.security.ResolvedTopic;
+import dev.weir.broker.service.fetch.filter.RecordSearchFilter;
+import dev.weir.broker.service.fetch.model.ReadQuery;
+import dev.weir.broker.service.fetch.model.ReadTarget;
+import dev.weir.broker.service.fetch.model.SearchQuery;
+import dev.weir.broker.service.fetch.wire.ReadCodec;
+import dev.weir.broker.service.fetch.wire.SearchCodec;
+import dev.weir.common.TopicIdPartition;
+import dev.weir.common.security.QuotaKey;
+import dev.weir.metadata.image.BrokerState;
+import dev.weir.metadata.record.BrokerRegistration;
+import dev.weir.replica.ListOffsetsOutcome;
+import dev.weir.replica.Partition;
+import dev.weir.replica.core.OffsetQuery;
+import dev.weir.time.Clock;
+import dev.weir.time.Scheduler;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.function.Supplier;
+import java.util.function.ToLongFunction;
+
+/// Serves records and offsets to consumers of any protocol, and authorizes their requests.
+///
+/// Streams, reads, searches and offset lookups are routed to the partition's leader. Kafka's
+/// clients find the leader themselves, so their adapter asks for this node's replica instead.
+///
+/// Thread-safe; never blocks. Methods throw an [ApiException] for a request that is invalid, not
+/// authorized, or cannot wait for the caller's quota. Their futures fail, and can be cancelled, as
+/// described for [LeaderRouter#call].
+public final class FetchService {
+
+    /// This node's replica of a partition on which the caller is authorized. It may be a follower.
+    public record LocalReplica(ResolvedTopic topic, Partition replica) {}
+
+    // Shared with the streams and calls of this package.
+    final RequestPartitionResolver resolver;
+    final AccessControl access;
+    final LeaderRouter router;
+    final PeerClient peers;
+    final PartitionCountNotifier partitionCounts;
+    final RequestResources resources;
+    final MemoryBudget subscriptionMemory;
+    final Executor workers;
+    final Scheduler timers;
+    final OpenStreamRegistry streams;
+    private final OffsetLookupService offsets;
+
+    /// @param subscriptionMemory limits the subscriptions of all fetch streams together
+    /// @param workers a bounded pool that decodes records for reads and searches
+    /// @param timers runs idle timeouts and the timeouts of waiting reads
+    public FetchService(
+            RequestPartitionResolver resolver,
+            AccessControl access,
+            LeaderRouter router,
+            PeerClient peers,
+            PartitionCountNotifier partitionCounts,
+            RequestResources resources,
+            MemoryBudget subscriptionMemory,
+            Executor workers,
+            Scheduler timers,
+            OpenStreamRegistry streams) {
+        this.resolver = resolver;
+        this.access = access;
+        this.router = router;
+        this.peers = peers;
+        this.partitionCounts = partitionCounts;
+        this.resources = resources;
+        this.subscriptionMemory = subscriptionMemory;
+        this.workers = workers;
+        this.timers = timers;
+        this.streams = streams;
+        this.offsets = new OffsetLookupService(resolver, router, peers);
+    }
+
+    /// Creates a fetch stream, which does nothing until [FetchStream#start].
+    public FetchStream openStream(RequestContext caller, FetchStream.Responder responder) {
+        // The transport ends the stream at its deadline. A stream to a leader would end slightly
+        // earlier, and its subscriptions would report that there is no leader.
+        return new FetchStream(this, caller.withoutDeadline(), responder);
+    }
+
+    /// Reads decoded records. Requires `READ` on the topic.
+    ///
+    /// @param memory accounts for the batches that are read; closed by the caller
+    public CompletableFuture<ReadQuery.Result> read(
+            RequestContext caller,
+            ReadTarget partition,
+            ReadQuery query,
+            FetchMemoryLimiter.Lease memory) {
+        var target = target(caller, partition, Operation.READ);
+        if (!resources.quotas().isActive()) {
+            return read(caller, target, query, memory);
+        }
+        var throttle = resources.quotas().throttle(QuotaKey.CONSUMER_BYTE_RATE, caller, "");
+        int maxBytes =
+                query.maxBytes() == 0 ? resources.limits(caller).maxReadBytes() : query.maxBytes();
+        var limited =
+                new ReadQuery(
+                        query.start(),
+                        query.maxRecords(),
+                        throttle.limitResponseBytes(maxBytes),
+                        query.maxWaitMs(),
+                        query.isolation());
+        return throttled(
+                throttle,
+                caller,
+                () -> read(caller, target, limited, memory),
+                FetchService::sizeBytes);
+    }
+
+    private CompletableFuture<ReadQuery.Result> read(
+            RequestContext caller,
+            RouteTarget target,
+            ReadQuery query,
+            FetchMemoryLimiter.Lease memory) {
+        return router.call(
+                withTimeout(caller, query.maxWaitMs()),
+                target,
+                Retry.ALWAYS,
+                LeaderRequest.of(
+                        () -> new UnaryReadCall(this, caller, target, query, memory).start(),
+                        (nodeId, context) ->
+                                ReadCodec.call(peers, nodeId, context, target, query)));
+    }
+
+    /// Searches a partition from newest to oldest. Requires `READ` on the topic.
+    ///
+    /// @param memory accounts for the batches that are read; closed by the caller
+    public CompletableFuture<SearchQuery.Result> search(
+            RequestContext caller,
+            ReadTarget partition,
+            SearchQuery query,
+            FetchMemoryLimiter.Lease memory) {
+        var target = target(caller, partition, Operation.READ);
+        return throttled(
+                resources.quotas().throttle(QuotaKey.CONSUMER_BYTE_RATE, caller, ""),
+                caller,
+                () -> search(caller, target, query, memory),
+                SearchQuery.Result::searchedBytes);
+    }
+
+    private CompletableFuture<SearchQuery.Result> search(
+            RequestContext caller,
+            RouteTarget target,
+            SearchQuery query,
+            FetchMemoryLimiter.Lease memory) {
+        return router.call(
+                withTimeout(caller, 0),
+                target,
+                Retry.ALWAYS,
+                LeaderRequest.of(
+                        () -> new RecordSearchCall(this, target, query, memory).start(),
+                        (nodeId, context) ->
+                                SearchCodec.call(peers, nodeId, context, target, query)));
+    }
+
+    /// Starts a call when the caller's quota allows it, and charges the size of its result.
+    private <R> CompletableFuture<R> throttled(
+            Throttle throttle,
+            RequestContext caller,
+            Supplier<CompletableFuture<R>> call,
+            ToLongFunction<R> sizeBytes) {
+        var result = new CompletableFuture<R>();
+        var delay = resources.quotas().delay(throttle, caller);
+        var _ = result.whenComplete((_, _) -> delay.cancel(false));
+        var _ =
+                delay.thenCompose(
+                                _ -> {
+                                    var started = call.get();
+                                    var _ = result.whenComplete((_, _) -> started.cancel(false));
+                                    return started;
+                                })
+                        .whenComplete(
+                                (value, failure) -> {
+                                    if (failure == null) {
+                                        throttle.charge(sizeBytes.applyAsLong(value));
+                                        result.complete(value);
+                                    } else {
+                                        result.completeExceptionally(failure);
+                                    }
+                                });
+        return result;
+    }
+
+    private static long sizeBytes(ReadQuery.Result result) {
+        return result.records().stream().mapToLong(RecordSearchFilter::sizeBytes).sum();
+    }
+
+    /// Looks up an offset. Requires `DESCRIBE` on the topic.
+    public CompletableFuture<ListOffsetsOutcome.Found> listOffsets(
+            RequestContext caller, ReadTarget partition, OffsetQuery query) {
+        var target = target(caller, partition, Operation.DESCRIBE);
+        return offsets.lookUp(withTimeout(caller, 0), target, query);
+    }
+
+    /// Returns this node's replica, to read its records or producers. Requires `READ` on the topic.
+    ///
+    /// @throws ApiException also as described for [RequestPartitionResolver#replica]
+    public LocalReplica replicaForRecords(
+            RequestContext caller, RequestedTopic topic, int partition) {
+        return replica(resolver.topic(topic, caller, Operation.READ), partition);
+    }
+
+    /// Like [#replicaForRecords], but only to look up offsets. Requires `DESCRIBE` on the topic.
+    public LocalReplica replicaForOffsets(
+            RequestContext caller, RequestedTopic topic, int partition) {
+        return replica(resolver.topic(topic, caller, Operation.DESCRIBE), partition);
+    }
+
+    /// Returns an in-sync follower in the consumer's rack (KIP-392), or empty if this node should
+    /// serve the consumer itself.
+    ///
+    /// @param rack the consumer's rack; empty if it did not send one
+    public Optional<BrokerRegistration> preferredReadReplica(TopicIdPartition id, String rack) {
+        return resolver.preferredReadReplica(id, rack).map(BrokerState::registration);
+    }
+
+    private LocalReplica replica(ResolvedTopic topic, int partition) {
+        return new LocalReplica(
+                topic, resolver.replica(topic.partition(partition), OptionalInt.empty()));
+    }
+
+    Partition replica(RouteTarget target) {
+        return resolver.replica(target.partition(), target.errors().requestEpoch());
+    }
+
+    RouteTarget target(RequestContext caller, ReadTarget requested, Operation operation) {
+        var topic = resolver.topic(requested.topic(), caller, operation);
+        return RouteTarget.of(topic, requested.partition(), requested.leaderEpoch());
+    }
+
+    private static RequestContext withTimeout(RequestContext caller, long waitMs) {
+        return caller.withTimeout(Clock.SYSTEM.monotonicMs(), ApiLimits.ACK_TIMEOUT_MS + waitMs);
+    }
+}

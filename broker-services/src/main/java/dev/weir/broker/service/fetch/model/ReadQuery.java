@@ -1,0 +1,40 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.service.fetch.model;
+
+import dev.weir.broker.cluster.routing.model.ReadStartPosition;
+import dev.weir.broker.foundation.error.ApiError;
+import dev.weir.broker.foundation.error.ApiException;
+import dev.weir.record.Record;
+import dev.weir.replica.core.IsolationLevel;
+import java.util.List;
+
+/// The parameters of a single read of decoded records.
+///
+/// @param maxRecords the maximum number of records, or 0 for the default
+/// @param maxBytes the maximum size of their keys, values and headers, or 0 for the node's limit
+/// @param maxWaitMs how long to wait if there are no records yet
+public record ReadQuery(
+        ReadStartPosition start,
+        int maxRecords,
+        int maxBytes,
+        int maxWaitMs,
+        IsolationLevel isolation) {
+
+    /// The records of a read, which share no memory with the log.
+    ///
+    /// @param nextOffset the offset at which the next read continues
+    public record Result(List<Record> records, long nextOffset, ReadBounds bounds) {}
+
+    /// @throws ApiException `INVALID_REQUEST` if a limit is negative
+    public ReadQuery {
+        requireNonNegative("max_records", maxRecords);
+        requireNonNegative("max_bytes", maxBytes);
+        requireNonNegative("max_wait_ms", maxWaitMs);
+    }
+
+    static void requireNonNegative(String field, int value) {
+        if (value < 0) {
+            throw new ApiException(ApiError.badField(field, "must be 0 or more, not " + value));
+        }
+    }
+}

@@ -1,0 +1,41 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.service.fetch.model;
+
+import dev.weir.broker.cluster.routing.model.ReadStartPosition;
+import dev.weir.broker.foundation.error.ApiError;
+import dev.weir.broker.foundation.error.ApiException;
+import dev.weir.broker.foundation.error.ErrorReason;
+import dev.weir.replica.core.IsolationLevel;
+import java.util.OptionalInt;
+
+/// A consumer's request to subscribe to one partition on a `FetchStream`.
+///
+/// @param lastFetchedEpoch the leader epoch of the batch that the consumer read last. If it ends
+///   below the start offset in the leader's log, the subscription starts at its end
+/// @param maxBytes the size limit of one push, or 0 for the node's limit
+/// @param rack the consumer's rack, which lets a leader in another rack name a preferred read
+///   replica; empty to read from the leader
+/// @param isFromFollower whether to read from this node's replica even if it is a follower
+/// @param partitionCount the topic's partition count as the consumer knows it; if present, the
+///   consumer is notified when that is wrong
+public record SubscriptionRequest(
+        ReadTarget partition,
+        ReadStartPosition start,
+        OptionalInt lastFetchedEpoch,
+        int maxBytes,
+        String rack,
+        boolean isFromFollower,
+        OptionalInt partitionCount,
+        IsolationLevel isolation) {
+
+    /// @throws ApiException if the size limit or the start offset is negative
+    public SubscriptionRequest {
+        ReadQuery.requireNonNegative("max_bytes", maxBytes);
+        if (start instanceof ReadStartPosition.At(long offset) && offset < 0) {
+            throw new ApiException(
+                    ApiError.of(
+                            ErrorReason.OFFSET_OUT_OF_RANGE,
+                            "offset " + offset + " is out of range: offsets start at 0"));
+        }
+    }
+}

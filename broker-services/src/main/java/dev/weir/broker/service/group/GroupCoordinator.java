@@ -1,0 +1,205 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.service.group;
+
+import dev.weir.broker.foundation.error.ApiError;
+import dev.weir.broker.foundation.metadata.MetadataSource;
+import dev.weir.broker.service.coordinator.CoordinatorListener;
+import dev.weir.broker.service.coordinator.CoordinatorPool;
+import dev.weir.broker.service.coordinator.CoordinatorRuntime;
+import dev.weir.broker.service.coordinator.CoordinatorThreads;
+import dev.weir.broker.service.coordinator.CoordinatorTopic;
+import dev.weir.broker.service.group.core.GroupCoordinatorSettings;
+import dev.weir.broker.service.group.core.GroupCoordinatorShard;
+import dev.weir.broker.service.group.core.GroupCoordinatorShard.Input;
+import dev.weir.broker.service.group.core.GroupEffect;
+import dev.weir.broker.service.group.core.GroupError;
+import dev.weir.broker.service.group.core.GroupEvent;
+import dev.weir.broker.service.group.core.GroupSnapshot;
+import dev.weir.broker.service.group.core.GroupStateRecord;
+import dev.weir.broker.service.group.core.NodeGroupMemory;
+import dev.weir.broker.service.group.model.GroupApiErrors;
+import dev.weir.broker.service.group.wire.GroupStateRecordCodec;
+import dev.weir.common.ResourceOwner;
+import dev.weir.common.config.ConfigKeys;
+import dev.weir.common.validation.TopicNameValidator;
+import dev.weir.metadata.watch.ImageSubscription;
+import dev.weir.replica.TransactionChannel;
+import dev.weir.replica.core.TransactionMessage;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import java.util.function.Predicate;
+
+/// Coordinates the consumer groups whose `__consumer_offsets` partition this node leads, on a
+/// [CoordinatorPool].
+///
+/// Thread-safe. All work and all listener calls for a group run on the thread of its partition. The
+/// records that members consume do not pass through these threads.
+public final class GroupCoordinator implements AutoCloseable {
+
+    /// The topic that stores group state and committed offsets. Its name is the same as in Kafka.
+    public static final CoordinatorTopic OFFSETS_TOPIC =
+            new CoordinatorTopic(
+                    TopicNameValidator.CONSUMER_OFFSETS_TOPIC,
+                    24,
+                    // Small, because a new coordinator replays the partition, and the uncompacted
+                    // part is mostly the active segment.
+                    Map.of(ConfigKeys.SEGMENT_BYTES.name(), Integer.toString(16 * 1024 * 1024)));
+
+    /// The interval between scans for expired offsets.
+    private static final long EXPIRY_CHECK_INTERVAL_MS = 10 * 60 * 1000L;
+
+    private final CoordinatorPool<GroupCoordinatorShard, Input, GroupEffect, GroupStateRecord> pool;
+    private final ImageSubscription subscription;
+
+    private final NodeGroupMemory memory;
+
+    /// Creates the coordinator and subscribes to metadata changes.
+    ///
+    /// @param nodeId this node's id
+    /// @param memory has a budget for each partition of [#OFFSETS_TOPIC]; the coordinator updates
+    ///   its usage a few seconds after a change
+    /// @param transactions carries the messages to transaction coordinators
+    public GroupCoordinator(
+            int nodeId,
+            MetadataSource metadata,
+            CoordinatorThreads threads,
+            GroupCoordinatorSettings settings,
+            NodeGroupMemory memory,
+            TransactionChannel transactions) {
+
+        this.memory = memory;
+
+        var definition =
+                new CoordinatorRuntime.Definition<>(
+                        OFFSETS_TOPIC,
+                        new GroupStateRecordCodec(),
+                        (partition, epoch) ->
+                                new GroupCoordinatorShard(
+                                        settings,
+                                        memory.forPartition(partition.partition()),
+                                        partition,
+                                        epoch),
+                        (GroupEffect effect) ->
+                                transactions.send(((GroupEffect.SendMessage) effect).message()),
+                        EXPIRY_CHECK_INTERVAL_MS);
+        pool =
+                new CoordinatorPool<>(
+                        nodeId,
+                        "groups",
+                        OFFSETS_TOPIC.partitionCount(),
+                        threads,
+                        _ -> definition,
+                        this::sampleUsage);
+        subscription = metadata.subscribe(pool);
+    }
+
+    private void sampleUsage() {
+        var _ = pool.readLoaded(GroupCoordinatorShard::usage).thenAccept(memory::onSample);
+    }
+
+    private static int partitionOf(String group) {
+        return CoordinatorTopic.partitionOf(group, OFFSETS_TOPIC.partitionCount());
+    }
+
+    /// Returns the API error for a rejection. Only a listener may call this, because it reads the
+    /// state of the coordinator thread.
+    ///
+    /// @param owner the owner of the rejected request
+    ApiError toApiError(GroupError rejection, String group, ResourceOwner owner) {
+        if (rejection != GroupError.COORDINATOR_FULL) {
+            return GroupApiErrors.of(rejection, group);
+        }
+        int partition = partitionOf(group);
+        return GroupApiErrors.outOfMemory(
+                group,
+                "in partition %d of %s, %s"
+                        .formatted(
+                                partition,
+                                OFFSETS_TOPIC.name(),
+                                memory.forPartition(partition).describe(owner)));
+    }
+
+    /// Returns a new, unique id for a stream or call.
+    public long nextCallId() {
+        return pool.nextCallId();
+    }
+
+    /// Submits an event for a group to the coordinator thread.
+    ///
+    /// @param owner pays for the memory that the event adds to the group, and waits for its turn
+    /// @param event an event that carries `callId`
+    /// @param listener receives the effects of this event and of later events with the same call
+    ///   id, or is notified that this node is not the coordinator
+    public void submit(
+            String group,
+            ResourceOwner owner,
+            long callId,
+            GroupEvent event,
+            CoordinatorListener<GroupEffect> listener) {
+        pool.runtimeOf(partitionOf(group))
+                .submitInTurn(
+                        owner,
+                        topic -> CoordinatorTopic.partitionOf(group, topic),
+                        callId,
+                        new Input(group, event, owner),
+                        listener);
+    }
+
+    /// Like [#submit], for a call; see [CoordinatorRuntime#submitWhenLoaded].
+    void submitWhenLoaded(
+            ResourceOwner sender,
+            long callId,
+            Input input,
+            CoordinatorListener<GroupEffect> listener) {
+        pool.runtimeOf(partitionOf(input.group()))
+                .submitWhenLoaded(
+                        sender,
+                        topic -> CoordinatorTopic.partitionOf(input.group(), topic),
+                        callId,
+                        input,
+                        listener);
+    }
+
+    /// Passes a transaction coordinator's message to the shard of its participant, a partition of
+    /// [#OFFSETS_TOPIC]. It is dropped unless this node leads that partition.
+    public void onTransactionMessage(TransactionMessage.ToParticipant message) {
+        pool.runtimeOf(message.participant().partition())
+                .submit(
+                        _ -> message.participant(),
+                        GroupEffect.NO_CALL,
+                        Input.of(message),
+                        new CoordinatorListener<>() {
+                            @Override
+                            public void onEffect(GroupEffect effect) {}
+
+                            @Override
+                            public void onNotCoordinator() {}
+                        });
+    }
+
+    /// Returns snapshots of all groups that this node coordinates, or empty while some of them are
+    /// still loading.
+    public CompletableFuture<Optional<List<GroupSnapshot>>> groups() {
+        return groupsFor(ResourceOwner.SYSTEM, _ -> true, group -> group);
+    }
+
+    /// Like [#groups], in the turn of a client; see [GroupCoordinatorShard#groups(Predicate,
+    /// Function)].
+    <T> CompletableFuture<Optional<List<T>>> groupsFor(
+            ResourceOwner sender,
+            Predicate<String> isSelected,
+            Function<GroupSnapshot, T> summarize) {
+        return pool.readAll(sender, shard -> shard.groups(isSelected, summarize));
+    }
+
+    /// Stops coordinating all groups. Open streams and calls are notified that this node is no
+    /// longer the coordinator.
+    @Override
+    public void close() {
+        subscription.close();
+        pool.close();
+    }
+}

@@ -1,0 +1,196 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.service.group;
+
+import dev.weir.broker.foundation.error.ApiError;
+import dev.weir.broker.foundation.error.ApiException;
+import dev.weir.broker.foundation.error.ErrorReason;
+import dev.weir.broker.foundation.security.Authorizer.Operation;
+import dev.weir.broker.foundation.security.RequestContext;
+import dev.weir.broker.foundation.security.RequestedTopic;
+import dev.weir.broker.service.coordinator.CoordinatorListener;
+import dev.weir.broker.service.group.core.CommittedOffset;
+import dev.weir.broker.service.group.core.GroupEffect;
+import dev.weir.broker.service.group.core.GroupEvent;
+import dev.weir.broker.service.group.model.MemberStream;
+import dev.weir.common.ResourceOwner;
+import dev.weir.common.TopicIdPartition;
+import dev.weir.metadata.image.TopicImage;
+import java.util.List;
+import java.util.Optional;
+import java.util.StringJoiner;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+
+/// Connects a group member's stream to the group coordinator on this node. It converts the member's
+/// requests to coordinator events, and the coordinator's output to responses.
+///
+/// Requests must be sent in the executor of its [RoutedMemberStream], which ends the stream if
+/// [#send] throws an [ApiException], and ignores all responses after the end.
+final class LocalMemberStream implements MemberStream, CoordinatorListener<GroupEffect> {
+    /// A member never needs more, because it can combine several commits into one.
+    private static final int MAX_PENDING_COMMITS = 64;
+
+    private final GroupRouter router;
+    private final CommittedOffsetValidator validator;
+    private final String group;
+    private final RequestContext caller;
+    private final ResourceOwner owner;
+    private final Listener listener;
+    private final Executor executor;
+    private final long streamId;
+    private int pendingCommits;
+
+    /// Completes when all earlier responses are sent. Used only on the coordinator thread.
+    private CompletableFuture<?> lastResponse = CompletableFuture.completedFuture(null);
+
+    LocalMemberStream(
+            GroupRouter router,
+            CommittedOffsetValidator validator,
+            String group,
+            RequestContext caller,
+            Listener listener,
+            Executor executor) {
+        this.router = router;
+        this.validator = validator;
+        this.group = group;
+        this.caller = caller;
+        this.owner = caller.owner();
+        this.listener = listener;
+        this.executor = executor;
+        this.streamId = router.coordinator().nextCallId();
+    }
+
+    @Override
+    public void send(Request request) {
+        submit(
+                switch (request) {
+                    case Join join ->
+                            new GroupEvent.Joined(
+                                    streamId,
+                                    join.memberId(),
+                                    UUID.randomUUID().toString(),
+                                    join.instanceId(),
+                                    join.client(),
+                                    join.subscription(),
+                                    join.rebalanceTimeoutMs(),
+                                    router.mayDescribe(caller));
+                    case Acknowledge(long epoch) -> new GroupEvent.Acknowledged(streamId, epoch);
+                    case Commit commit -> commit(commit);
+                    case Leave _ -> new GroupEvent.Left(streamId);
+                });
+    }
+
+    private GroupEvent commit(Commit commit) {
+        if (++pendingCommits > MAX_PENDING_COMMITS) {
+            throw new ApiException(
+                    ApiError.of(
+                            ErrorReason.NODE_OVERLOADED,
+                            "more than "
+                                    + MAX_PENDING_COMMITS
+                                    + " offset commits are pending on this stream"));
+        }
+        var offsets = new TreeMap<TopicIdPartition, CommittedOffset>();
+        for (var each : commit.offsets()) {
+            // The coordinator checks that the member owns the partition. Offsets for unknown topic
+            // names are dropped, because nobody needs the offsets of a deleted topic.
+            topicId(each.partition().topic())
+                    .map(id -> new TopicIdPartition(id, each.partition().number()))
+                    .ifPresent(id -> offsets.put(id, each.offset()));
+        }
+        return new GroupEvent.Committed(streamId, commit.requestId(), commit.epoch(), offsets);
+    }
+
+    /// Authorizes a commit to a topic. The id of a hidden topic is treated like an unknown id.
+    private Optional<UUID> topicId(RequestedTopic key) {
+        return switch (key) {
+            case RequestedTopic.ById(var id) -> {
+                visibleName(id)
+                        .ifPresent(
+                                name -> router.access().requireTopic(caller, Operation.READ, name));
+                yield Optional.of(id);
+            }
+            case RequestedTopic.ByName(var name) -> {
+                router.access().requireTopic(caller, Operation.READ, name);
+                yield router.metadata().image().topics().topic(name).map(TopicImage::topicId);
+            }
+        };
+    }
+
+    private Optional<String> visibleName(UUID topicId) {
+        var topic = router.metadata().image().topics().topic(topicId);
+        return topic.map(TopicImage::name).filter(router.mayDescribe(caller));
+    }
+
+    @Override
+    public void halfClose() {
+        submit(new GroupEvent.Disconnected(streamId));
+        listener.onEnded(Optional.empty());
+    }
+
+    @Override
+    public void abort(ApiError error) {
+        submit(new GroupEvent.Disconnected(streamId));
+        listener.onEnded(Optional.of(error));
+    }
+
+    private void submit(GroupEvent event) {
+        router.coordinator().submit(group, owner, streamId, event, this);
+    }
+
+    @Override
+    public void onEffect(GroupEffect effect) {
+        switch (effect) {
+            case GroupEffect.Assigned assigned -> {
+                var validated = validator.validate(group, assigned);
+                lastResponse = CompletableFuture.allOf(lastResponse, validated);
+                respond(() -> listener.onAssigned(validated.join()));
+            }
+            case GroupEffect.StreamCommitResponse(_, long requestId, var rejected) -> {
+                Optional<ApiError> error =
+                        rejected.isEmpty() ? Optional.empty() : Optional.of(notOwned(rejected));
+                respond(
+                        () -> {
+                            executor.execute(() -> pendingCommits--);
+                            listener.onCommitted(requestId, error);
+                        });
+            }
+            case GroupEffect.StreamEnded(_, var reason) -> {
+                var error = router.coordinator().toApiError(reason, group, owner);
+                respond(() -> listener.onEnded(Optional.of(error)));
+            }
+            case GroupEffect.MemberLeft _ -> respond(() -> listener.onEnded(Optional.empty()));
+            case GroupEffect.Response _, GroupEffect.SendMessage _ ->
+                    throw new IllegalStateException(
+                            "unexpected effect for a member stream: " + effect);
+        }
+    }
+
+    /// Sends a response in order, after any assignment whose offsets are still being validated.
+    private void respond(Runnable response) {
+        if (lastResponse.isDone()) {
+            response.run();
+        } else {
+            lastResponse = lastResponse.whenComplete((_, _) -> response.run());
+        }
+    }
+
+    private ApiError notOwned(List<TopicIdPartition> rejected) {
+        var names = new StringJoiner(",");
+        for (var each : rejected) {
+            visibleName(each.topicId()).ifPresent(name -> names.add(name + "-" + each.partition()));
+        }
+        return ApiError.of(
+                        ErrorReason.FENCED_MEMBER_EPOCH,
+                        rejected.size()
+                                + " offsets were not committed: their partitions are no longer"
+                                + " assigned to this member")
+                .with("rejected_partitions", names);
+    }
+
+    @Override
+    public void onNotCoordinator() {
+        listener.onEnded(Optional.of(router.notCoordinator(group)));
+    }
+}

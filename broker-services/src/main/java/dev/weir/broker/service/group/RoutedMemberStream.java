@@ -1,0 +1,319 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.service.group;
+
+import dev.weir.broker.cluster.routing.LeaderErrors;
+import dev.weir.broker.cluster.routing.Route;
+import dev.weir.broker.cluster.routing.core.LeaderRetryPolicy;
+import dev.weir.broker.cluster.routing.model.RouteTarget;
+import dev.weir.broker.foundation.error.ApiError;
+import dev.weir.broker.foundation.error.ApiException;
+import dev.weir.broker.foundation.error.ErrorReason;
+import dev.weir.broker.foundation.error.Failures;
+import dev.weir.broker.foundation.error.StreamErrors;
+import dev.weir.broker.foundation.error.TopicErrors;
+import dev.weir.broker.foundation.security.Authorizer.Operation;
+import dev.weir.broker.foundation.security.RequestContext;
+import dev.weir.broker.service.group.core.GroupEffect;
+import dev.weir.broker.service.group.core.MemberClientInfo;
+import dev.weir.broker.service.group.model.GroupApiErrors;
+import dev.weir.broker.service.group.model.MemberStream;
+import dev.weir.broker.service.group.wire.RemoteGroupClient;
+import dev.weir.mailbox.SerialExecutor;
+import dev.weir.metadata.image.BrokerState;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.function.BiConsumer;
+import org.jspecify.annotations.Nullable;
+
+/// Authorizes a member's stream and connects it to the group's coordinator, on this node or
+/// another.
+///
+/// Until the first response, the stream follows coordinator changes. After that, a change ends it
+/// with an error and the member rejoins with its id.
+///
+/// Thread-safe. Events are processed serially, on the threads that report them.
+final class RoutedMemberStream implements MemberStream, Route.Listener {
+    /// The backoff between attempts to create the offsets topic.
+    private static final long CREATION_BACKOFF_MS = 100;
+
+    private final GroupRouter router;
+    private final RemoteGroupClient remote;
+    private final CommittedOffsetValidator validator;
+    private final RequestContext caller;
+    private final Listener listener;
+    private final SerialExecutor executor = new SerialExecutor(Runnable::run);
+
+    private Runnable removeListener = () -> {};
+
+    private @Nullable Join firstJoin;
+    private @Nullable Join lastJoin;
+    private @Nullable Route route;
+    private @Nullable MemberStream upstream;
+    private Route.@Nullable Attempt attempt;
+    private boolean hasResponded;
+    private boolean isHalfClosed;
+    private boolean isEnded;
+
+    RoutedMemberStream(
+            GroupRouter router,
+            RemoteGroupClient remote,
+            CommittedOffsetValidator validator,
+            RequestContext caller,
+            Listener listener) {
+        this.router = router;
+        this.remote = remote;
+        this.validator = validator;
+        this.caller = caller;
+        this.listener = listener;
+    }
+
+    @Override
+    public void send(Request request) {
+        run(
+                () -> {
+                    if (firstJoin == null) {
+                        open(request);
+                    } else if (upstream != null) {
+                        if (request instanceof Join join) {
+                            authorize(join, firstJoin.group());
+                        } else if (request instanceof Commit) {
+                            router.access().requireGroup(caller, Operation.READ, firstJoin.group());
+                        }
+                        upstream.send(request);
+                        listener.onRequestHandled();
+                    }
+                });
+    }
+
+    @Override
+    public void halfClose() {
+        run(
+                () -> {
+                    isHalfClosed = true;
+                    if (upstream == null) {
+                        end(Optional.empty());
+                    } else {
+                        upstream.halfClose();
+                    }
+                });
+    }
+
+    @Override
+    public void abort(ApiError error) {
+        run(() -> onFailed(error));
+    }
+
+    /// Runs an event unless the stream has ended. A rejection ends the stream.
+    private void run(Runnable event) {
+        executor.run(
+                () -> {
+                    try {
+                        if (!isEnded) {
+                            event.run();
+                        }
+                    } catch (ApiException e) {
+                        onFailed(e.error());
+                    }
+                });
+    }
+
+    private void open(Request request) {
+        if (!(request instanceof Join join)) {
+            throw new ApiException(ApiError.badField("join", "must be the first request"));
+        }
+        // The first node alone ends the stream, so that the denial is recorded once.
+        if (!caller.isForwarded()) {
+            removeListener = router.access().addListener(() -> run(this::authorizeAgain));
+        }
+        authorize(join, join.group());
+        // A new member is rejected if none of its topics exists, so that a wrong name fails
+        // immediately. A missing topic does not keep a member from consuming the others.
+        var names = join.subscription().topics();
+        var topics = router.metadata().image().topics();
+        if (!caller.isForwarded()
+                && join.memberId().isEmpty()
+                && join.subscription().pattern().isEmpty()
+                && names.stream().allMatch(name -> topics.topic(name).isEmpty())) {
+            throw new ApiException(TopicErrors.unknown(names.last()));
+        }
+        firstJoin =
+                caller.source() == RequestContext.Source.THIS_NODE ? withIncarnation(join) : join;
+        findTarget(
+                join.group(),
+                router.leaders().clock().monotonicMs() + LeaderRetryPolicy.LEADER_WAIT_MS);
+    }
+
+    private void authorize(Join join, String group) {
+        if (!join.group().equals(group)) {
+            throw new ApiException(
+                    ApiError.badField("join.group", "must not change during a stream"));
+        }
+        router.access().requireGroup(caller, Operation.READ, group);
+        for (var topic : join.subscription().topics()) {
+            router.access().requireTopic(caller, Operation.READ, topic);
+        }
+        lastJoin = join;
+    }
+
+    /// Ends the stream of a member that has lost a permission. It would otherwise keep its
+    /// partitions from the other members.
+    private void authorizeAgain() {
+        if (lastJoin != null) {
+            authorize(lastJoin, lastJoin.group());
+        }
+    }
+
+    /// Tags an in-process member, which serves a `Consume` stream, with this node's incarnation id,
+    /// so that its membership ends with this process.
+    private Join withIncarnation(Join join) {
+        var self = router.metadata().image().brokers().broker(router.nodeId());
+        var client =
+                MemberClientInfo.withStream(join.client().id(), self.map(BrokerState::incarnation));
+        return new Join(
+                join.group(),
+                join.memberId(),
+                join.instanceId(),
+                client,
+                join.subscription(),
+                join.rebalanceTimeoutMs());
+    }
+
+    /// Finds the group's partition of the offsets topic, which is created for the first group.
+    private void findTarget(String group, long deadlineMs) {
+        BiConsumer<RouteTarget, Throwable> onResult =
+                (target, failure) -> {
+                    if (failure == null) {
+                        run(() -> startRoute(target));
+                    } else {
+                        run(() -> retryFindTarget(group, deadlineMs, failure));
+                    }
+                };
+        var _ = router.target(group).whenComplete(onResult);
+    }
+
+    private void startRoute(RouteTarget target) {
+        route = router.leaders().route(caller, target, executor::run, this);
+        route.start();
+    }
+
+    private void retryFindTarget(String group, long deadlineMs, Throwable failure) {
+        var error = Failures.toError("the search for a group coordinator", failure);
+        var leaders = router.leaders();
+        if (!LeaderErrors.isLeadershipError(error.reason())
+                || leaders.clock().monotonicMs() >= deadlineMs) {
+            throw new ApiException(error);
+        }
+        var _ =
+                leaders.scheduler()
+                        .schedule(
+                                CREATION_BACKOFF_MS,
+                                () -> run(() -> findTarget(group, deadlineMs)));
+    }
+
+    @Override
+    public void onAttempt(Route.Attempt next) {
+        var join = Objects.requireNonNull(firstJoin);
+        var responses = new Responses(next);
+        attempt = next;
+        upstream =
+                next.isLocal()
+                        ? new LocalMemberStream(
+                                router, validator, join.group(), caller, responses, this::run)
+                        : remote.join(next.nodeId(), caller, join.group(), responses).orElse(null);
+        if (upstream == null) {
+            next.onDisconnected();
+            return;
+        }
+        upstream.send(join);
+        if (isHalfClosed) {
+            upstream.halfClose();
+        }
+    }
+
+    @Override
+    public void onAbandoned(Route.Attempt abandoned) {
+        closeUpstream();
+    }
+
+    @Override
+    public void onFailed(ApiError error) {
+        boolean hasNoLeader = error.reason() == ErrorReason.NO_LEADER;
+        end(
+                Optional.of(
+                        hasNoLeader && firstJoin != null
+                                ? GroupApiErrors.notCoordinator(firstJoin.group())
+                                : error));
+    }
+
+    private void end(Optional<ApiError> error) {
+        isEnded = true;
+        removeListener.run();
+        closeRoute();
+        closeUpstream();
+        listener.onEnded(error);
+    }
+
+    private void closeRoute() {
+        if (route != null) {
+            route.close();
+        }
+    }
+
+    private void closeUpstream() {
+        if (upstream != null) {
+            upstream.abort(StreamErrors.stopping());
+        }
+        upstream = null;
+        attempt = null;
+    }
+
+    /// Receives one coordinator's responses, and ignores them once the stream has left it.
+    private final class Responses implements Listener {
+        private final Route.Attempt source;
+
+        Responses(Route.Attempt source) {
+            this.source = source;
+        }
+
+        @Override
+        public void onAssigned(GroupEffect.Assigned assignment) {
+            runIfCurrent(
+                    () -> {
+                        listener.onAssigned(assignment);
+                        if (!hasResponded) {
+                            hasResponded = true;
+                            closeRoute();
+                            listener.onRequestHandled();
+                        }
+                    });
+        }
+
+        @Override
+        public void onCommitted(long requestId, Optional<ApiError> error) {
+            runIfCurrent(() -> listener.onCommitted(requestId, error));
+        }
+
+        @Override
+        public void onEnded(Optional<ApiError> error) {
+            runIfCurrent(
+                    () -> {
+                        upstream = null;
+                        attempt = null;
+                        if (hasResponded || error.isEmpty()) {
+                            end(error);
+                        } else {
+                            source.onRejected(error.get());
+                        }
+                    });
+        }
+
+        private void runIfCurrent(Runnable event) {
+            run(
+                    () -> {
+                        if (attempt == source) {
+                            event.run();
+                        }
+                    });
+        }
+    }
+}

@@ -1,0 +1,57 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.service.group.core;
+
+import dev.weir.common.FeatureLevels;
+import dev.weir.common.TopicIdPartition;
+import dev.weir.metadata.image.ClusterImage;
+import dev.weir.metadata.record.PartitionState;
+
+/// Tracks whether a group coordinator can be sure that its partition of `__consumer_offsets` has
+/// all committed records.
+///
+/// A leader that has restarted may have lost records that an eligible leader replica (ELR) still
+/// has, so its log must first be confirmed (ADR 0046). It then stays confirmed even if the ISR
+/// shrinks, because another restart would also discard this object.
+///
+/// Not thread-safe: driven by its [GroupCoordinatorShard].
+final class LogConfirmation {
+
+    private final TopicIdPartition partition;
+    private final int leaderEpoch;
+    private int lastReplayedEpoch = -1;
+    private boolean isConfirmed;
+
+    LogConfirmation(TopicIdPartition partition, int leaderEpoch) {
+        this.partition = partition;
+        this.leaderEpoch = leaderEpoch;
+    }
+
+    void onReplayed(int lastEpoch) {
+        lastReplayedEpoch = lastEpoch;
+    }
+
+    void onMetadataChanged(ClusterImage image) {
+        var state = image.topics().partition(partition).orElse(null);
+        if (state != null && state.leaderEpoch() == leaderEpoch) {
+            boolean hasCommittedSinceReopening =
+                    image.featureLevel() >= FeatureLevels.RECOVERY_LEVEL
+                            && lastReplayedEpoch >= state.reopenedEpoch();
+            isConfirmed = isConfirmed || hasCommittedSinceReopening || !isAloneWithElr(state);
+        }
+        // An upgrade does not set the reopened epoch of an earlier election, so only the level
+        // at the time of the replay counts.
+        lastReplayedEpoch = -1;
+    }
+
+    /// Returns whether a member of the ELR may still take over with more committed records, or may
+    /// just have done so: a shard sees the change of leader shortly before it is closed.
+    boolean mayHaveLostRecords(ClusterImage image) {
+        var state = image.topics().partition(partition).orElse(null);
+        return state != null
+                && (state.leaderEpoch() > leaderEpoch || (!isConfirmed && isAloneWithElr(state)));
+    }
+
+    private static boolean isAloneWithElr(PartitionState state) {
+        return state.isr().size() <= 1 && !state.elr().isEmpty();
+    }
+}

@@ -1,0 +1,78 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.service.group.core;
+
+import dev.weir.broker.service.coordinator.core.ShardMemoryLimit;
+import dev.weir.common.ResourceUsage;
+import java.util.Comparator;
+import java.util.List;
+import java.util.stream.Stream;
+
+/// Holds a node's [GroupMemoryBudget] for each partition of `__consumer_offsets`, and reports their
+/// usage.
+///
+/// The limits apply to each partition instead of the whole node. A node must load every partition
+/// that it comes to lead, and a client can direct all its groups to one partition by its choice of
+/// group ids. With a limit for each partition, a node can always hold all partitions of which it
+/// has a replica, whichever leaders accepted their groups.
+///
+/// Thread-safe, but only a partition's coordinator thread may use its budget.
+public final class NodeGroupMemory {
+
+    /// The name of [#fullestPartition] in a [ResourceUsage].
+    public static final String PARTITION_RESOURCE = "consumer-groups-partition";
+
+    private final List<GroupMemoryBudget> budgets;
+    private final long partitionLimitBytes;
+    private volatile ResourceUsage usage;
+    private volatile ResourceUsage fullestPartition;
+
+    /// @param partitionLimitBytes the limit of each budget; at least 1
+    public NodeGroupMemory(int partitionCount, long partitionLimitBytes) {
+        this(partitionCount, new ShardMemoryLimit(partitionLimitBytes));
+    }
+
+    /// @param limit the limit of each budget
+    public NodeGroupMemory(int partitionCount, ShardMemoryLimit limit) {
+        partitionLimitBytes = limit.baseBytes();
+        budgets =
+                Stream.generate(() -> new GroupMemoryBudget(limit)).limit(partitionCount).toList();
+        usage = ResourceUsage.sum(GroupMemoryBudget.RESOURCE, partitionLimitBytes, List.of());
+        fullestPartition = ResourceUsage.sum(PARTITION_RESOURCE, partitionLimitBytes, List.of());
+    }
+
+    /// Returns the budget of a partition.
+    public GroupMemoryBudget forPartition(int partition) {
+        return budgets.get(partition);
+    }
+
+    /// Updates [#usage] and [#fullestPartition].
+    ///
+    /// @param partitions the usage of each partition that the node coordinates
+    public void onSample(List<ResourceUsage> partitions) {
+        var fullest = partitions.stream().max(Comparator.comparingLong(ResourceUsage::usedBytes));
+        long limitBytes = fullest.map(ResourceUsage::limitBytes).orElse(partitionLimitBytes);
+        usage =
+                ResourceUsage.sum(
+                        GroupMemoryBudget.RESOURCE,
+                        limitBytes * Math.max(1, partitions.size()),
+                        partitions);
+        fullestPartition =
+                ResourceUsage.sum(PARTITION_RESOURCE, limitBytes, fullest.stream().toList());
+    }
+
+    /// Returns the usage of all partitions that the node leads, as of the last sample.
+    public ResourceUsage usage() {
+        return usage;
+    }
+
+    /// Returns the usage of the partition that holds the most, as of the last sample. An owner can
+    /// be refused there while the total is low.
+    public ResourceUsage fullestPartition() {
+        return fullestPartition;
+    }
+
+    /// Returns the number of bytes in use, including those for open transactions.
+    public long usedBytes() {
+        return budgets.stream().mapToLong(GroupMemoryBudget::usedBytes).sum();
+    }
+}

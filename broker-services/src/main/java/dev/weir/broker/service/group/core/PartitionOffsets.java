@@ -1,0 +1,73 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.service.group.core;
+
+import dev.weir.common.TopicIdPartition;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/// A group's committed offset for one partition, and the offsets that open transactions have sent
+/// for it. Immutable.
+///
+/// **Invariant:** as in Kafka, the committed offset is the one that was sent last among those of
+/// plain commits and committed transactions. The order in which transactions end does not matter.
+///
+/// @param pending at most one for each producer, in the order in which they were sent
+record PartitionOffsets(@Nullable CommittedOffset committed, List<PendingOffset> pending) {
+
+    /// Returns the state after a commit outside a transaction.
+    PartitionOffsets withCommitted(CommittedOffset offset) {
+        return new PartitionOffsets(
+                offset,
+                pending.isEmpty()
+                        ? pending
+                        : pending.stream().map(PendingOffset::superseded).toList());
+    }
+
+    /// Returns the state after a transaction has sent an offset, which replaces its earlier one.
+    PartitionOffsets withPending(PendingOffset offset) {
+        var next = new ArrayList<>(pending);
+        next.removeIf(each -> each.producerId() == offset.producerId());
+        next.add(offset);
+        return new PartitionOffsets(committed, next);
+    }
+
+    /// Returns the state after the end of a transaction that has a pending offset. A commit starts
+    /// the retention again, even if its offset is superseded.
+    PartitionOffsets withOutcome(long producerId, boolean isCommit, long wallMs) {
+        int index = indexOf(producerId);
+        var next = new ArrayList<>(pending);
+        var ended = next.remove(index);
+        if (!isCommit) {
+            return new PartitionOffsets(committed, next);
+        }
+        next.subList(0, index).replaceAll(PendingOffset::superseded);
+        var offset = ended.isSuperseded() && committed != null ? committed : ended.offset();
+        return new PartitionOffsets(offset.committedAt(wallMs), next);
+    }
+
+    boolean hasPending(long producerId) {
+        return indexOf(producerId) >= 0;
+    }
+
+    private int indexOf(long producerId) {
+        for (int i = 0; i < pending.size(); i++) {
+            if (pending.get(i).producerId() == producerId) {
+                return i;
+            }
+        }
+        return -1;
+    }
+
+    /// Returns the record that stores this state.
+    GroupStateRecord toRecord(String group, TopicIdPartition partition) {
+        if (!pending.isEmpty()) {
+            return new GroupStateRecord.PendingOffsetSaved(
+                    group, partition, Optional.ofNullable(committed), List.copyOf(pending));
+        }
+        return committed == null
+                ? new GroupStateRecord.OffsetRemoved(group, partition)
+                : new GroupStateRecord.OffsetSaved(group, partition, committed);
+    }
+}

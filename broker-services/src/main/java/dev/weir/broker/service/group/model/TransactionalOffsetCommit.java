@@ -1,0 +1,27 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.service.group.model;
+
+import dev.weir.broker.service.group.classic.core.ClassicRequest.MemberIdentity;
+import dev.weir.replica.core.ProducerIdentity;
+import java.util.List;
+
+/// A request to commit a group's offsets if a transaction commits.
+///
+/// @param producer the identity of the transaction
+/// @param member the member that consumed the records; see [#member(String, long)]
+public record TransactionalOffsetCommit(
+        String transactionalId,
+        ProducerIdentity producer,
+        String group,
+        MemberIdentity member,
+        List<OffsetToSet> offsets) {
+
+    /// Returns the identity of a member whose assignment the coordinator pushes.
+    ///
+    /// @param memberId empty to commit without a check of ownership
+    /// @param epoch the epoch of the assignment in which the member consumed the records, or later
+    public static MemberIdentity member(String memberId, long epoch) {
+        return new MemberIdentity(
+                memberId, "", memberId.isEmpty() ? -1 : Math.clamp(epoch, 0, Integer.MAX_VALUE));
+    }
+}

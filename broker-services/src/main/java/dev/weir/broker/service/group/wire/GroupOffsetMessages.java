@@ -1,0 +1,78 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.service.group.wire;
+
+import dev.weir.api.internal.v1.CommitInTransactionRequest;
+import dev.weir.api.v1.FetchOffsetsResponse;
+import dev.weir.broker.foundation.net.TopicRefs;
+import dev.weir.broker.service.group.core.CommittedOffset;
+import dev.weir.broker.service.group.model.FetchedOffset;
+import dev.weir.broker.service.group.model.TransactionalOffsetCommit;
+import dev.weir.common.TopicIdPartition;
+import dev.weir.replica.core.ProducerIdentity;
+import java.util.List;
+import java.util.Map;
+
+/// Converts the protobuf messages that fetch stable offsets and forward transactional commits.
+public final class GroupOffsetMessages {
+
+    private GroupOffsetMessages() {}
+
+    static CommitInTransactionRequest toMessage(
+            TransactionalOffsetCommit commit, Map<TopicIdPartition, CommittedOffset> offsets) {
+        var request =
+                CommitInTransactionRequest.newBuilder()
+                        .setTransactionalId(commit.transactionalId())
+                        .setProducerId(commit.producer().producerId())
+                        .setProducerEpoch(commit.producer().epoch())
+                        .setGroup(commit.group())
+                        .setMemberId(commit.member().memberId())
+                        .setMemberEpoch(commit.member().generation());
+        offsets.forEach(
+                (id, offset) ->
+                        request.addOffsets(
+                                GroupMembershipMessages.offset(
+                                        TopicRefs.ref(id.topicId()), id.partition(), offset)));
+        return request.build();
+    }
+
+    /// Converts a commit that another node has forwarded.
+    public static TransactionalOffsetCommit fromMessage(CommitInTransactionRequest request) {
+        return new TransactionalOffsetCommit(
+                request.getTransactionalId(),
+                new ProducerIdentity(request.getProducerId(), (short) request.getProducerEpoch()),
+                request.getGroup(),
+                TransactionalOffsetCommit.member(request.getMemberId(), request.getMemberEpoch()),
+                GroupMembershipMessages.offsets(request.getOffsetsList()));
+    }
+
+    public static FetchOffsetsResponse toResponse(List<FetchedOffset> offsets) {
+        var response = FetchOffsetsResponse.newBuilder();
+        for (var each : offsets) {
+            var offset =
+                    response.addOffsetsBuilder()
+                            .setTopic(each.topic())
+                            .setTopicId(TopicRefs.bytes(each.partition().topicId()))
+                            .setPartition(each.partition().partition())
+                            .setOffset(each.offset())
+                            .setMetadata(each.metadata());
+            each.leaderEpoch().ifPresent(offset::setLeaderEpoch);
+        }
+        return response.build();
+    }
+
+    static List<FetchedOffset> fromMessage(FetchOffsetsResponse response) {
+        return response.getOffsetsList().stream()
+                .map(
+                        each ->
+                                new FetchedOffset(
+                                        each.getTopic(),
+                                        new TopicIdPartition(
+                                                TopicRefs.id(each.getTopicId()),
+                                                each.getPartition()),
+                                        each.getOffset(),
+                                        GroupMembershipMessages.leaderEpoch(
+                                                each.hasLeaderEpoch(), each.getLeaderEpoch()),
+                                        each.getMetadata()))
+                .toList();
+    }
+}

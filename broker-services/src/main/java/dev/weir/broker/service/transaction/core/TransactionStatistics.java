@@ -1,0 +1,48 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.service.transaction.core;
+
+import dev.weir.common.ResourceOwner;
+import java.util.Optional;
+
+/// Aggregate statistics about the transactional ids in one or more partitions of
+/// `__transaction_state`.
+///
+/// @param openCount the ids with a transaction that the coordinator knows to be open
+/// @param endingCount the ids with an outcome that some participant has not acknowledged
+/// @param oldestOpenSinceMs when the oldest open transaction began, in milliseconds since the Unix
+///   epoch; [Long#MAX_VALUE] if none is open
+/// @param usedBytes the estimated heap usage
+/// @param refusedOwner an owner that has used up its share of a shard, if there is one
+public record TransactionStatistics(
+        int idCount,
+        int openCount,
+        int endingCount,
+        long oldestOpenSinceMs,
+        long usedBytes,
+        Optional<ResourceOwner> refusedOwner) {
+
+    /// The totals of no shard.
+    public static final TransactionStatistics EMPTY =
+            new TransactionStatistics(0, 0, 0, Long.MAX_VALUE, 0, Optional.empty());
+
+    /// Returns the totals of both.
+    public TransactionStatistics plus(TransactionStatistics other) {
+        return new TransactionStatistics(
+                idCount + other.idCount,
+                openCount + other.openCount,
+                endingCount + other.endingCount,
+                Math.min(oldestOpenSinceMs, other.oldestOpenSinceMs),
+                usedBytes + other.usedBytes,
+                refusedOwner.or(other::refusedOwner));
+    }
+
+    /// Returns whether a shard refuses the new ids of some owner.
+    public boolean isFull() {
+        return refusedOwner.isPresent();
+    }
+
+    /// Returns the age of the oldest open transaction at `wallMs`, or 0 if none is open.
+    public long oldestOpenMs(long wallMs) {
+        return oldestOpenSinceMs < wallMs ? wallMs - oldestOpenSinceMs : 0;
+    }
+}

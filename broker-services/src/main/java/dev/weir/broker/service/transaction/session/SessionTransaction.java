@@ -1,0 +1,103 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.service.transaction.session;
+
+import dev.weir.broker.foundation.error.ApiError;
+import dev.weir.broker.foundation.error.ApiException;
+import dev.weir.replica.core.ProducerIdentity;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.LongConsumer;
+import org.jspecify.annotations.Nullable;
+
+/// Tracks the record writes and consumer offsets of the transaction that a [TransactionSession]
+/// currently has open. Offsets are stored in order, and in parallel with the writes.
+///
+/// Not thread-safe: confined to the executor of its [TransactionSession].
+final class SessionTransaction {
+
+    private final TransactionBackend backend;
+    private final String transactionalId;
+    private final ProducerIdentity producer;
+    private final LongConsumer release;
+
+    /// Null until the first write, so that a client that only commits here needs no other thread.
+    private @Nullable TransactionWriter writer;
+
+    /// Completes when all offsets are stored. Also fails for a refused request.
+    private CompletableFuture<Void> offsets = CompletableFuture.completedFuture(null);
+
+    private volatile boolean isCancelled;
+
+    /// @param release receives the [SessionRequest#memoryBytes] of requests that are no longer held
+    SessionTransaction(
+            TransactionBackend backend,
+            String transactionalId,
+            ProducerIdentity producer,
+            LongConsumer release) {
+        this.backend = backend;
+        this.transactionalId = transactionalId;
+        this.producer = producer;
+        this.release = release;
+    }
+
+    String transactionalId() {
+        return transactionalId;
+    }
+
+    ProducerIdentity producer() {
+        return producer;
+    }
+
+    void write(SessionRequest.Write write) {
+        if (offsets.isCompletedExceptionally()) {
+            release.accept(write.memoryBytes());
+            return;
+        }
+        if (writer == null) {
+            writer = new TransactionWriter(backend, transactionalId, producer, release);
+        }
+        writer.add(write);
+    }
+
+    void commitOffsets(SessionRequest.Offsets request) {
+        long memoryBytes = request.memoryBytes();
+        offsets =
+                offsets.thenCompose(
+                                _ ->
+                                        RetryingCall.start(
+                                                backend.clock(),
+                                                backend.scheduler(),
+                                                () -> isCancelled,
+                                                _ ->
+                                                        backend.commitOffsets(
+                                                                transactionalId,
+                                                                producer,
+                                                                request)))
+                        .whenComplete((_, _) -> release.accept(memoryBytes));
+    }
+
+    /// Prevents the transaction from committing.
+    void fail(ApiError error) {
+        if (!offsets.isCompletedExceptionally()) {
+            offsets = CompletableFuture.failedFuture(new ApiException(error));
+        }
+    }
+
+    /// Returns a future that completes when everything is stored, or fails if a part has failed.
+    /// Nothing may be added afterwards.
+    CompletableFuture<Void> finish() {
+        if (writer == null) {
+            return offsets;
+        }
+        var records = writer.finish();
+        return offsets.thenCompose(_ -> records);
+    }
+
+    /// Stops sending and retrying. Requests in flight do no harm, because they have this
+    /// transaction's epoch.
+    void cancel() {
+        isCancelled = true;
+        if (writer != null) {
+            writer.cancel();
+        }
+    }
+}

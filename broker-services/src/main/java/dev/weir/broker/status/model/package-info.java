@@ -1,7 +1,0 @@
-// SPDX-License-Identifier: Apache-2.0
-/// The parameters and results of requests that list connections or metadata changes. Both the
-/// services and their codecs in `wire` use this package, so it must not depend on either.
-@NullMarked
-package dev.weir.broker.status.model;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,7 +1,0 @@
-// SPDX-License-Identifier: Apache-2.0
-
-/// Converts the protobuf messages that both `Transact` and `Consume` streams pass to a session.
-@NullMarked
-package dev.weir.broker.transact.wire;
-
-import org.jspecify.annotations.NullMarked;

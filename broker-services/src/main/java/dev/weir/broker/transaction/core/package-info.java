@@ -1,8 +1,0 @@
-// SPDX-License-Identifier: Apache-2.0
-
-/// The deterministic state machine of the transaction coordinator. See
-/// `docs/internals/transactions.md`.
-@NullMarked
-package dev.weir.broker.transaction.core;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,6 +1,0 @@
-// SPDX-License-Identifier: Apache-2.0
-/// The codecs of the transaction coordinator, and its calls to other nodes.
-@NullMarked
-package dev.weir.broker.transaction.wire;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,33 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.operations.diagnostics.health.core;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/// Tests what [StopRisk] reports for a cluster of three voters with one partition.
+class StopRiskTest {
+    private final ClusterFactsBuilder cluster = new ClusterFactsBuilder();
+
+    @Test
+    void stopThatLeavesExactlyTheMinimumIsAllowedAndNamesTheRisk() {
+        var facts = cluster.build();
+
+        assertThat(SafeToStopResult.of(3, facts).safeToStop()).isTrue();
+        assertThat(StopRisk.of(3, facts).describe())
+                .isEqualTo("writes to up to 1 partition and the metadata quorum");
+    }
+
+    @Test
+    void partitionsWhoseIsrLacksTheNodeAreNotCounted() {
+        cluster.isr = List.of(1, 2);
+
+        assertThat(StopRisk.of(3, cluster.build())).isEqualTo(new StopRisk(0, true));
+    }
+
+    @Test
+    void nodeWithoutReplicasOrVoteHasNoRisk() {
+        assertThat(StopRisk.of(4, cluster.build()).describe()).isEmpty();
+    }
+}

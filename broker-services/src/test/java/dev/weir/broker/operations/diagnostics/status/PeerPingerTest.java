@@ -1,0 +1,129 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.operations.diagnostics.status;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.weir.api.internal.v1.NodeStatusServiceGrpc;
+import dev.weir.api.internal.v1.PingRequest;
+import dev.weir.api.internal.v1.PingResponse;
+import dev.weir.broker.foundation.net.PeerClient;
+import dev.weir.broker.operations.diagnostics.status.wire.PeerPinger;
+import dev.weir.mailbox.StreamTimer;
+import io.grpc.ManagedChannel;
+import io.grpc.Server;
+import io.grpc.inprocess.InProcessChannelBuilder;
+import io.grpc.inprocess.InProcessServerBuilder;
+import io.grpc.stub.StreamObserver;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/// Tests when [PeerPinger] reuses its stream.
+class PeerPingerTest {
+    private static final PingResponse RESPONSE =
+            PingResponse.newBuilder().setNodeId(2).setMetadataOffset(7).build();
+
+    private final StreamTimer timers = new StreamTimer();
+    private final List<StreamObserver<PingResponse>> streams = new ArrayList<>();
+    private Server server;
+    private ManagedChannel channel;
+    private int unaryCalls;
+    private boolean isOlderVersion;
+    private boolean isSilent;
+
+    @BeforeEach
+    void start() throws IOException {
+        var name = InProcessServerBuilder.generateName();
+        server =
+                InProcessServerBuilder.forName(name)
+                        .directExecutor()
+                        .addService(new Peer())
+                        .build()
+                        .start();
+        channel = InProcessChannelBuilder.forName(name).directExecutor().build();
+    }
+
+    @AfterEach
+    void stop() {
+        channel.shutdownNow();
+        server.shutdownNow();
+        timers.close();
+    }
+
+    @Test
+    void pingsShareOneStreamUntilItEnds() {
+        var pinger = pinger(60_000);
+        for (int i = 0; i < 3; i++) {
+            assertThat(pinger.ping(2).join()).contains(7L);
+        }
+        assertThat(streams).hasSize(1);
+
+        streams.getFirst().onCompleted();
+
+        assertThat(pinger.ping(2).join()).contains(7L);
+        assertThat(streams).hasSize(2);
+        assertThat(unaryCalls).isZero();
+    }
+
+    @Test
+    void olderNodeIsPingedWithAUnaryCall() {
+        isOlderVersion = true;
+
+        assertThat(pinger(60_000).ping(2).join()).contains(7L);
+        assertThat(unaryCalls).isEqualTo(1);
+    }
+
+    @Test
+    void responseOfAnotherNodeIsAFailure() {
+        assertThat(pinger(60_000).ping(3).join()).isEmpty();
+    }
+
+    @Test
+    void streamIsNotReusedAfterATimeout() {
+        isSilent = true;
+        var pinger = pinger(1);
+
+        assertThat(pinger.ping(2).join()).isEmpty();
+        assertThat(pinger.ping(2).join()).isEmpty();
+        assertThat(streams).hasSize(2);
+    }
+
+    private PeerPinger pinger(long timeoutMs) {
+        return new PeerPinger(new PeerClient(_ -> Optional.of(channel)), 1, timers, timeoutMs);
+    }
+
+    private final class Peer extends NodeStatusServiceGrpc.NodeStatusServiceImplBase {
+        @Override
+        public void ping(PingRequest request, StreamObserver<PingResponse> responses) {
+            unaryCalls++;
+            responses.onNext(RESPONSE);
+            responses.onCompleted();
+        }
+
+        @Override
+        public StreamObserver<PingRequest> streamPings(StreamObserver<PingResponse> responses) {
+            if (isOlderVersion) {
+                return super.streamPings(responses);
+            }
+            streams.add(responses);
+            return new StreamObserver<>() {
+                @Override
+                public void onNext(PingRequest request) {
+                    if (!isSilent) {
+                        responses.onNext(RESPONSE);
+                    }
+                }
+
+                @Override
+                public void onError(Throwable failure) {}
+
+                @Override
+                public void onCompleted() {}
+            };
+        }
+    }
+}

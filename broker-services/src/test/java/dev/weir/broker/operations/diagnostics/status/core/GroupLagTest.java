@@ -1,0 +1,101 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.operations.diagnostics.status.core;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.weir.broker.operations.diagnostics.status.core.GroupLag.RecordPosition;
+import dev.weir.broker.operations.diagnostics.status.core.NodeReport.GroupReport;
+import dev.weir.broker.operations.diagnostics.status.core.NodeReport.LedPartition;
+import dev.weir.broker.service.group.core.CommittedOffset;
+import dev.weir.broker.service.group.core.GroupSummary;
+import dev.weir.common.TopicIdPartition;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.OptionalLong;
+import java.util.TreeSet;
+import java.util.UUID;
+import org.junit.jupiter.api.Test;
+
+/// Tests how [GroupLag] computes a group's lag from its committed offsets and the log bounds.
+class GroupLagTest {
+
+    private static final UUID TOPIC = new UUID(1, 1);
+    private static final long NOW_MS = 1_000_000;
+
+    private final Map<TopicIdPartition, CommittedOffset> offsets = new HashMap<>();
+    private final Map<TopicIdPartition, LedPartition> ends = new HashMap<>();
+    private final Map<RecordPosition, Long> times = new HashMap<>();
+    private final TreeSet<TopicIdPartition> subscribed = new TreeSet<>();
+
+    private static TopicIdPartition partition(int number) {
+        return new TopicIdPartition(TOPIC, number);
+    }
+
+    private void setLogBounds(int number, long start, long end) {
+        ends.put(
+                partition(number),
+                new LedPartition(
+                        partition(number), 0, 0, OptionalLong.empty(), start, end, end, false));
+    }
+
+    private void committed(int number, long offset) {
+        offsets.put(partition(number), new CommittedOffset(offset, "", 500));
+    }
+
+    private GroupLag lag() {
+        var group = new GroupSummary("g", GroupSummary.State.STABLE, 1, false);
+        return GroupLag.of(
+                new GroupReport(group, offsets, Map.of(), subscribed, Map.of(), 0),
+                ends,
+                times,
+                NOW_MS);
+    }
+
+    @Test
+    void lagIsEndOffsetMinusCommittedOffset() {
+        setLogBounds(0, 0, 100);
+        committed(0, 90);
+        times.put(new RecordPosition(partition(0), 90), NOW_MS - 4_000);
+
+        assertThat(lag().lag()).isEqualTo(10);
+        assertThat(lag().lagMs()).isEqualTo(4_000);
+        assertThat(lag().lastCommitMs()).hasValue(500);
+    }
+
+    @Test
+    void recordsRemovedByRetentionDoNotCountAsLag() {
+        setLogBounds(0, 1_000_000, 1_000_000);
+        committed(0, 3);
+
+        assertThat(lag().lag()).isZero();
+        assertThat(lag().lagMs()).isZero();
+    }
+
+    @Test
+    void commitBeyondLogEndGivesZeroLag() {
+        setLogBounds(0, 0, 5);
+        committed(0, 1_000);
+
+        assertThat(lag().lag()).isZero();
+    }
+
+    @Test
+    void partitionWithoutACommitHasUnknownLag() {
+        setLogBounds(0, 40, 50);
+        subscribed.add(partition(0));
+        times.put(new RecordPosition(partition(0), 40), NOW_MS - 900_000);
+
+        assertThat(lag().partitions().getFirst().lag()).isEmpty();
+        assertThat(lag().unknownLagPartitions()).isEqualTo(1);
+        assertThat(lag().lag()).isZero();
+        assertThat(lag().lagMs()).isZero();
+        assertThat(lag().lastCommitMs()).isEmpty();
+    }
+
+    @Test
+    void unreportedPartitionHasUnknownLag() {
+        committed(0, 7);
+
+        assertThat(lag().partitions().getFirst().lag()).isEmpty();
+    }
+}

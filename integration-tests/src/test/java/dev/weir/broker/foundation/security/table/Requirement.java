@@ -1,0 +1,84 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.foundation.security.table;
+
+import dev.weir.broker.foundation.security.TestAcls;
+import dev.weir.common.security.Acl;
+import dev.weir.common.security.AclOperation;
+import dev.weir.common.security.AclPermission;
+import dev.weir.common.security.AclResourceType;
+import java.util.List;
+import java.util.Locale;
+import java.util.stream.Stream;
+
+/// The permissions that one kind of request needs.
+///
+/// @param api as in [Row]
+/// @param variant distinguishes requests of the API that need different permissions; may be empty
+/// @param selector text that occurs in the request of the [Row] that stands for this kind
+/// @param needs all are needed; each is a list of alternatives, of which the first is reported
+/// @param note further rules, for the reference page
+record Requirement(
+        String api, String variant, String selector, List<List<Permission>> needs, String note) {
+
+    /// An operation on a type of resource.
+    ///
+    /// @param name the resource that an ACL must name; `*` for the resources of the request
+    record Permission(AclOperation operation, AclResourceType type, String name) {
+
+        /// Parses text such as `READ topic`.
+        static Permission of(String text) {
+            var words = text.split(" ", -1);
+            return new Permission(
+                    AclOperation.valueOf(words[0]),
+                    AclResourceType.valueOf(words[1].toUpperCase(Locale.ROOT)),
+                    words.length > 2 ? words[2] : Acl.WILDCARD);
+        }
+
+        /// Returns the user's ACL for all resources of the type.
+        Acl toAcl(AclPermission permission) {
+            return TestAcls.acl(
+                    "%s %s %s %s%s"
+                            .formatted(
+                                    SecretTopicCluster.USER.name(),
+                                    permission,
+                                    operation,
+                                    type,
+                                    type == AclResourceType.CLUSTER ? "" : " " + name));
+        }
+
+        @Override
+        public String toString() {
+            return "`"
+                    + operation
+                    + "` "
+                    + type.name().toLowerCase(Locale.ROOT).replace('_', ' ')
+                    + (name.equals(Acl.WILDCARD) ? "" : " `" + name + "`");
+        }
+    }
+
+    /// @param needs text such as `CREATE topic or CREATE cluster`
+    static Requirement of(String api, String... needs) {
+        var parsed =
+                Stream.of(needs)
+                        .map(need -> Stream.of(need.split(" or ")).map(Permission::of).toList())
+                        .toList();
+        return new Requirement(api, "", "", parsed, "");
+    }
+
+    Requirement variant(String name, String requestText) {
+        return new Requirement(api, name, requestText, needs, note);
+    }
+
+    /// Selects another row than the API's first.
+    Requirement using(String requestText) {
+        return variant(variant, requestText);
+    }
+
+    Requirement note(String text) {
+        return new Requirement(api, variant, selector, needs, text);
+    }
+
+    boolean isGrpc() {
+        return api.contains("/");
+    }
+}
