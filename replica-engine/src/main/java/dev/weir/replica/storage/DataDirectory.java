@@ -41,6 +41,10 @@ import dev.weir.replica.shell.PartitionContext;
 import dev.weir.replica.shell.PartitionExecutors;
 import dev.weir.replica.storage.DirectoryStartupState.LastShutdown;
 import dev.weir.time.Clock;
+
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.security.SecureRandom;
@@ -58,8 +62,6 @@ import java.util.concurrent.atomic.LongAdder;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /// One open, locked data directory of a node. Owns the partitions in it, their threads, and the
 /// periodic checkpoint, retention and scrubbing tasks.
@@ -195,7 +197,7 @@ public final class DataDirectory implements AutoCloseable {
                                 startupState.directoryId()),
                         new PartitionExecutors(
                                 threads.workers(),
-                                threads.firstAppends(),
+                                this::scheduleFirstAppend,
                                 threads.readers(),
                                 threads.recovery(),
                                 new CompactionScheduler(threads.cleaner()),
@@ -598,6 +600,10 @@ public final class DataDirectory implements AutoCloseable {
     /// Returns the tracker of this directory's flush latency.
     public FlushLatencyTracker flushTimes() {
         return flushTimes;
+    }
+
+    private void scheduleFirstAppend(Runnable turn) {
+        threads.firstAppends().execute(() -> flushTimes.runUnmeasured(turn));
     }
 
     /// Returns the totals and the usage of the journal.

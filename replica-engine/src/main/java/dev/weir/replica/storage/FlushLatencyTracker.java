@@ -103,6 +103,18 @@ public final class FlushLatencyTracker {
         }
     }
 
+    /// Runs other work that waits for the disk. It counts as a running flush, so that a hung disk
+    /// is reported, but its duration is not recorded.
+    void runUnmeasured(Runnable task) {
+        var flush = new Flush(clock.monotonicNs(), new Object());
+        inFlight.add(flush);
+        try {
+            task.run();
+        } finally {
+            inFlight.remove(flush);
+        }
+    }
+
     /// Runs a flush and measures it.
     void run(Runnable task) {
         var flush = new Flush(clock.monotonicNs(), new Object());
