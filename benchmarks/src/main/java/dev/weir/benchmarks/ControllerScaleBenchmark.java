@@ -14,6 +14,7 @@ import dev.weir.metadata.controller.core.ControllerCommand.TopicRef;
 import dev.weir.metadata.image.ImageSnapshotCodec;
 import dev.weir.metadata.image.TopicsImage;
 import dev.weir.metadata.record.PartitionState;
+
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;

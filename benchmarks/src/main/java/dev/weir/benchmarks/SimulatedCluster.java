@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.benchmarks;
 
-import dev.weir.common.FeatureLevels;
 import dev.weir.common.Endpoint;
+import dev.weir.common.FeatureLevels;
 import dev.weir.common.IsrMember;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.common.config.ConfigKeys;
@@ -19,6 +19,7 @@ import dev.weir.metadata.controller.core.Heartbeat;
 import dev.weir.metadata.controller.core.IdentityProbeResult;
 import dev.weir.metadata.image.ApplyResult;
 import dev.weir.metadata.image.ClusterImage;
+
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashMap;

@@ -13,6 +13,7 @@ import dev.weir.broker.foundation.security.AuditLog;
 import dev.weir.broker.foundation.security.Authorizer;
 import dev.weir.broker.foundation.security.Principal;
 import dev.weir.broker.foundation.security.RequestContext;
+
 import java.util.concurrent.atomic.LongAdder;
 import java.util.stream.Stream;
 

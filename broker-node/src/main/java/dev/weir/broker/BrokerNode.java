@@ -22,15 +22,17 @@ import dev.weir.replica.storage.DataDirectories;
 import dev.weir.replica.storage.DataDirectory;
 import dev.weir.replica.storage.DirectoryOpener;
 import dev.weir.replica.storage.SpaceAwaitingOpener;
+
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /// A running Weir node. Creates all of its components, starts them in order, and shuts them down in
 /// order.

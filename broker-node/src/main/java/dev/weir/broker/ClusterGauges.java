@@ -13,8 +13,10 @@ import dev.weir.broker.operations.diagnostics.health.core.ClusterHealth.Lag;
 import dev.weir.broker.operations.diagnostics.health.core.QuorumHealth;
 import dev.weir.broker.operations.diagnostics.status.DiskSpaceReader;
 import dev.weir.broker.operations.diagnostics.status.core.NodeReport.Directory;
+
 import io.micrometer.core.instrument.MultiGauge;
 import io.micrometer.core.instrument.Tags;
+
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.Locale;

@@ -23,6 +23,7 @@ import dev.weir.broker.operations.diagnostics.status.wire.PeerPinger;
 import dev.weir.broker.service.admin.EffectiveConfigs;
 import dev.weir.diskspace.DiskSpace;
 import dev.weir.time.Scheduler;
+
 import java.lang.management.ManagementFactory;
 import java.nio.file.Path;
 import java.util.ArrayList;

@@ -24,7 +24,9 @@ import dev.weir.replica.storage.DataDirectoryConfig;
 import dev.weir.replica.storage.DirectoryScrubber;
 import dev.weir.replica.storage.NodeStorageStartupState;
 import dev.weir.replica.storage.StorageException;
+
 import io.micrometer.core.instrument.MeterRegistry;
+
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;

@@ -15,8 +15,14 @@ import dev.weir.broker.foundation.security.authn.AuthenticationService;
 import dev.weir.broker.foundation.security.tls.NodeTls;
 import dev.weir.broker.grpc.InProcessGrpcServer;
 import dev.weir.broker.service.catalog.MetadataReadService;
+
 import io.grpc.ManagedChannel;
 import io.grpc.ServerServiceDefinition;
+
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
 import java.io.UncheckedIOException;
 import java.security.cert.CertificateParsingException;
 import java.util.Collection;
@@ -26,9 +32,6 @@ import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /// The web console that runs inside a node: its HTTP server, and the in-process gRPC server through
 /// which it calls the node's services.

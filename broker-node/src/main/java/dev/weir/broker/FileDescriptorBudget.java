@@ -2,7 +2,9 @@
 package dev.weir.broker;
 
 import com.sun.management.UnixOperatingSystemMXBean;
+
 import dev.weir.broker.foundation.limits.HeapScale;
+
 import java.lang.management.ManagementFactory;
 
 /// Divides the process's file descriptor limit (`ulimit -n`) among log files, connections from

@@ -36,6 +36,7 @@ import dev.weir.broker.service.produce.ProducerIdService;
 import dev.weir.broker.service.transaction.TransactionService;
 import dev.weir.common.Endpoint;
 import dev.weir.time.Scheduler;
+
 import org.apache.kafka.common.message.DescribeProducersRequestData;
 import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.message.InitProducerIdRequestData;

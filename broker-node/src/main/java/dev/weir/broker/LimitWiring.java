@@ -13,6 +13,7 @@ import dev.weir.metadata.image.SecurityImage;
 import dev.weir.metadata.image.TopicLimits;
 import dev.weir.metadata.image.TopicsImage;
 import dev.weir.replica.storage.DataDirectories;
+
 import java.util.function.IntSupplier;
 import java.util.function.Supplier;
 import java.util.function.ToIntFunction;

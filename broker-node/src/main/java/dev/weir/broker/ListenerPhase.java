@@ -9,8 +9,10 @@ import dev.weir.broker.foundation.security.Authenticator;
 import dev.weir.broker.foundation.security.authn.AuthenticationService;
 import dev.weir.broker.grpc.GrpcServer;
 import dev.weir.replica.storage.DataDirectories;
+
 import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
+
 import java.util.ArrayList;
 import java.util.List;
 

@@ -3,11 +3,13 @@ package dev.weir.broker;
 
 import dev.weir.broker.foundation.security.RequestContext;
 import dev.weir.broker.service.admin.VoterChangeService;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
+
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 
 /// Restores this node as a voter of the metadata quorum after it has lost its metadata directory.
 /// In a cluster that is configured with `cluster.initial.nodes`, this happens automatically, with

@@ -3,6 +3,7 @@ package dev.weir.broker;
 
 import dev.weir.broker.foundation.limits.HeapScale;
 import dev.weir.log.LogDirectoryConfig;
+
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -2,6 +2,7 @@
 package dev.weir.broker;
 
 import com.sun.management.OperatingSystemMXBean;
+
 import dev.weir.broker.foundation.config.BrokerConfig;
 import dev.weir.broker.foundation.config.BrokerConfigKey;
 import dev.weir.broker.foundation.limits.FetchMemoryLimiter;
@@ -21,6 +22,7 @@ import dev.weir.log.producer.ProducerStateBudget;
 import dev.weir.replica.core.ReplicationLane;
 import dev.weir.replica.core.TransactionalProducerIds;
 import dev.weir.time.Clock;
+
 import java.lang.management.ManagementFactory;
 import java.util.EnumMap;
 import java.util.Map;

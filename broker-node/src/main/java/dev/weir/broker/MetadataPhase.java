@@ -14,9 +14,11 @@ import dev.weir.metadata.timing.PauseDetector;
 import dev.weir.replica.CatchUpThrottles;
 import dev.weir.replica.storage.DataDirectories;
 import dev.weir.time.Clock;
-import java.util.concurrent.TimeUnit;
+
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+
+import java.util.concurrent.TimeUnit;
 
 /// The startup phase that starts the event loops, and joins the metadata quorum as a voter or an
 /// observer. It does not wait for the metadata to be current.

@@ -3,8 +3,10 @@ package dev.weir.broker;
 
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpHandler;
+
 import dev.weir.broker.foundation.limits.NodeProbes;
 import dev.weir.broker.foundation.metrics.NodeMetrics;
+
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.Optional;

@@ -2,6 +2,7 @@
 package dev.weir.broker;
 
 import com.sun.net.httpserver.HttpExchange;
+
 import dev.weir.broker.MetricsEndpoint.Refusal;
 import dev.weir.broker.console.HttpListener;
 import dev.weir.broker.console.OriginValidator;
@@ -15,7 +16,9 @@ import dev.weir.broker.foundation.security.authn.ClientInfo;
 import dev.weir.broker.foundation.security.authn.ConnectionAuthenticator;
 import dev.weir.broker.foundation.security.authn.LoginFailure;
 import dev.weir.broker.foundation.security.authn.LoginResult;
+
 import java.util.Optional;
+
 import javax.net.ssl.SSLSession;
 
 /// Decides who may read `/metrics`. Over TLS, the caller needs credentials with `DESCRIBE` on the

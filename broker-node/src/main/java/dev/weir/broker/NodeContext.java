@@ -14,6 +14,7 @@ import dev.weir.broker.foundation.security.tls.CertificateMonitor;
 import dev.weir.broker.foundation.security.tls.NodeTls;
 import dev.weir.broker.service.audit.AuditRecorder;
 import dev.weir.metadata.HaltCallback;
+
 import org.jspecify.annotations.Nullable;
 
 /// The configuration of a node, and the registries that all phases of its startup share.

@@ -15,6 +15,7 @@ import dev.weir.metadata.quorum.MetadataQuorum;
 import dev.weir.metadata.quorum.VoterDirectory;
 import dev.weir.replica.storage.DataDirectory;
 import dev.weir.replica.storage.StorageException;
+
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.UUID;

@@ -20,8 +20,10 @@ import dev.weir.replica.PartitionStatus;
 import dev.weir.replica.storage.CompactionStatus;
 import dev.weir.replica.storage.DataDirectories;
 import dev.weir.replica.storage.DirectoryScrubber;
+
 import io.micrometer.core.instrument.MultiGauge;
 import io.micrometer.core.instrument.Tags;
+
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;

@@ -2,6 +2,7 @@
 package dev.weir.broker;
 
 import com.sun.net.httpserver.HttpHandler;
+
 import dev.weir.broker.console.BrowserProtocol;
 import dev.weir.broker.console.ConsoleServer;
 import dev.weir.broker.console.HttpListener;
@@ -25,14 +26,17 @@ import dev.weir.broker.grpc.GrpcServer;
 import dev.weir.broker.grpc.ListenerSetup;
 import dev.weir.broker.grpc.ParsedRequestLimiter;
 import dev.weir.broker.grpc.ResponseSizeLimiter;
+
 import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
+
+import org.jspecify.annotations.Nullable;
+
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import org.jspecify.annotations.Nullable;
 
 /// Opens a node's network listeners: client, internal, console and metrics. If an address cannot be
 /// bound, throws a [BrokerStartException] that names its configuration key.

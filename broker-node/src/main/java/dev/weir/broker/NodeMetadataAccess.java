@@ -25,8 +25,10 @@ import dev.weir.metadata.controller.IdentityProbe;
 import dev.weir.metadata.controller.RejectedRegistration;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.quorum.MetadataQuorum;
+
 import io.grpc.ServerServiceDefinition;
 import io.micrometer.core.instrument.MeterRegistry;
+
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;

@@ -9,13 +9,15 @@ import dev.weir.log.DirectoryShortage;
 import dev.weir.log.disk.Disk;
 import dev.weir.log.disk.RealDisk;
 import dev.weir.replica.storage.DataDirectories;
+
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
 import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /// Runs a [BrokerNode], and restarts it within the process when a data directory that is offline
 /// for lack of space has space again (ADR 0047). The new node recovers its logs and registers as

@@ -8,6 +8,7 @@ import dev.weir.common.Endpoint;
 import dev.weir.metadata.image.BrokerState;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.quorum.MetadataQuorum;
+
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;

@@ -11,14 +11,17 @@ import dev.weir.common.Endpoint;
 import dev.weir.metadata.image.BrokersImage;
 import dev.weir.metadata.quorum.peer.BrokerAddressLookup;
 import dev.weir.metadata.quorum.peer.VoterConnections;
+
 import io.grpc.ManagedChannel;
+
+import org.jspecify.annotations.Nullable;
+
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.Consumer;
 import java.util.function.Function;
-import org.jspecify.annotations.Nullable;
 
 /// Searches for the metadata quorum on behalf of a node that has lost contact with it. It asks all
 /// known nodes which nodes are the voters, and remembers their responses.

@@ -12,6 +12,7 @@ import dev.weir.broker.foundation.problem.core.Severity;
 import dev.weir.common.Endpoint;
 import dev.weir.metadata.quorum.MetadataQuorum;
 import dev.weir.metadata.quorum.QuorumStatus;
+
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Collectors;

@@ -26,8 +26,14 @@ import dev.weir.metadata.quorum.QuorumStatus;
 import dev.weir.metadata.quorum.VoterDirectory;
 import dev.weir.metadata.quorum.peer.VoterConnections;
 import dev.weir.metadata.record.QuorumVoter;
+
 import io.grpc.ManagedChannel;
 import io.micrometer.core.instrument.MeterRegistry;
+
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
@@ -42,9 +48,6 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /// Keeps a node in the role that the Raft configuration gives it, voter or observer, and changes
 /// the role while the node runs (ADR 0031).

@@ -15,6 +15,7 @@ import dev.weir.broker.service.admin.RetentionWarningMonitor;
 import dev.weir.metadata.controller.core.ControllerCommand;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.replica.storage.DataDirectories;
+
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 

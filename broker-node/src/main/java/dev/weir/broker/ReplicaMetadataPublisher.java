@@ -7,9 +7,11 @@ import dev.weir.broker.foundation.metadata.MetadataSource;
 import dev.weir.broker.foundation.metadata.ReplicaAssignmentApplier;
 import dev.weir.metadata.HaltCallback;
 import dev.weir.metadata.watch.ImageSubscription;
+
+import org.jspecify.annotations.Nullable;
+
 import java.util.function.Consumer;
 import java.util.function.LongFunction;
-import org.jspecify.annotations.Nullable;
 
 /// Applies metadata images to this node's replicas, on a dedicated thread. Images are ignored until
 /// the broker has registered and [#start] has been called.

@@ -12,10 +12,13 @@ import dev.weir.broker.foundation.net.PeerEncryption;
 import dev.weir.broker.service.catalog.LeadershipConfirmer;
 import dev.weir.broker.service.catalog.wire.MetadataPeers;
 import dev.weir.broker.service.fetch.wire.RepairFetcher;
+
 import io.grpc.Channel;
 import io.netty.channel.EventLoop;
-import java.util.Optional;
+
 import org.jspecify.annotations.Nullable;
+
+import java.util.Optional;
 
 /// The startup phase that connects this node's replicas to the replicas on other nodes.
 ///

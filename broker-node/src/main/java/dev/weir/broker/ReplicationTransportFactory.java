@@ -14,7 +14,9 @@ import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.timing.PauseDetector;
 import dev.weir.replica.core.ReplicationLane;
 import dev.weir.replica.storage.DataDirectories;
+
 import io.netty.channel.EventLoop;
+
 import java.util.EnumMap;
 import java.util.function.Supplier;
 

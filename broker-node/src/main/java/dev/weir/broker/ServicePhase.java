@@ -14,6 +14,7 @@ import dev.weir.broker.service.catalog.ServerIdentity;
 import dev.weir.broker.service.coordinator.CoordinatorThreads;
 import dev.weir.broker.service.coordinator.ShardLoadLimiter;
 import dev.weir.broker.service.group.GroupCoordinator;
+
 import java.time.Duration;
 
 /// The startup phase that creates the coordinators and the services. A new service is added to

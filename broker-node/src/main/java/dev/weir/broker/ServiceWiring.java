@@ -103,8 +103,10 @@ import dev.weir.replica.TransactionChannel;
 import dev.weir.replica.storage.DataDirectories;
 import dev.weir.replica.storage.PartitionRegistry;
 import dev.weir.time.Clock;
+
 import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
+
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.ArrayBlockingQueue;

@@ -12,6 +12,7 @@ import dev.weir.log.error.LogException;
 import dev.weir.metadata.BindErrorMessages;
 import dev.weir.metadata.MetadataException;
 import dev.weir.replica.storage.StorageException;
+
 import java.io.IOException;
 import java.nio.file.AccessMode;
 import java.nio.file.Files;

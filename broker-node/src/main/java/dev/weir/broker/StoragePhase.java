@@ -12,6 +12,7 @@ import dev.weir.replica.PartitionDependencies;
 import dev.weir.replica.storage.DataDirectories;
 import dev.weir.replica.storage.DirectoryDependencies;
 import dev.weir.replica.storage.DirectoryOpener;
+
 import java.util.Optional;
 
 /// The startup phase that opens the data directories.

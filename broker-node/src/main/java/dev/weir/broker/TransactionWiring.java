@@ -20,7 +20,9 @@ import dev.weir.metadata.watch.ImageSubscription;
 import dev.weir.replica.TransactionChannel;
 import dev.weir.replica.core.TransactionMessage;
 import dev.weir.time.Clock;
+
 import io.grpc.ServerServiceDefinition;
+
 import java.util.List;
 
 /// Creates a node's transaction coordinator, the transport of its messages, and the transaction

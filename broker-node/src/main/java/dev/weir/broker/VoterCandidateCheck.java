@@ -6,6 +6,7 @@ import dev.weir.broker.foundation.metadata.QuorumRoleAdmin.RefusedException;
 import dev.weir.metadata.quorum.MetadataQuorum;
 import dev.weir.metadata.quorum.QuorumConfig;
 import dev.weir.metadata.record.QuorumVoter;
+
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.Socket;

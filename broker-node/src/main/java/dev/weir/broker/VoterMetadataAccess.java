@@ -13,6 +13,7 @@ import dev.weir.common.TimelineRelation;
 import dev.weir.mailbox.NamedThreadFactory;
 import dev.weir.metadata.quorum.MetadataQuorum;
 import dev.weir.metadata.quorum.peer.VoterAdmissionGate;
+
 import java.util.Optional;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;

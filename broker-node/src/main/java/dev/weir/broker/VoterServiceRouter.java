@@ -13,9 +13,11 @@ import dev.weir.metadata.controller.BrokerSession;
 import dev.weir.metadata.controller.ControllerGateway;
 import dev.weir.metadata.controller.core.CommandOutcome;
 import dev.weir.metadata.controller.core.ControllerCommand;
+
 import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
+
 import java.time.Duration;
 import java.util.Optional;
 import java.util.OptionalInt;

@@ -8,13 +8,15 @@ import dev.weir.diskspace.DiskShortage;
 import dev.weir.diskspace.DiskSpace;
 import dev.weir.metadata.HaltCallback;
 import dev.weir.metadata.quorum.MetadataDiskReserve;
+
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /// Tracks whether this node has suspended its role as a quorum voter. When the metadata disk is
 /// full, the node stops its Raft server and runs as an observer until that server can start again

@@ -32,6 +32,7 @@ import dev.weir.cli.server.FormatCommand;
 import dev.weir.cli.server.ServerCommand;
 import dev.weir.cli.topic.TopicCommand;
 import dev.weir.cli.transaction.TransactionCommand;
+
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Supplier;

@@ -11,6 +11,9 @@ import dev.weir.cli.command.CliErrorHandler;
 import dev.weir.cli.dev.DevClusterDirectory;
 import dev.weir.client.NewTopic;
 import dev.weir.client.WeirClient;
+
+import org.jspecify.annotations.Nullable;
+
 import java.io.BufferedReader;
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;
@@ -29,7 +32,6 @@ import java.util.Properties;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
-import org.jspecify.annotations.Nullable;
 
 /// The entry point of the process that the `test-server` module starts. Unlike `weir dev`, it
 /// formats and runs a node in one JVM, which saves the start of a second one.

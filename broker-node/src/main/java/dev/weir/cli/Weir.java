@@ -9,15 +9,17 @@ import dev.weir.broker.foundation.logging.Logging;
 import dev.weir.cli.command.CliErrorHandler;
 import dev.weir.cli.command.Subcommand;
 import dev.weir.cli.server.ServerCommand;
+
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.UsageMessageSpec;
+
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;
 import java.io.PrintWriter;
 import java.util.List;
 import java.util.Locale;
 import java.util.stream.Stream;
-import picocli.CommandLine;
-import picocli.CommandLine.Command;
-import picocli.CommandLine.Model.UsageMessageSpec;
 
 /// The entry point of the `weir` binary. It parses the arguments, runs the subcommand, and converts
 /// any failure into a one-line message and an exit code.

@@ -8,6 +8,7 @@ import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPac
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.tngtech.archunit.base.DescribedPredicate;
@@ -16,6 +17,7 @@ import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
+
 import dev.weir.broker.cluster.routing.LeaderRouter;
 import dev.weir.broker.cluster.routing.Route;
 import dev.weir.broker.cluster.routing.core.LeaderRetryPolicy;
@@ -25,14 +27,17 @@ import dev.weir.broker.foundation.net.PeerChannels;
 import dev.weir.broker.foundation.net.PeerClient;
 import dev.weir.broker.foundation.security.AccessControl;
 import dev.weir.broker.foundation.security.Authorizer;
+
 import io.grpc.netty.NettyChannelBuilder;
 import io.netty.bootstrap.Bootstrap;
+
+import org.junit.jupiter.api.Test;
+
 import java.net.Socket;
 import java.nio.channels.SocketChannel;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.Test;
 
 /// Enforces the dependency rules of the broker's packages with ArchUnit.
 class BrokerArchitectureTest {

@@ -26,12 +26,16 @@ import dev.weir.replica.FetchParams;
 import dev.weir.replica.Partition;
 import dev.weir.replica.PendingFetch;
 import dev.weir.replica.storage.PartitionRegistry;
+
 import io.grpc.ForwardingServerCall;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 import io.grpc.ServerInterceptors;
+
+import org.junit.jupiter.api.Test;
+
 import java.io.IOException;
 import java.lang.reflect.Proxy;
 import java.nio.file.Files;
@@ -43,7 +47,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.regex.Pattern;
-import org.junit.jupiter.api.Test;
 
 /// Checks the broker's part of the fetch path in `docs/internals/request-paths.md` against the call
 /// stacks of a fetch from a local partition.

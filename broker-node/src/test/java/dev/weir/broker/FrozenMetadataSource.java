@@ -10,6 +10,7 @@ import dev.weir.metadata.quorum.QuorumStatus;
 import dev.weir.metadata.watch.ImageListener;
 import dev.weir.metadata.watch.ImageSubscription;
 import dev.weir.metadata.watch.ImageWatch;
+
 import java.util.List;
 import java.util.OptionalInt;
 import java.util.OptionalLong;

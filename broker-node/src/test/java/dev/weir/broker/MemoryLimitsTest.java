@@ -12,13 +12,15 @@ import dev.weir.broker.foundation.limits.connection.ConnectionAdmission;
 import dev.weir.broker.service.group.GroupCoordinator;
 import dev.weir.common.ResourceOwner;
 import dev.weir.replica.core.ReplicationLane;
-import java.util.ArrayList;
-import java.util.List;
-import java.util.stream.Stream;
+
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
 
 /// Tests that the shares and budgets of [MemoryLimits] fit the heap and the direct memory.
 class MemoryLimitsTest {

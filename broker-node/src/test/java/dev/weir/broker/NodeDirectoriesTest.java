@@ -7,14 +7,16 @@ import dev.weir.address.VoterConfig;
 import dev.weir.broker.foundation.config.BrokerConfig;
 import dev.weir.log.error.LogException;
 import dev.weir.metadata.QuorumException;
+
+import org.junit.jupiter.api.RepeatedTest;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
-import org.junit.jupiter.api.RepeatedTest;
-import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.io.TempDir;
 
 /// Tests concurrent attempts to format the directories of one node.
 @Timeout(60)

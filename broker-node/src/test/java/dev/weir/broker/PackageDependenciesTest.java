@@ -32,10 +32,12 @@ class PackageDependenciesTest {
             List.of("io.grpc", "dev.weir.api.v1", "com.google.rpc");
 
     /// The layers of `broker-services`, from the lowest to the highest.
-private static final List<String> LAYERS = List.of("foundation", "cluster", "service", "operations");
+    private static final List<String> LAYERS =
+            List.of("foundation", "cluster", "service", "operations");
 
-/// Maps each package, by the last part of its name, to the packages that it may depend on. A subpackage without a row belongs to its parent. The root package wires all of them together.
-private static final Map<String, Set<String>> ALLOWED_DEPENDENCIES =
+    /// Maps each package, by the last part of its name, to the packages that it may depend on. A
+    /// subpackage without a row belongs to its parent. The root package wires all of them together.
+    private static final Map<String, Set<String>> ALLOWED_DEPENDENCIES =
             rows(
                     // Base packages.
                     "config:",
@@ -124,13 +126,20 @@ private static final Map<String, Set<String>> ALLOWED_DEPENDENCIES =
     }
 
     @Test
-void layersDependOnlyOnLowerLayers() {
-var dependencies = BrokerArchitectureTest.CLASSES.stream().filter(each -> layerOf(each) >= 0).flatMap(each -> each.getDirectDependenciesFromSelf().stream());
+    void layersDependOnlyOnLowerLayers() {
+        var dependencies =
+                BrokerArchitectureTest.CLASSES.stream()
+                        .filter(each -> layerOf(each) >= 0)
+                        .flatMap(each -> each.getDirectDependenciesFromSelf().stream());
 
-assertThat(dependencies).isNotEmpty().filteredOn(each -> layerOf(each.getTargetClass()) > layerOf(each.getOriginClass())).isEmpty();
-}
+        assertThat(dependencies)
+                .isNotEmpty()
+                .filteredOn(each -> layerOf(each.getTargetClass()) > layerOf(each.getOriginClass()))
+                .isEmpty();
+    }
 
-@Test void allowedDependenciesHaveNoCycle() {
+    @Test
+    void allowedDependenciesHaveNoCycle() {
         var remaining = new HashMap<>(ALLOWED_DEPENDENCIES);
         for (var size = -1; size != remaining.size(); ) {
             size = remaining.size();
@@ -148,24 +157,33 @@ assertThat(dependencies).isNotEmpty().filteredOn(each -> layerOf(each.getTargetC
 
     private static String dependencyName(JavaClass targetClass) {
         var name = targetClass.getPackageName();
-        return GRPC_PACKAGES.stream().anyMatch(name::startsWith)
-                ? GRPC
-                : rowOf(targetClass);
+        return GRPC_PACKAGES.stream().anyMatch(name::startsWith) ? GRPC : rowOf(targetClass);
     }
 
-/// Returns the name of the class's row, or an empty string if it needs none.
-private static String rowOf(JavaClass each) {
-var path = pathOf(each);
-if (layerOf(each) < 0) { return path.getFirst(); }
-if (each.getSimpleName().equals("package-info")) { return ""; }
-return path.reversed().stream().filter(ALLOWED_DEPENDENCIES::containsKey).findFirst().orElse(each.getPackageName());
-}
+    /// Returns the name of the class's row, or an empty string if it needs none.
+    private static String rowOf(JavaClass each) {
+        var path = pathOf(each);
+        if (layerOf(each) < 0) {
+            return path.getFirst();
+        }
+        if (each.getSimpleName().equals("package-info")) {
+            return "";
+        }
+        return path.reversed().stream()
+                .filter(ALLOWED_DEPENDENCIES::containsKey)
+                .findFirst()
+                .orElse(each.getPackageName());
+    }
 
-/// Returns the class's index in [#LAYERS], or -1 if it is in no layer.
-private static int layerOf(JavaClass each) { return LAYERS.indexOf(pathOf(each).getFirst()); }
+    /// Returns the class's index in [#LAYERS], or -1 if it is in no layer.
+    private static int layerOf(JavaClass each) {
+        return LAYERS.indexOf(pathOf(each).getFirst());
+    }
 
-private static List<String> pathOf(JavaClass each) {
-var name = each.getPackageName();
-return name.startsWith(NODE + ".") ? List.of(name.substring(NODE.length() + 1).split("\\.")) : List.of("");
-}
+    private static List<String> pathOf(JavaClass each) {
+        var name = each.getPackageName();
+        return name.startsWith(NODE + ".")
+                ? List.of(name.substring(NODE.length() + 1).split("\\."))
+                : List.of("");
+    }
 }

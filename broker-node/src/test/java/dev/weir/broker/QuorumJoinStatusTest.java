@@ -8,9 +8,11 @@ import dev.weir.address.VoterConfig;
 import dev.weir.broker.foundation.problem.core.HealthCode;
 import dev.weir.common.Endpoint;
 import dev.weir.metadata.quorum.QuorumStatus.VoterStatus;
+
+import org.junit.jupiter.api.Test;
+
 import java.util.List;
 import java.util.UUID;
-import org.junit.jupiter.api.Test;
 
 /// Tests how [QuorumJoinStatus] diagnoses wrong voter addresses and voter lists.
 class QuorumJoinStatusTest {

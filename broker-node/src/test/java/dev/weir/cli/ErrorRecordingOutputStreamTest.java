@@ -1,17 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.cli;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import dev.weir.cli.command.CliErrorHandler;
+
+import org.junit.jupiter.api.Test;
+
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.util.Objects;
-import org.junit.jupiter.api.Test;
 
 /// Tests the exit code and error message of a command that cannot write to standard output.
 class ErrorRecordingOutputStreamTest {

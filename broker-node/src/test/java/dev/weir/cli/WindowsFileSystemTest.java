@@ -1,16 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.cli;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.common.jimfs.Configuration;
 import com.google.common.jimfs.Jimfs;
+
 import dev.weir.file.PrivateDirectories;
 import dev.weir.log.disk.RealDisk;
 import dev.weir.metadata.identity.AtomicFile;
-import java.io.IOException;
+
 import org.junit.jupiter.api.Test;
+
+import java.io.IOException;
 
 /// Forces the fallbacks for Windows with a file system that has no POSIX permissions and cannot
 /// open directories.

@@ -3,8 +3,10 @@ package dev.weir.broker;
 
 import dev.weir.broker.foundation.security.CertificateIdentity;
 import dev.weir.broker.foundation.security.Principal;
+
 import io.netty.pkitesting.CertificateBuilder;
 import io.netty.pkitesting.X509Bundle;
+
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

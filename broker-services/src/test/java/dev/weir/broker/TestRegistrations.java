@@ -4,6 +4,7 @@ package dev.weir.broker;
 import dev.weir.common.Endpoint;
 import dev.weir.metadata.record.BrokerRegistered;
 import dev.weir.metadata.record.BrokerRegistration;
+
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;

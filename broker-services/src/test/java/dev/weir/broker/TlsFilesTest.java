@@ -1,24 +1,27 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker;
 
-import static java.nio.file.StandardCopyOption.REPLACE_EXISTING;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import static java.nio.file.StandardCopyOption.REPLACE_EXISTING;
 
 import dev.weir.broker.foundation.security.CertificateIdentity;
 import dev.weir.broker.foundation.security.Principal;
 import dev.weir.client.tls.ReloadingTls;
 import dev.weir.client.tls.TlsMaterial;
-import java.io.IOException;
-import java.io.StringWriter;
-import java.nio.file.Files;
-import java.nio.file.Path;
-import java.util.Optional;
+
 import org.bouncycastle.openssl.jcajce.JcaPEMWriter;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+
+import java.io.IOException;
+import java.io.StringWriter;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Optional;
 
 /// Tests how the files of `tls.dir` are read and reloaded, and which principal they identify.
 class TlsFilesTest {

@@ -2,6 +2,7 @@
 package dev.weir.client;
 
 import dev.weir.client.tls.TlsMaterial;
+
 import java.io.IOException;
 import java.nio.charset.CharacterCodingException;
 import java.nio.file.AccessDeniedException;

@@ -2,6 +2,7 @@
 package dev.weir.client;
 
 import dev.weir.client.net.NodeAddress;
+
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;

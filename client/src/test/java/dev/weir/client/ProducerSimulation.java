@@ -11,6 +11,7 @@ import dev.weir.client.internal.core.ProducerEffect;
 import dev.weir.client.internal.core.ProducerIdAndEpoch;
 import dev.weir.record.Compression;
 import dev.weir.record.RecordBatchBuilder;
+
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;

@@ -4,11 +4,13 @@ package dev.weir.client;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.client.internal.core.BatchFailure;
+
+import org.junit.jupiter.api.Test;
+
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
-import org.junit.jupiter.api.Test;
 
 /// Runs [ProducerSimulation] with many seeds, and checks that records are stored at most once, in
 /// order and at their acknowledged offsets. The simulated cluster loses, delays and rejects

@@ -11,6 +11,7 @@ import com.nimbusds.jose.jwk.JWKSet;
 import com.nimbusds.jose.jwk.gen.ECKeyGenerator;
 import com.nimbusds.jwt.JWTClaimsSet;
 import com.nimbusds.jwt.SignedJWT;
+
 import dev.weir.api.v1.AclOperation;
 import dev.weir.api.v1.AclPatternType;
 import dev.weir.api.v1.AclPermission;
@@ -29,10 +30,12 @@ import dev.weir.broker.foundation.security.Authorizer;
 import dev.weir.broker.foundation.security.Principal;
 import dev.weir.broker.foundation.security.RequestContext;
 import dev.weir.testkit.FreePorts;
+
 import io.grpc.ManagedChannel;
 import io.netty.handler.ssl.JdkSslContext;
 import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslProvider;
+
 import java.io.IOException;
 import java.net.Socket;
 import java.nio.file.Files;

@@ -8,6 +8,13 @@ import dev.weir.broker.foundation.config.BrokerConfig;
 import dev.weir.broker.foundation.config.BrokerConfigKey;
 import dev.weir.common.config.ConfigKey;
 import dev.weir.common.config.ConfigKeys;
+
+import org.assertj.core.api.AbstractThrowableAssert;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -19,11 +26,6 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.regex.Pattern;
-import org.assertj.core.api.AbstractThrowableAssert;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /// Tests that a node with an unusable directory or address fails to start with a one-line error,
 /// and that it starts with every numeric key at its minimum.

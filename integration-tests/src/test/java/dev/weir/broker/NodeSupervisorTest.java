@@ -2,6 +2,7 @@
 package dev.weir.broker;
 
 import static dev.weir.testkit.Await.await;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.cli.CliRunResult;
@@ -20,6 +21,12 @@ import dev.weir.log.disk.MappedBytes;
 import dev.weir.log.disk.RealDisk;
 import dev.weir.log.error.LogException;
 import dev.weir.testkit.Await;
+
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -31,10 +38,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicInteger;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 
 /// Tests that a node uses a data directory again by itself after a lack of space (ADR 0047).
 @Tag("long")

@@ -17,9 +17,11 @@ import dev.weir.metadata.quorum.MetadataQuorum;
 import dev.weir.replica.Clocks;
 import dev.weir.replica.storage.DataDirectory;
 import dev.weir.replica.storage.DirectoryOpener;
+
 import io.grpc.ManagedChannel;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
+
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;

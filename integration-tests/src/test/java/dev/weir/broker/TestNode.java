@@ -8,11 +8,13 @@ import dev.weir.broker.foundation.config.BrokerConfigKey;
 import dev.weir.broker.foundation.security.Authenticator;
 import dev.weir.broker.foundation.security.Authorizer;
 import dev.weir.replica.storage.DirectoryOpener;
+
 import io.grpc.ChannelCredentials;
 import io.grpc.Grpc;
 import io.grpc.InsecureChannelCredentials;
 import io.grpc.ManagedChannel;
 import io.grpc.TlsChannelCredentials;
+
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;

@@ -6,6 +6,7 @@ import dev.weir.log.checkpoint.LogDirectoryIdentity;
 import dev.weir.metadata.quorum.MetadataQuorum;
 import dev.weir.replica.storage.DataDirectory;
 import dev.weir.testkit.FreePorts;
+
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.List;

@@ -2,10 +2,13 @@
 package dev.weir.broker;
 
 import static dev.weir.testkit.Await.await;
-import static java.nio.charset.StandardCharsets.UTF_8;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import com.google.protobuf.ByteString;
+
 import dev.weir.api.v1.AppendRequest;
 import dev.weir.api.v1.ProduceServiceGrpc;
 import dev.weir.broker.foundation.error.ApiException;
@@ -17,8 +20,10 @@ import dev.weir.broker.service.transaction.TransactionService;
 import dev.weir.record.Compression;
 import dev.weir.record.RecordBatchBuilder;
 import dev.weir.replica.core.ProducerIdentity;
+
 import io.grpc.Channel;
 import io.grpc.StatusRuntimeException;
+
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;

@@ -5,10 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.broker.TestCluster;
 import dev.weir.broker.foundation.security.Authorizer.Resource;
-import java.nio.file.Path;
+
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+
+import java.nio.file.Path;
 
 /// Tests `weir cluster audit` against three nodes.
 @Tag("long")

@@ -7,6 +7,7 @@ import dev.weir.broker.TestNodeSettings;
 import dev.weir.broker.foundation.config.Listener;
 import dev.weir.client.ConnectionConfig;
 import dev.weir.testkit.FreePorts;
+
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;

@@ -12,13 +12,7 @@ import dev.weir.broker.foundation.security.TestAcls;
 import dev.weir.client.ConnectionConfig;
 import dev.weir.client.WeirClient;
 import dev.weir.testkit.Await;
-import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
-import java.time.Duration;
-import java.util.HashMap;
-import java.util.List;
-import java.util.Map;
+
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.clients.producer.KafkaProducer;
@@ -34,6 +28,14 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
 
 /// Tests the permissions that are narrower than `ALTER` on the cluster, and the protection of
 /// internal topics, against a node with `tls.dir`. Each test uses its own users.

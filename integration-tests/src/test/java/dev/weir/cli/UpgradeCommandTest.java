@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.cli;
 
-import dev.weir.common.FeatureLevels;
 import static dev.weir.broker.TestTransactionalProducer.CALLER;
+
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -15,11 +15,23 @@ import dev.weir.broker.kafka.RawKafkaClient;
 import dev.weir.broker.kafka.protocol.KafkaApi;
 import dev.weir.client.WeirClient;
 import dev.weir.common.Endpoint;
+import dev.weir.common.FeatureLevels;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.ImageSnapshotCodec;
 import dev.weir.metadata.record.BrokerRegistered;
 import dev.weir.metadata.record.BrokerRegistration;
 import dev.weir.metadata.record.FeatureLevelSet;
+
+import org.apache.kafka.common.message.ApiVersionsRequestData;
+import org.apache.kafka.common.message.ApiVersionsResponseData;
+import org.apache.kafka.common.message.InitProducerIdRequestData;
+import org.apache.kafka.common.message.InitProducerIdResponseData;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.ratis.util.MD5FileUtil;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -32,15 +44,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.function.UnaryOperator;
-import org.apache.kafka.common.message.ApiVersionsRequestData;
-import org.apache.kafka.common.message.ApiVersionsResponseData;
-import org.apache.kafka.common.message.InitProducerIdRequestData;
-import org.apache.kafka.common.message.InitProducerIdResponseData;
-import org.apache.kafka.common.protocol.Errors;
-import org.apache.ratis.util.MD5FileUtil;
-import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 
 /// Tests `weir cluster upgrade` against a node whose metadata snapshot is rewritten to look as if
 /// another version had created it.
@@ -122,8 +125,7 @@ class UpgradeCommandTest {
                                     node,
                                     image ->
                                             withLevel(
-                                                    image,
-                                                    FeatureLevels.TRANSACTIONS_LEVEL - 1)));
+                                                    image, FeatureLevels.TRANSACTIONS_LEVEL - 1)));
             try (var kafka =
                     new RawKafkaClient(node.node().port(), InetAddress.getLoopbackAddress())) {
                 var init =

@@ -9,13 +9,7 @@ import dev.weir.common.security.AclOperation;
 import dev.weir.common.security.AclPatternType;
 import dev.weir.common.security.AclPermission;
 import dev.weir.common.security.AclResourceType;
-import java.io.IOException;
-import java.net.InetAddress;
-import java.util.List;
-import java.util.Map;
-import java.util.Random;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
+
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.acl.AclPermissionType;
 import org.apache.kafka.common.metrics.Metrics;
@@ -37,6 +31,14 @@ import org.apache.kafka.server.authorizer.AuthorizationResult;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.pcollections.TreePSet;
+
+import java.io.IOException;
+import java.net.InetAddress;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /// Compares the decisions of [AclEvaluator] with those of Kafka's `StandardAuthorizer`, for random
 /// ACLs whose names overlap.

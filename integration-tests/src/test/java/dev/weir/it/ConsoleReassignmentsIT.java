@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.it;
 
-import dev.weir.common.FeatureLevels;
 import static dev.weir.it.ClusterAwait.awaitCluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.api.v1.PartitionDescription;
 import dev.weir.client.ProducerRecord;
+import dev.weir.common.FeatureLevels;
 
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.it;
 
-import dev.weir.common.FeatureLevels;
 import static dev.weir.it.DataDirectoryWriter.JOURNALED_VALUE;
 import static dev.weir.it.DataDirectoryWriter.PASSWORD;
 import static dev.weir.testkit.Await.await;
@@ -21,6 +20,7 @@ import dev.weir.client.Admin;
 import dev.weir.client.AdminResults;
 import dev.weir.client.ClientException;
 import dev.weir.client.ConfigResource;
+import dev.weir.common.FeatureLevels;
 
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.common.TopicPartition;

@@ -2,6 +2,7 @@
 package dev.weir.it;
 
 import static dev.weir.it.ClusterAwait.awaitCluster;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.api.v1.GetServerInfoRequest;
@@ -20,11 +21,7 @@ import dev.weir.client.WeirClient;
 import dev.weir.common.Endpoint;
 import dev.weir.testkit.Await;
 import dev.weir.testkit.Latency;
-import java.nio.file.Path;
-import java.time.Duration;
-import java.util.Optional;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicLong;
+
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -33,6 +30,12 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
+
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 
 /// Tests clients and replication during network partitions, with three nodes in a
 /// [NamespaceNetwork] that drops packets silently.

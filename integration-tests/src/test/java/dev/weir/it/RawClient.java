@@ -4,6 +4,7 @@ package dev.weir.it;
 import dev.weir.broker.foundation.security.tls.TlsPeer;
 import dev.weir.broker.kafka.RawKafkaClient;
 import dev.weir.testkit.Await;
+
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
 import io.grpc.ManagedChannel;
@@ -13,6 +14,9 @@ import io.grpc.Status;
 import io.grpc.netty.GrpcSslContexts;
 import io.grpc.netty.NettyChannelBuilder;
 import io.netty.handler.ssl.SslContext;
+
+import org.jspecify.annotations.Nullable;
+
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;
@@ -25,9 +29,9 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+
 import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLSocket;
-import org.jspecify.annotations.Nullable;
 
 /// Opens TLS connections to one node with one user's certificates, without a client library that
 /// would retry or limit its requests. All connections come from 127.0.0.1, as do those of the other

@@ -11,6 +11,9 @@ import dev.weir.client.ConnectionConfig;
 import dev.weir.client.Credentials;
 import dev.weir.client.NewTopic;
 import dev.weir.client.WeirClient;
+
+import org.apache.kafka.clients.admin.Admin;
+
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Collection;
@@ -20,7 +23,6 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.stream.Stream;
-import org.apache.kafka.clients.admin.Admin;
 
 /// Runs three `weir server` processes with TLS, authentication, ACLs and a heap of 256 MB, and
 /// creates the credentials of their users.

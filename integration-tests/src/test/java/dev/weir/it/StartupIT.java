@@ -1,13 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.it;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.weir.broker.foundation.config.BrokerConfig;
 import dev.weir.metadata.quorum.MetadataQuorum;
 import dev.weir.replica.storage.DataDirectory;
 import dev.weir.testkit.FreePorts;
+
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -15,9 +21,6 @@ import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.UUID;
 import java.util.regex.Pattern;
-import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 
 /// Tests how `weir dev`, `weir server` and `weir format` start and stop, and the errors that
 /// commands print for invalid configurations, directories and arguments.

@@ -28,13 +28,7 @@ import dev.weir.broker.kafka.RawKafkaClient;
 import dev.weir.broker.kafka.protocol.KafkaApi;
 import dev.weir.it.GreedyTenant.Load;
 import dev.weir.it.GreedyTenant.Worker;
-import java.io.IOException;
-import java.util.ArrayList;
-import java.util.Collections;
-import java.util.List;
-import java.util.Set;
-import java.util.stream.IntStream;
-import java.util.stream.Stream;
+
 import org.apache.kafka.common.message.CreateTopicsRequestData;
 import org.apache.kafka.common.message.CreateTopicsRequestData.CreatableTopic;
 import org.apache.kafka.common.message.CreateTopicsResponseData;
@@ -54,6 +48,14 @@ import org.apache.kafka.common.message.ProduceRequestData.TopicProduceData;
 import org.apache.kafka.common.message.ProduceResponseData;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.MemoryRecords;
+
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /// The loads with which a [GreedyTenant] creates state in the nodes: topics, groups, transactional
 /// ids, producer state, fetch sessions and subscriptions.

@@ -2,6 +2,7 @@
 package dev.weir.it;
 
 import static dev.weir.it.ClusterAwait.awaitCluster;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.api.v1.ProduceServiceGrpc;
@@ -9,11 +10,7 @@ import dev.weir.broker.kafka.protocol.KafkaApi;
 import dev.weir.it.GreedyTenant.Load;
 import dev.weir.it.StateLoads.ProducerIds;
 import dev.weir.testkit.Latency;
-import java.nio.file.Path;
-import java.time.Duration;
-import java.util.List;
-import java.util.concurrent.TimeUnit;
-import java.util.stream.Stream;
+
 import org.assertj.core.api.SoftAssertions;
 import org.awaitility.core.ConditionTimeoutException;
 import org.awaitility.core.ThrowingRunnable;
@@ -22,6 +19,12 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Isolated;
+
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 
 /// Tests that one tenant that exhausts all resources of a secure cluster at once does not take the
 /// cluster away from another user, also after a restart of all nodes.

@@ -7,6 +7,7 @@ import static dev.weir.it.GreedyTenant.CLOSED;
 import static dev.weir.it.GreedyTenant.DELAYED;
 
 import com.google.protobuf.ByteString;
+
 import dev.weir.api.v1.AppendRequest;
 import dev.weir.api.v1.FetchRequest;
 import dev.weir.api.v1.FetchServiceGrpc;
@@ -22,7 +23,14 @@ import dev.weir.broker.kafka.protocol.KafkaApi;
 import dev.weir.client.ProducerConfig;
 import dev.weir.client.ProducerRecord;
 import dev.weir.it.GreedyTenant.Load;
+
 import io.grpc.MethodDescriptor;
+
+import org.apache.kafka.common.message.ApiVersionsRequestData;
+import org.apache.kafka.common.message.DescribeConfigsRequestData;
+import org.apache.kafka.common.message.DescribeConfigsRequestData.DescribeConfigsResource;
+import org.apache.kafka.common.message.FetchRequestData.FetchPartition;
+
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.net.Socket;
@@ -35,10 +43,6 @@ import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
-import org.apache.kafka.common.message.ApiVersionsRequestData;
-import org.apache.kafka.common.message.DescribeConfigsRequestData;
-import org.apache.kafka.common.message.DescribeConfigsRequestData.DescribeConfigsResource;
-import org.apache.kafka.common.message.FetchRequestData.FetchPartition;
 
 /// The loads with which a [GreedyTenant] fills the nodes with requests, responses and connections.
 final class TrafficLoads {

@@ -5,9 +5,11 @@ import dev.weir.broker.BrokerNode;
 import dev.weir.broker.TestNodeLauncher;
 import dev.weir.broker.foundation.config.BrokerConfig;
 import dev.weir.log.checkpoint.BootId;
+
 import io.grpc.Grpc;
 import io.grpc.InsecureChannelCredentials;
 import io.grpc.ManagedChannel;
+
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;

@@ -12,11 +12,13 @@ import dev.weir.api.v1.TopicImage;
 import dev.weir.broker.TestNodeSettings;
 import dev.weir.broker.foundation.net.TopicRefs;
 import dev.weir.common.TopicIdPartition;
+
 import io.grpc.CallOptions;
 import io.grpc.Channel;
 import io.grpc.ClientCall;
 import io.grpc.MethodDescriptor;
 import io.grpc.StatusRuntimeException;
+
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -12,6 +12,7 @@ import dev.weir.record.BatchValidator;
 import dev.weir.record.Record;
 import dev.weir.record.RecordBatch;
 import dev.weir.record.RecordReader;
+
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;

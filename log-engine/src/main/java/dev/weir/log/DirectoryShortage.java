@@ -8,12 +8,14 @@ import dev.weir.log.checkpoint.LogDirectoryIdentity;
 import dev.weir.log.disk.Disk;
 import dev.weir.log.error.LogException;
 import dev.weir.log.journal.JournalFile;
+
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.Optional;
 import java.util.SplittableRandom;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /// Describes a data directory that went offline, or could not be opened, because its disk was full
 /// (ADR 0047). Immutable. The methods that take a disk block on it, and only one thread at a time

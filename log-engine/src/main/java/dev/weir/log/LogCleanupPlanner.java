@@ -10,6 +10,9 @@ import dev.weir.log.error.LogException;
 import dev.weir.log.recovery.LogScrubber;
 import dev.weir.log.segment.LogSegment;
 import dev.weir.log.segment.PartitionFiles;
+
+import org.jspecify.annotations.Nullable;
+
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -17,7 +20,6 @@ import java.util.OptionalLong;
 import java.util.function.BooleanSupplier;
 import java.util.function.IntConsumer;
 import java.util.function.Predicate;
-import org.jspecify.annotations.Nullable;
 
 /// Decides when a partition's old segments are deleted or compacted. [SegmentedLog] then changes
 /// the segment list.

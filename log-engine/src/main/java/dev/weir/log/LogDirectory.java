@@ -2,6 +2,7 @@
 package dev.weir.log;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+
 import dev.weir.common.TopicIdPartition;
 import dev.weir.diskspace.DiskShortage;
 import dev.weir.log.checkpoint.CheckpointedOffsets;
@@ -34,6 +35,10 @@ import dev.weir.log.segment.PreallocationBudget;
 import dev.weir.log.segment.ReadBufferPool;
 import dev.weir.log.segment.SegmentContext;
 import dev.weir.log.segment.SegmentFileNames;
+
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.util.ArrayList;
@@ -55,8 +60,6 @@ import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /// Manages one data directory: its file lock, its identity, its journal, the recovery points of its
 /// partition logs, and the limits on open files, memory mappings and preallocated space that those

@@ -10,10 +10,12 @@ import dev.weir.log.journal.JournalEntry;
 import dev.weir.log.recovery.LogMetadataFileWriter;
 import dev.weir.log.segment.PartitionFiles;
 import dev.weir.log.segment.SegmentFlush;
+
+import org.jspecify.annotations.Nullable;
+
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
-import org.jspecify.annotations.Nullable;
 
 /// Flushes the dirty segments and the metadata files of one partition log to disk. This
 /// implementation of [FlushTicket] holds the state captured when the flush began, and the error, if

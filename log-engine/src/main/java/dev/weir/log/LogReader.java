@@ -7,6 +7,7 @@ import dev.weir.log.segment.SegmentList;
 import dev.weir.log.segment.SegmentReader;
 import dev.weir.log.segment.SegmentReader.Request;
 import dev.weir.log.segment.TimestampedOffset;
+
 import java.nio.file.Path;
 import java.util.Optional;
 import java.util.function.Supplier;

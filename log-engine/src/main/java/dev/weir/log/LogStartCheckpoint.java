@@ -3,6 +3,7 @@ package dev.weir.log;
 
 import dev.weir.log.error.LogException;
 import dev.weir.log.recovery.LogMetadataFileWriter;
+
 import org.jspecify.annotations.Nullable;
 
 /// A task that persists a partition's log start offset and the producer state at that offset.

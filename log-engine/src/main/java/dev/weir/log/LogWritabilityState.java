@@ -2,9 +2,11 @@
 package dev.weir.log;
 
 import dev.weir.log.error.LogException;
+
+import org.jspecify.annotations.Nullable;
+
 import java.nio.file.Path;
 import java.util.Optional;
-import org.jspecify.annotations.Nullable;
 
 /// Tracks whether a partition log accepts changes. It accepts none after it has failed or was
 /// closed, or while a truncation or reset is incomplete.

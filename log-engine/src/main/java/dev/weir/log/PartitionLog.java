@@ -24,6 +24,7 @@ import dev.weir.log.segment.LogSegment;
 import dev.weir.log.segment.SegmentInfo;
 import dev.weir.log.segment.SegmentReader;
 import dev.weir.log.segment.TimestampedOffset;
+
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.List;

@@ -10,6 +10,7 @@ import dev.weir.log.segment.PartitionFiles;
 import dev.weir.log.segment.VerifiedBatchScan;
 import dev.weir.record.EndMarker;
 import dev.weir.record.RecordBatch;
+
 import java.util.List;
 import java.util.Optional;
 

@@ -7,6 +7,7 @@ import dev.weir.log.recovery.LogRecovery;
 import dev.weir.log.recovery.RecoveryReport;
 import dev.weir.log.segment.PartitionFiles;
 import dev.weir.log.segment.SegmentFileNames;
+
 import java.util.Optional;
 import java.util.OptionalLong;
 

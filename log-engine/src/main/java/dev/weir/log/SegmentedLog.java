@@ -27,11 +27,13 @@ import dev.weir.log.segment.SegmentReader;
 import dev.weir.record.RecordBatch;
 import dev.weir.record.RecordBatchFormat;
 import dev.weir.record.RecordBatches;
+
+import org.jspecify.annotations.Nullable;
+
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import org.jspecify.annotations.Nullable;
 
 /// Appends to, flushes and truncates the segments of one partition. It owns the segment list, the
 /// end offsets, and the leader epochs and producer state at the log end.

@@ -16,12 +16,14 @@ import dev.weir.log.segment.SegmentList;
 import dev.weir.log.sim.CrashPolicy;
 import dev.weir.log.sim.SimulatedDisk;
 import dev.weir.record.RecordBatchFormat;
-import java.util.ArrayList;
-import java.util.List;
-import java.util.Optional;
+
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
 
 /// Tests a log with so many aborted transactions that its index moves to files.
 class AbortedChunkFilesTest {

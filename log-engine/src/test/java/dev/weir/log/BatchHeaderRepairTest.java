@@ -9,6 +9,7 @@ import static dev.weir.record.RecordBatchFormat.LEADER_EPOCH_POSITION;
 import static dev.weir.record.RecordBatchFormat.MAGIC_POSITION;
 import static dev.weir.record.RecordBatchFormat.MAX_TIMESTAMP_POSITION;
 import static dev.weir.record.RecordBatchFormat.PRODUCER_ID_POSITION;
+
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -19,12 +20,14 @@ import dev.weir.log.segment.SegmentFileNames;
 import dev.weir.log.sim.CrashPolicy;
 import dev.weir.log.sim.SimulatedDisk;
 import dev.weir.record.RecordBatchFormat;
+
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.LongStream;
-import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Test;
 
 /// Tests recovery from bit flips in the batch header fields that the CRC does not cover: base
 /// offset, length, leader epoch and magic. Most tests flip a bit on a simulated disk after a

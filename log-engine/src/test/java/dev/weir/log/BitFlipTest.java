@@ -9,12 +9,14 @@ import dev.weir.log.error.LogException;
 import dev.weir.log.sim.CrashPolicy;
 import dev.weir.log.sim.SimulatedDisk;
 import dev.weir.record.CorruptBatchException;
+
+import org.junit.jupiter.api.Test;
+
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
-import org.junit.jupiter.api.Test;
 
 /// Flips one random bit in one file of a cleanly closed log. The log must either be intact or
 /// report corruption; it must never return a wrong record or silently skip one.

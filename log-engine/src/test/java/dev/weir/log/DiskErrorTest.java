@@ -10,9 +10,11 @@ import dev.weir.log.sim.CrashPolicy;
 import dev.weir.log.sim.DiskFault;
 import dev.weir.log.sim.DiskOperation;
 import dev.weir.log.sim.SimulatedDisk;
-import java.util.List;
+
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+
+import java.util.List;
 
 /// Injects an I/O error at each disk operation of a seeded workload in turn. Nothing may be
 /// acknowledged after the error, and all records acknowledged before it must survive a restart.

@@ -8,9 +8,11 @@ import dev.weir.log.LabeledRecords.Label;
 import dev.weir.log.error.LogException;
 import dev.weir.log.sim.CrashPolicy;
 import dev.weir.log.sim.SimulatedDisk;
+
+import org.junit.jupiter.api.Test;
+
 import java.util.ArrayList;
 import java.util.List;
-import org.junit.jupiter.api.Test;
 
 /// Fills a simulated disk at many different capacities. The append that runs out of space must fail
 /// without changing the log, reads must keep working, and appends must resume when space is

@@ -13,10 +13,12 @@ import dev.weir.log.sim.SimulatedDisk;
 import dev.weir.record.Compression;
 import dev.weir.record.EndMarker;
 import dev.weir.record.RecordBatchBuilder;
+
+import org.junit.jupiter.api.Test;
+
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.List;
-import org.junit.jupiter.api.Test;
 
 /// Tests which writes of a log may use the reserved space of an otherwise full disk.
 class DiskReserveTest {

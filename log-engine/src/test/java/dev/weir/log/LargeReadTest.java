@@ -7,12 +7,14 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.weir.log.disk.RealDisk;
 import dev.weir.log.error.LogException;
 import dev.weir.log.segment.LogSlice;
-import java.nio.ByteBuffer;
-import java.nio.file.Path;
-import java.util.ArrayList;
+
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.ArrayList;
 
 /// Tests large reads, which are verified and copied into pooled buffers, or served from a memory
 /// mapping when the pool is exhausted.

@@ -14,6 +14,7 @@ import dev.weir.log.producer.ProducerBatchMetadata;
 import dev.weir.log.producer.ProducerStates;
 import dev.weir.log.segment.SegmentInfo;
 import dev.weir.record.RecordBatch;
+
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;

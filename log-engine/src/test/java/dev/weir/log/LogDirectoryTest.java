@@ -3,6 +3,7 @@ package dev.weir.log;
 
 import static dev.weir.log.LogFixture.PARTITION;
 import static dev.weir.log.LogFixture.batch;
+
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -11,12 +12,14 @@ import dev.weir.log.error.LogException;
 import dev.weir.log.segment.SegmentFileNames;
 import dev.weir.log.sim.CrashPolicy;
 import dev.weir.log.sim.SimulatedDisk;
+
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
 import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.Queue;
 import java.util.UUID;
-import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Test;
 
 /// Tests locking, partition listing, deletion, quarantine and recovery point checkpoints of a
 /// [LogDirectory] on a simulated disk.

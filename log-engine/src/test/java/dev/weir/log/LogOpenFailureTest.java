@@ -7,6 +7,7 @@ import dev.weir.log.error.LogException;
 import dev.weir.log.sim.CrashPolicy;
 import dev.weir.log.sim.DiskFault;
 import dev.weir.log.sim.SimulatedDisk;
+
 import org.junit.jupiter.api.Test;
 
 /// Injects an I/O error at each disk operation of opening a log. A failed open is retried, so it

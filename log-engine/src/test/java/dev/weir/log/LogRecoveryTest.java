@@ -2,6 +2,7 @@
 package dev.weir.log;
 
 import static dev.weir.log.LogFixture.batch;
+
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -13,12 +14,14 @@ import dev.weir.log.segment.SegmentFileNames;
 import dev.weir.log.segment.SegmentInfo;
 import dev.weir.log.sim.CrashPolicy;
 import dev.weir.log.sim.SimulatedDisk;
+
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.UUID;
-import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Test;
 
 /// Tests log recovery on files that were changed by a crash, by disk corruption or by an operator.
 class LogRecoveryTest {

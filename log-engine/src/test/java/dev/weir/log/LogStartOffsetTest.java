@@ -4,6 +4,7 @@ package dev.weir.log;
 import static dev.weir.log.LogFixture.batch;
 import static dev.weir.log.LogFixture.batches;
 import static dev.weir.log.LogFixture.flush;
+
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -14,8 +15,10 @@ import dev.weir.log.producer.ProducerStates;
 import dev.weir.log.segment.SegmentFileNames;
 import dev.weir.log.sim.CrashPolicy;
 import dev.weir.log.sim.SimulatedDisk;
-import java.nio.file.Path;
+
 import org.junit.jupiter.api.Test;
+
+import java.nio.file.Path;
 
 /// Tests advancing the log start offset and deleting the segments below it.
 class LogStartOffsetTest {

@@ -13,6 +13,9 @@ import dev.weir.log.sim.CrashPolicy;
 import dev.weir.log.sim.DiskFault;
 import dev.weir.log.sim.DiskOperation.Kind;
 import dev.weir.log.sim.SimulatedDisk;
+
+import org.junit.jupiter.api.Test;
+
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -21,7 +24,6 @@ import java.util.List;
 import java.util.UUID;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.Test;
 
 /// Tests that the number of flushes does not grow with the number of logs that change their leader
 /// epoch, restart, stop using the write-ahead journal or are deleted.

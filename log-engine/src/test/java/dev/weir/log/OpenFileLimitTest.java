@@ -8,11 +8,13 @@ import dev.weir.log.error.LogException;
 import dev.weir.log.sim.DiskFault;
 import dev.weir.log.sim.DiskOperation;
 import dev.weir.log.sim.SimulatedDisk;
+
+import org.junit.jupiter.api.Test;
+
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
-import org.junit.jupiter.api.Test;
 
 /// Tests a data directory with many more logs than the limit on open files.
 class OpenFileLimitTest {

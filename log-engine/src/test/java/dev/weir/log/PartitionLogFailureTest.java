@@ -3,6 +3,7 @@ package dev.weir.log;
 
 import static dev.weir.log.LogFixture.batch;
 import static dev.weir.log.LogFixture.flush;
+
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -15,13 +16,15 @@ import dev.weir.log.sim.CrashPolicy;
 import dev.weir.log.sim.DiskFault;
 import dev.weir.log.sim.DiskOperation.Kind;
 import dev.weir.log.sim.SimulatedDisk;
+
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
-import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Test;
 
 /// Tests how a [PartitionLog] handles a full disk, I/O errors, exhausted file descriptors and
 /// corrupt batches.

@@ -4,6 +4,7 @@ package dev.weir.log;
 import static dev.weir.log.LogFixture.SMALL;
 import static dev.weir.log.LogFixture.batch;
 import static dev.weir.log.LogFixture.flush;
+
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -18,16 +19,18 @@ import dev.weir.log.segment.SegmentInfo;
 import dev.weir.log.segment.TimestampedOffset;
 import dev.weir.log.sim.SimulatedDisk;
 import dev.weir.record.RecordBatch;
-import java.nio.ByteBuffer;
-import java.nio.file.Path;
-import java.util.ArrayDeque;
-import java.util.List;
+
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.Parameter;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.ValueSource;
+
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.ArrayDeque;
+import java.util.List;
 
 /// Tests appending, rolling, flushing, truncating and reading a [PartitionLog], on both a simulated
 /// and a real disk.

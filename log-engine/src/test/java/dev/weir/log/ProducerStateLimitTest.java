@@ -3,6 +3,7 @@ package dev.weir.log;
 
 import static dev.weir.log.producer.ProducerStateBudget.OPEN_TRANSACTION_BYTES;
 import static dev.weir.log.producer.ProducerStates.RETRY_WINDOW_MS;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.common.FairShare;
@@ -21,6 +22,12 @@ import dev.weir.record.EndMarker;
 import dev.weir.record.RecordBatch;
 import dev.weir.record.RecordBatchBuilder;
 import dev.weir.record.RecordBatchFormat;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -29,10 +36,6 @@ import java.util.UUID;
 import java.util.concurrent.Callable;
 import java.util.concurrent.Executors;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /// Tests the node's limit for producer state on real logs: as leader, as follower and in recovery.
 class ProducerStateLimitTest {

@@ -16,13 +16,15 @@ import dev.weir.record.Compression;
 import dev.weir.record.EndMarker;
 import dev.weir.record.RecordBatchBuilder;
 import dev.weir.record.RecordBatchFormat;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /// Tests the last stable offset and the aborted index through appends, restarts, truncation,
 /// retention and corruption.

@@ -3,6 +3,7 @@ package dev.weir.log;
 
 import static dev.weir.log.LogFixture.batch;
 import static dev.weir.log.LogFixture.flush;
+
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -11,11 +12,13 @@ import dev.weir.log.error.LogException;
 import dev.weir.log.producer.ProducerStates;
 import dev.weir.log.sim.CrashPolicy;
 import dev.weir.log.sim.SimulatedDisk;
+
+import org.junit.jupiter.api.Test;
+
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.function.Consumer;
-import org.junit.jupiter.api.Test;
 
 /// Runs out of disk space at many different points of a truncation or reset. The log must reject
 /// writes until a retry completes the operation, and must be recoverable after a crash in between.

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata;
 
-import java.util.ArrayList;
-import java.util.List;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 
@@ -12,6 +10,8 @@ import com.tngtech.archunit.core.importer.ImportOption;
 
 import org.junit.jupiter.api.Test;
 
+import java.util.ArrayList;
+import java.util.List;
 import java.util.UUID;
 
 /// Enforces the dependency rules of the metadata module and its packages with ArchUnit.
@@ -100,7 +100,8 @@ class MetadataArchitectureTest {
 
     @Test
     void identityDependsOnlyOnFileApis() {
-        assertDependsOnlyOn(IDENTITY, ROOT, "dev.weir.diskspace", "dev.weir.file", "java.io", "java.nio..");
+        assertDependsOnlyOn(
+                IDENTITY, ROOT, "dev.weir.diskspace", "dev.weir.file", "java.io", "java.nio..");
     }
 
     @Test
@@ -112,7 +113,8 @@ class MetadataArchitectureTest {
                 IDENTITY,
                 RECORDS,
                 IMAGE,
-                "dev.weir.diskspace", "dev.weir.file",
+                "dev.weir.diskspace",
+                "dev.weir.file",
                 "dev.weir.time",
                 "java.io",
                 "java.nio..");
@@ -205,7 +207,14 @@ class MetadataArchitectureTest {
     }
 
     private static void assertDependsOnlyOn(String packageName, String... others) {
-        var allowed = new ArrayList<>(List.of(packageName, "java.lang..", "java.util..", "org.jspecify.annotations", "dev.weir.common.."));
+        var allowed =
+                new ArrayList<>(
+                        List.of(
+                                packageName,
+                                "java.lang..",
+                                "java.util..",
+                                "org.jspecify.annotations",
+                                "dev.weir.common.."));
         allowed.addAll(List.of(others));
         classes()
                 .that()

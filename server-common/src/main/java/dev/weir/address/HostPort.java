@@ -2,6 +2,7 @@
 package dev.weir.address;
 
 import dev.weir.common.Endpoint;
+
 import java.net.InetSocketAddress;
 import java.util.Locale;
 

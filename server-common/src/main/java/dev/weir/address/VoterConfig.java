@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.address;
 
+import org.jspecify.annotations.Nullable;
+
 import java.util.UUID;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import org.jspecify.annotations.Nullable;
 
 /// One entry of `quorum.voters`: a voter of the metadata quorum, written as
 /// `ID@HOST:PORT:DIRECTORY_ID`.

@@ -20,7 +20,11 @@ class ArchitectureTest {
                         "dev.weir.common..",
                         "java.lang..",
                         "java.util",
-                        "java.nio", "java.util.function", "java.util.regex", "java.util.stream", "java.util.zip",
+                        "java.nio",
+                        "java.util.function",
+                        "java.util.regex",
+                        "java.util.stream",
+                        "java.util.zip",
                         "org.jspecify.annotations")
                 .because("every server module and every pure core may use these types")
                 .check(
@@ -43,6 +47,9 @@ class ArchitectureTest {
                         "org.jspecify.annotations",
                         "org.slf4j..")
                 .because("the mailbox alone determines which thread owns a partition")
-                .check(new ClassFileImporter().withImportOption(new ImportOption.DoNotIncludeTests()).importPackages("dev.weir.mailbox"));
+                .check(
+                        new ClassFileImporter()
+                                .withImportOption(new ImportOption.DoNotIncludeTests())
+                                .importPackages("dev.weir.mailbox"));
     }
 }

@@ -3,6 +3,7 @@ package dev.weir.sim;
 
 import dev.weir.broker.service.group.core.GroupEvent;
 import dev.weir.broker.service.group.core.GroupStateRecord;
+
 import java.util.List;
 
 /// Wraps the group coordinator's state machine in a [GroupSimulation]. It checks that its state

@@ -10,6 +10,9 @@ import dev.weir.broker.service.group.core.GroupEvent;
 import dev.weir.broker.service.group.core.GroupSnapshot;
 import dev.weir.broker.service.group.core.GroupStateRecord;
 import dev.weir.common.TopicIdPartition;
+
+import org.jspecify.annotations.Nullable;
+
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -18,7 +21,6 @@ import java.util.TreeSet;
 import java.util.UUID;
 import java.util.function.Consumer;
 import java.util.function.LongFunction;
-import org.jspecify.annotations.Nullable;
 
 /// Simulates a consumer group that uses Kafka's classic rebalance protocol, for one seed. The real
 /// coordinator repeatedly fails over and reloads its log, while simulated members compute the

@@ -4,12 +4,14 @@ package dev.weir.sim;
 import dev.weir.broker.service.group.core.CommittedOffset;
 import dev.weir.broker.service.group.core.GroupStateRecord;
 import dev.weir.broker.service.group.core.PendingOffset;
+
+import org.jspecify.annotations.Nullable;
+
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /// The committed and pending offsets of a [TransactionSimulation]'s groups, according to the
 /// committed records of `__consumer_offsets`.

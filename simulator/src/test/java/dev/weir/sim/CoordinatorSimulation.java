@@ -2,6 +2,7 @@
 package dev.weir.sim;
 
 import dev.weir.broker.service.group.core.GroupStateRecord;
+
 import java.util.ArrayList;
 import java.util.List;
 

@@ -5,6 +5,7 @@ import dev.weir.broker.service.coordinator.core.CoordinatorShard;
 import dev.weir.broker.service.coordinator.core.CoordinatorTimestamp;
 import dev.weir.broker.service.coordinator.core.DiskReserveShare;
 import dev.weir.metadata.image.ClusterImage;
+
 import java.util.List;
 
 /// Wraps a coordinator's state machine (a shard), and fails the simulation if it throws an

@@ -16,10 +16,12 @@ import dev.weir.metadata.record.MetadataRecord;
 import dev.weir.metadata.record.PartitionCreated;
 import dev.weir.metadata.record.TopicCreated;
 import dev.weir.time.Clock;
+
+import org.jspecify.annotations.Nullable;
+
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
-import org.jspecify.annotations.Nullable;
 
 /// Simulates producers that send all their batches to one node, which forwards them while partition
 /// leaders change. The real [ProduceService] and [LeaderRouter] run over models of the partitions

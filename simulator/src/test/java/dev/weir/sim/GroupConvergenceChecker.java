@@ -4,6 +4,7 @@ package dev.weir.sim;
 import dev.weir.broker.service.group.core.AssignmentStrategy;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.image.TopicImage;
+
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;

@@ -6,6 +6,7 @@ import dev.weir.broker.service.group.core.CommittedOffset;
 import dev.weir.broker.service.group.core.GroupEffect;
 import dev.weir.broker.service.group.core.GroupEvent;
 import dev.weir.common.TopicIdPartition;
+
 import java.util.List;
 import java.util.TreeMap;
 import java.util.TreeSet;

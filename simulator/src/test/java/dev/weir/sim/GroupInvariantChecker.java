@@ -6,6 +6,7 @@ import dev.weir.broker.service.group.core.GroupSnapshot;
 import dev.weir.broker.service.group.core.GroupStateRecord;
 import dev.weir.broker.service.group.core.MemberState;
 import dev.weir.common.TopicIdPartition;
+
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;

@@ -4,10 +4,12 @@ package dev.weir.sim;
 import dev.weir.broker.service.group.core.AssignmentStrategy;
 import dev.weir.broker.service.group.core.GroupStateRecord;
 import dev.weir.broker.service.group.core.GroupSubscription;
+
+import org.jspecify.annotations.Nullable;
+
 import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeSet;
-import org.jspecify.annotations.Nullable;
 
 /// Simulates consumer groups for one seed. The real coordinator runs on several nodes over a model
 /// of the offsets log. Members use the real client core, a plain gRPC stub, or KIP-848 heartbeats.

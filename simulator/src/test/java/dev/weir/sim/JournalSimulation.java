@@ -14,6 +14,9 @@ import dev.weir.log.sim.DiskFault;
 import dev.weir.log.sim.DiskOperation;
 import dev.weir.log.sim.SimulatedCrash;
 import dev.weir.log.sim.SimulatedDisk;
+
+import org.jspecify.annotations.Nullable;
+
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -21,7 +24,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.stream.IntStream;
-import org.jspecify.annotations.Nullable;
 
 /// Runs several logs of one data directory with a small journal, through crashes at any disk
 /// operation, failed flushes and damage to the journal.

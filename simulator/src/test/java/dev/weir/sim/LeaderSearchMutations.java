@@ -107,7 +107,8 @@ final class LeaderSearchMutations {
 
     private static Mutation inRouting(
             String name, String invariants, String type, String original, String replacement) {
-        var file = "broker-services/src/main/java/dev/weir/broker/cluster/routing/" + type + ".java";
+        var file =
+                "broker-services/src/main/java/dev/weir/broker/cluster/routing/" + type + ".java";
         return new Mutation(name, invariants, file, original, replacement);
     }
 

@@ -6,13 +6,15 @@ import dev.weir.broker.cluster.routing.core.LeaderRetryPolicy;
 import dev.weir.broker.cluster.routing.core.Leadership;
 import dev.weir.time.Clock;
 import dev.weir.time.Scheduler;
+
+import org.jspecify.annotations.Nullable;
+
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
-import org.jspecify.annotations.Nullable;
 
 /// Simulates a node that routes requests and streams to the leader of one partition while that
 /// leader changes. Every node runs a real [LeaderRouter] over a model of its view of the

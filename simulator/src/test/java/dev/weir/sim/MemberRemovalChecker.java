@@ -6,6 +6,7 @@ import dev.weir.broker.service.group.core.GroupEvent;
 import dev.weir.broker.service.group.core.GroupSnapshot;
 import dev.weir.broker.service.group.core.GroupStateRecord;
 import dev.weir.broker.service.group.core.MemberState;
+
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

@@ -12,6 +12,7 @@ import dev.weir.broker.operations.diagnostics.status.core.NodeReport;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.config.ConfigResolver;
 import dev.weir.metadata.record.PartitionState;
+
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collection;

@@ -9,6 +9,7 @@ import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.record.PartitionState;
 import dev.weir.replica.core.ReplicationLane;
 import dev.weir.replica.shell.LocalPartition;
+
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;

@@ -11,9 +11,11 @@ import dev.weir.log.sim.SimulatedDisk;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.replica.storage.DataDirectory;
 import dev.weir.replica.storage.StorageException;
+
+import org.jspecify.annotations.Nullable;
+
 import java.nio.file.Path;
 import java.util.Optional;
-import org.jspecify.annotations.Nullable;
 
 /// A machine of a [MistakeSimulation]: its address, its disk and the process that runs on it.
 final class MistakeMachine {

@@ -37,6 +37,9 @@ import dev.weir.replica.storage.DirectoryDependencies;
 import dev.weir.replica.storage.DirectoryScrubber;
 import dev.weir.replica.storage.NodeStorageStartupState;
 import dev.weir.time.Clock;
+
+import org.jspecify.annotations.Nullable;
+
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -45,7 +48,6 @@ import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
-import org.jspecify.annotations.Nullable;
 
 /// One broker process of a [MistakeSimulation]. Connects a real data directory, broker lifecycle
 /// and [RetentionWarningMonitor] as `BrokerNode` does.

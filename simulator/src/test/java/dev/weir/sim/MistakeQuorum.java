@@ -17,6 +17,9 @@ import dev.weir.metadata.image.ApplyResult;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.RecoveryEpoch;
 import dev.weir.metadata.record.MetadataBatch;
+
+import org.jspecify.annotations.Nullable;
+
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
@@ -27,7 +30,6 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
-import org.jspecify.annotations.Nullable;
 
 /// Runs the real controller on a model of the metadata quorum, in which each voter stores the last
 /// image that it has received.

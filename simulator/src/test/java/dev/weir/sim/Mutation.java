@@ -22,7 +22,8 @@ record Mutation(
 
     private static final String CORE = "replica-engine/src/main/java/dev/weir/replica/core/";
 
-    private static final String GROUP = "broker-services/src/main/java/dev/weir/broker/service/group/core/";
+    private static final String GROUP =
+            "broker-services/src/main/java/dev/weir/broker/service/group/core/";
 
     private static final String COORDINATOR =
             "broker-services/src/main/java/dev/weir/broker/service/coordinator/";

@@ -12,6 +12,7 @@ import dev.weir.broker.service.group.core.GroupEvent;
 import dev.weir.broker.service.group.core.GroupSnapshot;
 import dev.weir.broker.service.group.core.GroupStateRecord;
 import dev.weir.metadata.image.ClusterImage;
+
 import java.util.List;
 import java.util.function.Supplier;
 

@@ -10,9 +10,11 @@ import dev.weir.record.RecordBatch;
 import dev.weir.record.RecordBatches;
 import dev.weir.record.RecordReader;
 import dev.weir.replica.shell.LocalPartition;
+
+import org.jspecify.annotations.Nullable;
+
 import java.nio.ByteBuffer;
 import java.util.Arrays;
-import org.jspecify.annotations.Nullable;
 
 /// The invariant checker's copy of one replica's log, indexed by offset, together with the
 /// replica's last reported state. It survives restarts of the node.

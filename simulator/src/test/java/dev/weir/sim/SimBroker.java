@@ -16,6 +16,9 @@ import dev.weir.replica.ReplicaControllerChannel;
 import dev.weir.replica.core.AlterIsrOutcome;
 import dev.weir.replica.core.ReplicaEffect;
 import dev.weir.replica.shell.LocalPartition;
+
+import org.jspecify.annotations.Nullable;
+
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -25,7 +28,6 @@ import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
-import org.jspecify.annotations.Nullable;
 
 /// One broker process on a [SimNode]. Connects the real broker lifecycle, metadata handling and
 /// partitions to the simulated environment.

@@ -11,6 +11,7 @@ import dev.weir.broker.service.group.core.CommittedOffset;
 import dev.weir.broker.service.group.core.GroupEffect;
 import dev.weir.broker.service.group.core.GroupEvent;
 import dev.weir.common.TopicIdPartition;
+
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

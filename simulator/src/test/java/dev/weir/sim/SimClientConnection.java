@@ -12,6 +12,9 @@ import dev.weir.common.TopicIdPartition;
 import dev.weir.replica.ProduceParams;
 import dev.weir.replica.core.Acks;
 import dev.weir.replica.core.ProduceOutcome;
+
+import org.jspecify.annotations.Nullable;
+
 import java.nio.ByteBuffer;
 import java.util.Optional;
 import java.util.OptionalInt;
@@ -19,7 +22,6 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongFunction;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 
 /// A client's connection to the presumed leader of a partition in a [TransactionSimulation]. After
 /// a failure or timeout, the client abandons it and connects again. A request on an abandoned

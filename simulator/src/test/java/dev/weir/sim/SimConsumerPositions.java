@@ -3,6 +3,7 @@ package dev.weir.sim;
 
 import dev.weir.broker.service.group.core.CommittedOffset;
 import dev.weir.common.TopicIdPartition;
+
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;

@@ -15,6 +15,7 @@ import dev.weir.metadata.image.ApplyResult;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.log.ProposalOutcome;
 import dev.weir.metadata.record.MetadataBatch;
+
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;

@@ -15,9 +15,11 @@ import dev.weir.broker.service.group.wire.GroupStateRecordCodec;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.replica.Partition;
+
+import org.jspecify.annotations.Nullable;
+
 import java.util.Objects;
 import java.util.Optional;
-import org.jspecify.annotations.Nullable;
 
 /// A node in a [CoordinatorSimulation]. It is the environment of a real [CoordinatorRuntime], and
 /// receives metadata with a delay.

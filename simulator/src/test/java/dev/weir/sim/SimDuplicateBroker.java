@@ -9,6 +9,7 @@ import dev.weir.common.Endpoint;
 import dev.weir.common.FeatureLevels;
 import dev.weir.metadata.controller.core.CommandOutcome;
 import dev.weir.metadata.controller.core.ControllerCommand.RegisterBroker;
+
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;

@@ -21,6 +21,7 @@ import dev.weir.replica.core.ReplicaDiagnostics;
 import dev.weir.replica.storage.PartitionRegistry;
 import dev.weir.replica.storage.ReplicaAssignmentChange;
 import dev.weir.time.Scheduler;
+
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collection;

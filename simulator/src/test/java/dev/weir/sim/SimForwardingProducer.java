@@ -12,6 +12,7 @@ import dev.weir.record.Compression;
 import dev.weir.record.RecordBatchBuilder;
 import dev.weir.replica.core.Acks;
 import dev.weir.replica.core.ProduceReceipt;
+
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.EnumSet;

@@ -4,9 +4,11 @@ package dev.weir.sim;
 import dev.weir.broker.service.group.core.GroupEvent;
 import dev.weir.broker.service.group.core.GroupSubscription;
 import dev.weir.broker.service.group.core.MemberClientInfo;
+
+import org.jspecify.annotations.Nullable;
+
 import java.util.Optional;
 import java.util.function.Predicate;
-import org.jspecify.annotations.Nullable;
 
 /// The base class of simulated consumer group members. Models an application's poll loop and its
 /// process, which can exit, crash, pause and restart.

@@ -13,6 +13,9 @@ import dev.weir.client.internal.core.MemberAssignment;
 import dev.weir.client.internal.core.MembershipEndReason;
 import dev.weir.client.internal.core.OffsetAndEpoch;
 import dev.weir.common.TopicIdPartition;
+
+import org.jspecify.annotations.Nullable;
+
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
@@ -25,7 +28,6 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import org.jspecify.annotations.Nullable;
 
 /// A simulated consumer that runs the real [GroupMemberCore]. It stands in for `MembershipManager`
 /// and for an application that uses `Consumer`. The membership protocol continues while the

@@ -10,6 +10,7 @@ import dev.weir.metadata.record.PartitionCreated;
 import dev.weir.metadata.record.PartitionState;
 import dev.weir.metadata.record.TopicCreated;
 import dev.weir.metadata.record.TopicDeleted;
+
 import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalInt;

@@ -5,8 +5,10 @@ import dev.weir.broker.service.coordinator.CoordinatorListener;
 import dev.weir.broker.service.group.core.GroupEffect;
 import dev.weir.broker.service.group.core.GroupError;
 import dev.weir.broker.service.group.core.GroupEvent;
-import java.util.function.LongFunction;
+
 import org.jspecify.annotations.Nullable;
+
+import java.util.function.LongFunction;
 
 /// A simulated stream between a group member and its presumed coordinator. It delivers messages in
 /// order after a random delay, and loses those in flight when it breaks.

@@ -6,13 +6,15 @@ import dev.weir.broker.service.group.core.GroupEffect;
 import dev.weir.broker.service.group.core.GroupError;
 import dev.weir.broker.service.group.core.GroupEvent;
 import dev.weir.common.TopicIdPartition;
+
+import org.jspecify.annotations.Nullable;
+
 import java.util.ArrayDeque;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Queue;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import org.jspecify.annotations.Nullable;
 
 /// A simulated group member that uses the protocol of `group.proto` directly, as a plain gRPC
 /// client would. On each assignment it stops reading the revoked partitions, commits and

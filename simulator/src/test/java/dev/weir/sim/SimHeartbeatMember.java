@@ -9,6 +9,9 @@ import dev.weir.broker.service.group.core.GroupEvent;
 import dev.weir.broker.service.group.core.MemberClientInfo;
 import dev.weir.broker.service.group.core.SubscriptionUpdate;
 import dev.weir.common.TopicIdPartition;
+
+import org.jspecify.annotations.Nullable;
+
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.SortedMap;
@@ -16,7 +19,6 @@ import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.LongFunction;
-import org.jspecify.annotations.Nullable;
 
 /// A simulated consumer that uses the KIP-848 heartbeat protocol and reports only changes, as the
 /// Java client and librdkafka do.

@@ -18,13 +18,15 @@ import dev.weir.record.Compression;
 import dev.weir.record.RecordBatchBuilder;
 import dev.weir.record.RecordBatches;
 import dev.weir.record.RecordReader;
+
+import org.jspecify.annotations.Nullable;
+
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.UUID;
-import org.jspecify.annotations.Nullable;
 
 /// One log of a [JournalSimulation], with the records that must survive a crash and those that may.
 /// It outlives the simulated processes, each of which opens the log again.

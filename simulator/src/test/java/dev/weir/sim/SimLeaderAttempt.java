@@ -9,8 +9,10 @@ import dev.weir.broker.foundation.error.ErrorReason;
 import dev.weir.broker.foundation.net.PeerUnavailableException;
 import dev.weir.broker.foundation.security.RequestContext;
 import dev.weir.sim.SimRoutedRequest.Kind;
-import java.util.concurrent.CompletableFuture;
+
 import org.jspecify.annotations.Nullable;
+
+import java.util.concurrent.CompletableFuture;
 
 /// Models one attempt in [LeaderSearchSimulation] from the routing node to a presumed leader and
 /// back. It continues after the router has abandoned it, like a request that is already on the

@@ -9,11 +9,13 @@ import dev.weir.broker.foundation.error.ApiException;
 import dev.weir.broker.foundation.net.PeerUnavailableException;
 import dev.weir.broker.foundation.security.RequestContext;
 import dev.weir.sim.SimRoutedRequest.Kind;
+
+import org.jspecify.annotations.Nullable;
+
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import org.jspecify.annotations.Nullable;
 
 /// A client in [LeaderSearchSimulation] that issues a series of requests, or of streams, and checks
 /// what the routing node's router does with each one.

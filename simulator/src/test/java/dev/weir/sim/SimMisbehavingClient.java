@@ -10,6 +10,7 @@ import dev.weir.common.TopicIdPartition;
 import dev.weir.replica.core.Acks;
 import dev.weir.replica.core.ProduceOutcome;
 import dev.weir.replica.core.ProducerIdentity;
+
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;

@@ -9,8 +9,10 @@ import dev.weir.log.sim.DiskFault;
 import dev.weir.log.sim.DiskOperation;
 import dev.weir.log.sim.SimulatedDisk;
 import dev.weir.metadata.record.BrokerMembership;
-import java.util.UUID;
+
 import org.jspecify.annotations.Nullable;
+
+import java.util.UUID;
 
 /// A simulated machine with its disk and its broker process, which can crash, pause, lose power and
 /// restart.

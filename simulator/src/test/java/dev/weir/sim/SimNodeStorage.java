@@ -31,6 +31,9 @@ import dev.weir.replica.shell.PartitionExecutors;
 import dev.weir.replica.storage.PartitionRegistry;
 import dev.weir.replica.storage.ReplicaAssignmentChange;
 import dev.weir.time.Clock;
+
+import org.jspecify.annotations.Nullable;
+
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -44,7 +47,6 @@ import java.util.TreeSet;
 import java.util.UUID;
 import java.util.concurrent.Executor;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /// The data directory of one simulated broker process. Runs the real log engine and partitions on
 /// the simulated disk, with executors that schedule simulation events.

@@ -13,6 +13,7 @@ import dev.weir.replica.core.Durability;
 import dev.weir.replica.core.NotLeaderHint;
 import dev.weir.replica.core.ProduceOutcome;
 import dev.weir.replica.core.ProduceReceipt;
+
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.HashMap;

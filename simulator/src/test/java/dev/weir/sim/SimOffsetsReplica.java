@@ -20,6 +20,7 @@ import dev.weir.replica.ProduceParams;
 import dev.weir.replica.core.OffsetInspection;
 import dev.weir.replica.core.OffsetQuery;
 import dev.weir.replica.core.ReplicaDiagnostics;
+
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;

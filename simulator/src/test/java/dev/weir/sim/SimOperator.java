@@ -6,6 +6,7 @@ import dev.weir.common.config.ConfigKeys;
 import dev.weir.common.config.ConfigScope;
 import dev.weir.metadata.controller.core.CommandOutcome;
 import dev.weir.metadata.controller.core.ControllerCommand;
+
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.sim;
 
-import dev.weir.common.FeatureLevels;
 import dev.weir.common.Endpoint;
+import dev.weir.common.FeatureLevels;
 import dev.weir.common.IsrMember;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.image.ClusterImage;
@@ -19,6 +19,7 @@ import dev.weir.metadata.record.ReplicasChanged;
 import dev.weir.metadata.record.TopicCreated;
 import dev.weir.replica.core.AlterIsrOutcome;
 import dev.weir.replica.core.ReplicaEffect;
+
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;

@@ -5,6 +5,7 @@ import dev.weir.client.internal.core.ProduceAck;
 import dev.weir.replica.ProduceParams;
 import dev.weir.replica.core.Acks;
 import dev.weir.replica.core.ProduceOutcome;
+
 import java.nio.ByteBuffer;
 import java.util.OptionalInt;
 
@@ -125,7 +126,9 @@ final class SimProduceStream {
     }
 
     private void respond(
-            long requestId, dev.weir.client.internal.core.ProduceAttemptResult outcome, int requestBytes) {
+            long requestId,
+            dev.weir.client.internal.core.ProduceAttemptResult outcome,
+            int requestBytes) {
         if (node.isDying()) {
             return;
         }
@@ -157,7 +160,8 @@ final class SimProduceStream {
     }
 
     /// Maps a partition's outcome to the result that the client would decode from the response.
-    private dev.weir.client.internal.core.ProduceAttemptResult map(int partition, ProduceOutcome outcome) {
+    private dev.weir.client.internal.core.ProduceAttemptResult map(
+            int partition, ProduceOutcome outcome) {
         return switch (outcome) {
             case ProduceOutcome.Accepted(var receipt) -> {
                 if (receipt.duplicate()) {

@@ -11,12 +11,14 @@ import dev.weir.client.internal.core.ProducerEffect;
 import dev.weir.client.internal.core.ProducerIdAndEpoch;
 import dev.weir.log.producer.ProducerOwner;
 import dev.weir.record.Compression;
+
+import org.jspecify.annotations.Nullable;
+
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import org.jspecify.annotations.Nullable;
 
 /// A simulated producer that sends numbered records through the real [ProducerCore] and
 /// accumulators, over the simulated network.

@@ -9,6 +9,7 @@ import dev.weir.replica.ListOffsetsOutcome;
 import dev.weir.replica.core.IsolationLevel;
 import dev.weir.replica.core.OffsetQuery;
 import dev.weir.replica.shell.LocalPartition;
+
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.OptionalInt;

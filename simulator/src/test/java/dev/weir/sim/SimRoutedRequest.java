@@ -13,10 +13,12 @@ import dev.weir.broker.foundation.security.Principal;
 import dev.weir.broker.foundation.security.RequestContext;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.mailbox.SerialExecutor;
+
+import org.jspecify.annotations.Nullable;
+
 import java.util.OptionalInt;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
-import org.jspecify.annotations.Nullable;
 
 /// One request or stream of [LeaderSearchSimulation] on one node's [LeaderRouter]. A stream is
 /// modeled as a request that never succeeds.

@@ -5,6 +5,7 @@ import dev.weir.common.TopicIdPartition;
 import dev.weir.log.error.LogException;
 import dev.weir.log.segment.SegmentFileNames;
 import dev.weir.replica.shell.LocalPartition;
+
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.Map;

@@ -7,12 +7,14 @@ import dev.weir.record.Compression;
 import dev.weir.record.Record;
 import dev.weir.record.RecordBatchBuilder;
 import dev.weir.replica.core.ProducerIdentity;
+
+import org.jspecify.annotations.Nullable;
+
 import java.nio.ByteBuffer;
 import java.util.BitSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
-import org.jspecify.annotations.Nullable;
 
 /// One transaction of a simulated application, with everything that has been observed about it. Its
 /// number is in each of its records and offsets, so that they can be recognized in any log.

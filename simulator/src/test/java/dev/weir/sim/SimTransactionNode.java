@@ -32,6 +32,9 @@ import dev.weir.metadata.image.ClusterImage;
 import dev.weir.replica.Partition;
 import dev.weir.replica.core.TransactionMessage;
 import dev.weir.replica.shell.LocalPartition;
+
+import org.jspecify.annotations.Nullable;
+
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
@@ -42,7 +45,6 @@ import java.util.OptionalInt;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
-import org.jspecify.annotations.Nullable;
 
 /// A machine in a [TransactionSimulation], with its disk and its broker process. The process has
 /// real partitions and both coordinators, and receives metadata with a delay.

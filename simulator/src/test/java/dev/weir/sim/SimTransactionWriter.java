@@ -9,6 +9,7 @@ import dev.weir.common.TopicIdPartition;
 import dev.weir.replica.core.Acks;
 import dev.weir.replica.core.ProduceOutcome;
 import dev.weir.replica.core.TransactionRejection;
+
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

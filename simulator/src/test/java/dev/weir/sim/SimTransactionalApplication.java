@@ -5,9 +5,11 @@ import dev.weir.broker.service.transaction.core.DecisionCause;
 import dev.weir.broker.service.transaction.core.TransactionEvent;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.replica.core.ProducerIdentity;
+
+import org.jspecify.annotations.Nullable;
+
 import java.util.List;
 import java.util.Optional;
-import org.jspecify.annotations.Nullable;
 
 /// A simulated application with a transactional id, and its process, which can crash, pause and
 /// restart. Each run of the process is a new instance ([SimTransactionalProducer]), which may use

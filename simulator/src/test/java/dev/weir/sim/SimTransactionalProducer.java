@@ -7,6 +7,9 @@ import dev.weir.broker.service.transaction.core.TransactionEvent;
 import dev.weir.broker.service.transaction.core.TransactionResult;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.replica.core.ProducerIdentity;
+
+import org.jspecify.annotations.Nullable;
+
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -14,7 +17,6 @@ import java.util.Optional;
 import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.function.Function;
-import org.jspecify.annotations.Nullable;
 
 /// One instance of a [SimTransactionalApplication]. It initializes its transactional id and runs
 /// one transaction after another, reacting to errors as the clients of its protocol do.

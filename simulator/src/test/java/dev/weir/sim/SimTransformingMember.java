@@ -9,13 +9,15 @@ import dev.weir.broker.service.group.core.GroupEvent;
 import dev.weir.broker.service.group.core.GroupSubscription;
 import dev.weir.broker.service.group.core.MemberClientInfo;
 import dev.weir.common.TopicIdPartition;
+
+import org.jspecify.annotations.Nullable;
+
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import org.jspecify.annotations.Nullable;
 
 /// The group membership of a [SimTransactionalApplication] that consumes, transforms and produces.
 /// It holds a stream to the group coordinator, and applies assignments between transactions.

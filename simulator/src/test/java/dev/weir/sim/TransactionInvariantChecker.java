@@ -14,6 +14,9 @@ import dev.weir.record.RecordBatch;
 import dev.weir.record.RecordReader;
 import dev.weir.replica.core.ProducerIdentity;
 import dev.weir.replica.core.TransactionMessage;
+
+import org.jspecify.annotations.Nullable;
+
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -24,7 +27,6 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
-import org.jspecify.annotations.Nullable;
 
 /// Checks the invariants of a [TransactionSimulation]. The markers, committed offsets and client
 /// responses of each transaction must agree with each other, whatever the coordinator's state says.

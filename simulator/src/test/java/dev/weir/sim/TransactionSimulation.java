@@ -4,6 +4,7 @@ package dev.weir.sim;
 import dev.weir.broker.service.coordinator.CoordinatorTopic;
 import dev.weir.broker.service.group.GroupCoordinator;
 import dev.weir.common.TopicIdPartition;
+
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;

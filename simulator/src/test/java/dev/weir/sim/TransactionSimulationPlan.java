@@ -2,6 +2,7 @@
 package dev.weir.sim;
 
 import dev.weir.broker.service.transaction.core.TransactionSettings;
+
 import java.util.Map;
 import java.util.TreeMap;
 

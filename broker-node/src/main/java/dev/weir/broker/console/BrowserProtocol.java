@@ -3,6 +3,7 @@ package dev.weir.broker.console;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.sun.net.httpserver.HttpHandler;
+
 import dev.weir.broker.foundation.limits.connection.ConnectionSlot;
 import dev.weir.broker.foundation.metrics.ConnectionRefusals;
 import dev.weir.broker.foundation.metrics.RefusalCause;
@@ -11,8 +12,12 @@ import dev.weir.broker.foundation.net.ProtocolDetector;
 import dev.weir.broker.foundation.security.Principal;
 import dev.weir.common.FairShare;
 import dev.weir.common.ResourceOwner;
+
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandler;
+
+import org.jspecify.annotations.Nullable;
+
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Set;
@@ -20,8 +25,8 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+
 import javax.net.ssl.SSLSession;
-import org.jspecify.annotations.Nullable;
 
 /// Serves the console to HTTP/1 clients of the client listener, over that listener's TLS.
 ///

@@ -4,8 +4,10 @@ package dev.weir.broker.console;
 import dev.weir.broker.foundation.error.ApiError;
 import dev.weir.broker.foundation.error.ErrorReason;
 import dev.weir.broker.foundation.security.RequestContext;
-import java.util.function.BooleanSupplier;
+
 import org.jspecify.annotations.Nullable;
+
+import java.util.function.BooleanSupplier;
 
 /// The authenticated sender of a request to the console.
 ///

@@ -2,12 +2,16 @@
 package dev.weir.broker.console;
 
 import com.sun.net.httpserver.HttpExchange;
+
 import dev.weir.broker.foundation.error.ApiException;
 import dev.weir.broker.foundation.limits.NodeReadiness;
 import dev.weir.broker.foundation.net.ApiErrorMapper;
 import dev.weir.broker.service.catalog.MetadataView;
 import dev.weir.client.ClientException;
 import dev.weir.client.WeirClient;
+
+import org.jspecify.annotations.Nullable;
+
 import java.io.IOException;
 import java.net.HttpURLConnection;
 import java.net.URI;
@@ -20,7 +24,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import org.jspecify.annotations.Nullable;
 
 /// Streams server-sent events to one open console page: notifications of metadata changes and, if
 /// the page is tailing a topic, the new records.

@@ -3,6 +3,7 @@ package dev.weir.broker.console;
 
 import com.google.gson.JsonObject;
 import com.sun.net.httpserver.HttpExchange;
+
 import dev.weir.broker.foundation.error.ApiError;
 import dev.weir.broker.foundation.error.ApiException;
 import dev.weir.broker.foundation.error.ErrorReason;
@@ -15,6 +16,7 @@ import dev.weir.broker.foundation.security.authn.ConnectionAuthenticator;
 import dev.weir.broker.foundation.security.authn.LoginResult;
 import dev.weir.broker.foundation.security.authn.LoginResult.Login;
 import dev.weir.time.Clock;
+
 import java.io.IOException;
 import java.util.LinkedHashMap;
 import java.util.UUID;

@@ -2,11 +2,14 @@
 package dev.weir.broker.console;
 
 import com.sun.net.httpserver.HttpExchange;
+
 import dev.weir.broker.foundation.security.CertificateIdentity;
+
+import org.jspecify.annotations.Nullable;
+
 import java.net.InetSocketAddress;
 import java.security.cert.X509Certificate;
 import java.util.function.BooleanSupplier;
-import org.jspecify.annotations.Nullable;
 
 /// The address and certificate of a client of the web console. No other class reads them from an
 /// HTTP request. Headers such as `X-Forwarded-For` are never used, because any client can send

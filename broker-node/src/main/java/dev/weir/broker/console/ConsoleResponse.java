@@ -4,9 +4,12 @@ package dev.weir.broker.console;
 import com.google.gson.JsonObject;
 import com.google.protobuf.ByteString;
 import com.sun.net.httpserver.HttpExchange;
+
 import dev.weir.broker.foundation.error.ApiError;
 import dev.weir.broker.foundation.net.StatusCodes;
+
 import io.grpc.Status;
+
 import java.io.IOException;
 
 /// A fully buffered HTTP response of the console server.

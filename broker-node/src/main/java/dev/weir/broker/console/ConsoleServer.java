@@ -3,6 +3,7 @@ package dev.weir.broker.console;
 
 import com.sun.net.httpserver.Headers;
 import com.sun.net.httpserver.HttpExchange;
+
 import dev.weir.broker.foundation.error.ApiError;
 import dev.weir.broker.foundation.error.ApiException;
 import dev.weir.broker.foundation.error.ErrorReason;
@@ -12,19 +13,22 @@ import dev.weir.broker.foundation.security.RequestContext;
 import dev.weir.broker.service.catalog.MetadataReadService;
 import dev.weir.client.WeirClient;
 import dev.weir.common.config.Secret;
+
 import io.grpc.Channel;
 import io.grpc.ClientInterceptors;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;
+
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.URI;
 import java.util.List;
 import java.util.function.Function;
 import java.util.regex.Pattern;
-import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /// The HTTP server of the web console. It serves the static pages, the gRPC API as JSON, and
 /// server-sent events.

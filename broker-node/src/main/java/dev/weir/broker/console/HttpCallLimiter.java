@@ -3,9 +3,11 @@ package dev.weir.broker.console;
 
 import com.google.protobuf.ByteString;
 import com.sun.net.httpserver.HttpExchange;
+
 import dev.weir.broker.foundation.error.ApiError;
 import dev.weir.broker.foundation.error.ErrorReason;
 import dev.weir.broker.foundation.security.Principal;
+
 import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;

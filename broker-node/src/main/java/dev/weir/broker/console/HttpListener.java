@@ -3,12 +3,14 @@ package dev.weir.broker.console;
 
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpHandler;
+
 import dev.weir.broker.foundation.limits.connection.ConnectionAdmission;
 import dev.weir.broker.foundation.metrics.ConnectionRefusals;
 import dev.weir.broker.foundation.net.EventLoops;
 import dev.weir.broker.foundation.security.Principal;
 import dev.weir.broker.foundation.security.authn.AuthenticationService;
 import dev.weir.broker.foundation.security.tls.TlsAcceptor;
+
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
@@ -20,6 +22,9 @@ import io.netty.channel.nio.NioIoHandler;
 import io.netty.channel.socket.SocketChannel;
 import io.netty.channel.socket.nio.NioServerSocketChannel;
 import io.netty.util.concurrent.DefaultThreadFactory;
+
+import org.jspecify.annotations.Nullable;
+
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;
@@ -28,8 +33,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
+
 import javax.net.ssl.SSLSession;
-import org.jspecify.annotations.Nullable;
 
 /// Serves the port of the console or of the metrics, with the same TLS handlers and limits on
 /// connections as the client listener. It runs each request on a virtual thread. The JDK's server

@@ -5,6 +5,7 @@ import com.google.gson.JsonArray;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParseException;
 import com.google.gson.JsonParser;
+
 import dev.weir.broker.foundation.error.ApiError;
 import dev.weir.broker.foundation.error.ApiException;
 import dev.weir.broker.foundation.security.RequestContext;
@@ -13,8 +14,10 @@ import dev.weir.broker.service.resend.RecordResender;
 import dev.weir.broker.service.resend.ResendResult;
 import dev.weir.client.TopicPartition;
 import dev.weir.client.WeirClient;
-import java.util.function.Function;
+
 import org.jspecify.annotations.Nullable;
+
+import java.util.function.Function;
 
 /// Handles the console's `POST /resend` request, which copies matching records to another topic.
 /// Each request runs one step of a [RecordResender].

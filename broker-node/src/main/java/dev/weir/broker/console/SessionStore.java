@@ -3,6 +3,7 @@ package dev.weir.broker.console;
 
 import dev.weir.broker.foundation.security.Principal;
 import dev.weir.time.Clock;
+
 import java.security.SecureRandom;
 import java.util.Base64;
 import java.util.Collections;

@@ -2,6 +2,7 @@
 package dev.weir.broker.console;
 
 import dev.weir.broker.foundation.security.Principal;
+
 import java.util.HashMap;
 import java.util.Map;
 

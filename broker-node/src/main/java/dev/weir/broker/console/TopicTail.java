@@ -3,6 +3,7 @@ package dev.weir.broker.console;
 
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.util.JsonFormat;
+
 import dev.weir.api.v1.SearchResponse;
 import dev.weir.broker.foundation.error.ApiError;
 import dev.weir.broker.foundation.error.ApiException;
@@ -18,6 +19,7 @@ import dev.weir.client.WeirClient;
 import dev.weir.record.RecordFormatException;
 import dev.weir.record.RecordReader;
 import dev.weir.time.Clock;
+
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

@@ -10,10 +10,12 @@ import dev.weir.metadata.image.BrokersImage;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.ImageDelta;
 import dev.weir.metadata.watch.ImageListener;
+
+import org.jspecify.annotations.Nullable;
+
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /// Resolves the host names of all voters and brokers in advance, whenever the brokers change and
 /// every 10 s, so that cached addresses are available during a DNS outage. Two followers first

@@ -2,6 +2,7 @@
 package dev.weir.broker.grpc;
 
 import dev.weir.broker.foundation.metrics.RefusalCause;
+
 import java.net.InetAddress;
 import java.util.HashMap;
 import java.util.Map;

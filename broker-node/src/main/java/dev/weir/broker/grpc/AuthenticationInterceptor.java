@@ -12,6 +12,7 @@ import dev.weir.broker.foundation.security.authn.LoginResult;
 import dev.weir.broker.foundation.security.authn.LoginResult.Login;
 import dev.weir.broker.foundation.security.authn.LoginResult.Rejected;
 import dev.weir.broker.foundation.security.authn.Mechanism;
+
 import io.grpc.Attributes;
 import io.grpc.Context;
 import io.grpc.Contexts;
@@ -25,6 +26,7 @@ import io.grpc.ServerInterceptor;
 import io.grpc.ServerTransportFilter;
 import io.grpc.health.v1.HealthGrpc;
 import io.netty.channel.Channel;
+
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 

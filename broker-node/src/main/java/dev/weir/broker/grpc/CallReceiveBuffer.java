@@ -7,16 +7,19 @@ import dev.weir.broker.foundation.limits.ArrivalMonitor;
 import dev.weir.broker.foundation.limits.MemoryBudget;
 import dev.weir.broker.foundation.limits.OverloadErrors;
 import dev.weir.broker.foundation.limits.ReceiveBufferAccount;
+
 import io.grpc.netty.GrpcHttp2ConnectionHandler;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
 import io.netty.handler.codec.http2.Http2Error;
 import io.netty.handler.codec.http2.Http2Exception;
 import io.netty.handler.codec.http2.Http2Stream;
+
+import org.jspecify.annotations.Nullable;
+
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
-import org.jspecify.annotations.Nullable;
 
 /// Accounts for the request bytes that have arrived for one gRPC call but have not reached its
 /// handler yet. They count against the client's memory budget, and HTTP/2 flow control slows the

@@ -12,6 +12,7 @@ import dev.weir.broker.foundation.security.Principal;
 import dev.weir.broker.foundation.security.RequestContext;
 import dev.weir.broker.foundation.security.RequestContext.Source;
 import dev.weir.time.Clock;
+
 import io.grpc.Attributes;
 import io.grpc.Context;
 import io.grpc.Contexts;
@@ -22,18 +23,20 @@ import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 import io.grpc.health.v1.HealthGrpc;
-import java.net.SocketAddress;
-import java.util.Optional;
-import java.util.concurrent.TimeUnit;
+
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
+import java.net.SocketAddress;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+
 /// A gRPC interceptor that attaches the caller's [RequestContext] to every call. It rejects calls
 /// while the node is not ready or if the connection exceeds the connection limit.
 ///
-/// Authorization is checked later by [dev.weir.broker.foundation.security.AccessControl], once the resource is
-/// known.
+/// Authorization is checked later by [dev.weir.broker.foundation.security.AccessControl], once the
+/// resource is known.
 public final class CallerInterceptor implements ServerInterceptor {
 
     private static final Logger LOG = LoggerFactory.getLogger(CallerInterceptor.class);

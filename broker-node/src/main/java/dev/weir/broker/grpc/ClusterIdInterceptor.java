@@ -5,6 +5,7 @@ import dev.weir.broker.foundation.error.ApiError;
 import dev.weir.broker.foundation.error.ErrorReason;
 import dev.weir.broker.foundation.net.ApiErrorMapper;
 import dev.weir.client.net.ClusterIdHeader;
+
 import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
@@ -12,6 +13,7 @@ import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 import io.grpc.Status;
 import io.grpc.health.v1.HealthGrpc;
+
 import java.util.UUID;
 
 /// A gRPC interceptor that rejects calls whose cluster id header names another cluster, before

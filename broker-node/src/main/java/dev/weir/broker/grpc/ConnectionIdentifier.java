@@ -3,6 +3,7 @@ package dev.weir.broker.grpc;
 
 import dev.weir.broker.foundation.net.ClientConnectionRegistry;
 import dev.weir.broker.foundation.net.ProtocolDetector;
+
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;

@@ -7,6 +7,7 @@ import dev.weir.broker.foundation.limits.OpenStreamRegistry;
 import dev.weir.broker.foundation.security.authn.AuthenticationService;
 import dev.weir.broker.foundation.security.authn.LoginResult.Login;
 import dev.weir.broker.foundation.security.authn.Mechanism;
+
 import io.grpc.Context;
 import io.grpc.Contexts;
 import io.grpc.ForwardingServerCall;
@@ -15,8 +16,10 @@ import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.Status;
-import java.util.concurrent.atomic.AtomicBoolean;
+
 import org.jspecify.annotations.Nullable;
+
+import java.util.concurrent.atomic.AtomicBoolean;
 
 /// Wraps a streaming gRPC call, and ends it with `CREDENTIALS_EXPIRED` when the client's
 /// credentials are no longer valid.

@@ -12,6 +12,7 @@ import dev.weir.broker.foundation.net.EventLoops;
 import dev.weir.broker.foundation.net.ProtocolDetector;
 import dev.weir.broker.foundation.security.authn.AuthenticationService;
 import dev.weir.client.net.LargeHttp2Frames;
+
 import io.grpc.BindableService;
 import io.grpc.InsecureServerCredentials;
 import io.grpc.Server;
@@ -19,6 +20,9 @@ import io.grpc.ServerServiceDefinition;
 import io.grpc.netty.NettyServerBuilder;
 import io.grpc.protobuf.services.ProtoReflectionServiceV1;
 import io.netty.channel.ChannelOption;
+
+import org.slf4j.LoggerFactory;
+
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.List;
@@ -26,7 +30,6 @@ import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import java.util.logging.Level;
 import java.util.logging.Logger;
-import org.slf4j.LoggerFactory;
 
 /// A gRPC listener for either clients or other nodes. It configures grpc-netty with explicit limits
 /// and can add TLS and other protocols to its port. Calls run directly on the event loops.

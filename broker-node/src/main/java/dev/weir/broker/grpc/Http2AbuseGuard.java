@@ -4,6 +4,7 @@ package dev.weir.broker.grpc;
 import dev.weir.broker.foundation.metrics.ConnectionRefusals;
 import dev.weir.broker.foundation.metrics.RefusalCause;
 import dev.weir.broker.foundation.security.tls.TrickleDetector;
+
 import io.grpc.netty.GrpcHttp2ConnectionHandler;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
@@ -12,6 +13,7 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.handler.codec.http2.Http2ConnectionAdapter;
 import io.netty.handler.codec.http2.Http2Error;
+
 import java.nio.charset.StandardCharsets;
 import java.util.Locale;
 import java.util.Optional;

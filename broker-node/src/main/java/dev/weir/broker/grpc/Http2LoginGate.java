@@ -3,6 +3,7 @@ package dev.weir.broker.grpc;
 
 import dev.weir.broker.foundation.limits.connection.ConnectionSlot;
 import dev.weir.broker.foundation.security.authn.AuthenticationService;
+
 import io.grpc.netty.GrpcHttp2ConnectionHandler;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
@@ -10,10 +11,12 @@ import io.netty.channel.Channel;
 import io.netty.channel.ChannelDuplexHandler;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.codec.http2.Http2Error;
+
+import org.jspecify.annotations.Nullable;
+
 import java.util.ArrayDeque;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
-import org.jspecify.annotations.Nullable;
 
 /// Limits the bytes and streams that an HTTP/2 client may use before it has logged in. Once the
 /// listener has admitted the connection, this handler removes itself from the Netty pipeline.

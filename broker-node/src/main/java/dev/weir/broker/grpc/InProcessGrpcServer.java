@@ -6,12 +6,14 @@ import dev.weir.broker.foundation.security.RequestContext;
 import dev.weir.client.ConnectionConfig;
 import dev.weir.client.LeaderRouting;
 import dev.weir.client.WeirClient;
+
 import io.grpc.ManagedChannel;
 import io.grpc.Server;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.inprocess.InProcessChannelBuilder;
 import io.grpc.inprocess.InProcessServerBuilder;
 import io.grpc.util.MutableHandlerRegistry;
+
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.List;

@@ -5,10 +5,12 @@ import dev.weir.broker.foundation.limits.MemoryBudget;
 import dev.weir.broker.foundation.limits.connection.ConnectionSlot;
 import dev.weir.broker.foundation.limits.connection.ReceiveBufferLimiter;
 import dev.weir.broker.foundation.security.RequestContext;
+
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
+
 import org.jspecify.annotations.Nullable;
 
 /// Counts a partly received HTTP/2 frame against the client's memory budget, and closes the

@@ -12,16 +12,19 @@ import dev.weir.broker.foundation.metrics.RefusalCause;
 import dev.weir.broker.foundation.net.ClientConnectionRegistry;
 import dev.weir.broker.foundation.net.ProtocolDetector;
 import dev.weir.broker.foundation.security.tls.TlsAcceptor;
+
 import io.grpc.Attributes;
 import io.grpc.Grpc;
 import io.grpc.netty.GrpcHttp2ConnectionHandler;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
+
+import org.jspecify.annotations.Nullable;
+
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import org.jspecify.annotations.Nullable;
 
 /// Everything that a listener applies to its connections besides gRPC: TLS, the limits on
 /// connections, and the other protocols on its port. Thread-safe.

@@ -2,12 +2,14 @@
 package dev.weir.broker.grpc;
 
 import dev.weir.broker.foundation.limits.NodeProbes;
+
 import io.grpc.health.v1.HealthCheckRequest;
 import io.grpc.health.v1.HealthCheckResponse;
 import io.grpc.health.v1.HealthCheckResponse.ServingStatus;
 import io.grpc.health.v1.HealthGrpc;
 import io.grpc.protobuf.services.HealthStatusManager;
 import io.grpc.stub.StreamObserver;
+
 import org.jspecify.annotations.Nullable;
 
 /// The standard gRPC health service. The empty service name tells whether the listener accepts

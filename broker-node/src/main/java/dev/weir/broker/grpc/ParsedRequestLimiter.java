@@ -7,6 +7,7 @@ import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
 import com.google.protobuf.WireFormat;
+
 import dev.weir.api.v1.AppendRequest;
 import dev.weir.broker.foundation.error.ApiError;
 import dev.weir.broker.foundation.error.ErrorReason;
@@ -15,6 +16,7 @@ import dev.weir.broker.foundation.limits.OverloadErrors;
 import dev.weir.broker.foundation.limits.ParsedRequestLimits;
 import dev.weir.broker.foundation.net.ApiErrorMapper;
 import dev.weir.client.net.SingleCopyMarshaller;
+
 import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
 import io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
 import io.grpc.KnownLength;
@@ -27,11 +29,13 @@ import io.grpc.ServerServiceDefinition;
 import io.grpc.ServiceDescriptor;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
+
+import org.jspecify.annotations.Nullable;
+
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.Objects;
-import org.jspecify.annotations.Nullable;
 
 /// Limits the heap used by the parsed requests of one gRPC method. A message with too many parts
 /// (fields and list elements) is rejected before it is parsed, and a large unary request is charged

@@ -4,6 +4,7 @@ package dev.weir.broker.grpc;
 import dev.weir.broker.foundation.error.ApiError;
 import dev.weir.broker.foundation.limits.MemoryBudget;
 import dev.weir.broker.foundation.net.ProtocolDetector;
+
 import io.grpc.Context;
 import io.grpc.Metadata;
 import io.grpc.ServerStreamTracer;
@@ -16,8 +17,10 @@ import io.netty.handler.codec.http2.Http2Connection;
 import io.netty.handler.codec.http2.Http2Exception;
 import io.netty.handler.codec.http2.Http2FrameListenerDecorator;
 import io.netty.util.AttributeKey;
-import java.util.function.Consumer;
+
 import org.jspecify.annotations.Nullable;
+
+import java.util.function.Consumer;
 
 /// Limits the bytes that gRPC calls have received and their handlers have not: incomplete messages,
 /// and the messages of streams that are not being read. It gives each call a [CallReceiveBuffer],

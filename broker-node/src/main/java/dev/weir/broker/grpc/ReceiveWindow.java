@@ -2,12 +2,14 @@
 package dev.weir.broker.grpc;
 
 import dev.weir.broker.foundation.limits.MemoryBudget;
+
 import io.grpc.netty.GrpcHttp2ConnectionHandler;
 import io.netty.channel.Channel;
 import io.netty.handler.codec.http2.Http2CodecUtil;
 import io.netty.handler.codec.http2.Http2Exception;
 import io.netty.handler.codec.http2.Http2LocalFlowController;
 import io.netty.handler.codec.http2.Http2Stream;
+
 import java.util.concurrent.TimeUnit;
 
 /// Chooses the size of one gRPC call's HTTP/2 flow-control window. The window is the amount of data

@@ -4,6 +4,7 @@ package dev.weir.broker.grpc;
 import dev.weir.broker.foundation.limits.QuotaEnforcer;
 import dev.weir.broker.foundation.limits.Throttle;
 import dev.weir.common.security.QuotaKey;
+
 import io.grpc.ForwardingServerCall;
 import io.grpc.ForwardingServerCallListener;
 import io.grpc.Metadata;
@@ -11,6 +12,7 @@ import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
+
 import java.util.concurrent.atomic.AtomicInteger;
 
 /// Applies `request_percentage` to gRPC calls. It charges the time for which a handler processes a

@@ -2,9 +2,11 @@
 package dev.weir.broker.grpc;
 
 import com.google.protobuf.MessageLite;
+
 import dev.weir.broker.foundation.limits.OverloadErrors;
 import dev.weir.broker.foundation.limits.RequestScheduler;
 import dev.weir.broker.foundation.security.RequestContext;
+
 import io.grpc.Context;
 import io.grpc.ForwardingServerCall;
 import io.grpc.ForwardingServerCallListener;
@@ -13,11 +15,13 @@ import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 import io.grpc.Status;
-import java.util.ArrayDeque;
-import java.util.Queue;
+
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+
+import java.util.ArrayDeque;
+import java.util.Queue;
 
 /// Keeps client requests over gRPC from monopolizing an event loop, by passing them through the
 /// [RequestScheduler]. This includes requests that another node has forwarded. While the loop is

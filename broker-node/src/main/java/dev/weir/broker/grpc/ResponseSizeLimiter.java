@@ -2,6 +2,7 @@
 package dev.weir.broker.grpc;
 
 import com.google.protobuf.MessageLite;
+
 import dev.weir.api.v1.FetchServiceGrpc;
 import dev.weir.api.v1.GroupServiceGrpc;
 import dev.weir.api.v1.ProduceServiceGrpc;
@@ -10,6 +11,7 @@ import dev.weir.broker.foundation.limits.ResponseMemoryLimiter;
 import dev.weir.broker.foundation.net.ApiErrorMapper;
 import dev.weir.broker.foundation.net.ProtocolDetector;
 import dev.weir.broker.foundation.security.RequestContext;
+
 import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
 import io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
 import io.grpc.Metadata;
@@ -17,11 +19,13 @@ import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 import io.grpc.Status;
+
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
 import java.util.Objects;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /// A gRPC interceptor that limits the memory held by large responses until they are sent. It fails
 /// a call with `NODE_OVERLOADED` if its response does not fit. Produce, fetch and consume calls are

@@ -4,9 +4,11 @@ package dev.weir.broker.grpc;
 import dev.weir.broker.foundation.metrics.RefusalCause;
 import dev.weir.broker.foundation.net.ProtocolDetector;
 import dev.weir.broker.foundation.security.tls.TrickleDetector;
+
 import io.grpc.Metadata;
 import io.grpc.ServerStreamTracer;
 import io.netty.channel.Channel;
+
 import org.jspecify.annotations.Nullable;
 
 /// Closes a client's connection if a gRPC message arrives a few bytes at a time, in frames that are

@@ -5,9 +5,11 @@ import dev.weir.broker.foundation.error.Failures;
 import dev.weir.broker.foundation.limits.RequestResources;
 import dev.weir.broker.foundation.net.ApiErrorMapper;
 import dev.weir.broker.foundation.security.RequestContext;
+
 import io.grpc.Context;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
+
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;

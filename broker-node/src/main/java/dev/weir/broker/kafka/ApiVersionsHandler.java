@@ -2,13 +2,15 @@
 package dev.weir.broker.kafka;
 
 import dev.weir.broker.kafka.protocol.KafkaApi;
-import java.util.regex.Pattern;
+
 import org.apache.kafka.common.message.ApiVersionsRequestData;
 import org.apache.kafka.common.message.ApiVersionsResponseData;
 import org.apache.kafka.common.message.ApiVersionsResponseData.ApiVersion;
 import org.apache.kafka.common.message.ApiVersionsResponseData.FinalizedFeatureKey;
 import org.apache.kafka.common.message.ApiVersionsResponseData.SupportedFeatureKey;
 import org.apache.kafka.common.protocol.Errors;
+
+import java.util.regex.Pattern;
 
 /// Handles Kafka's ApiVersions request, which returns the supported APIs and their version ranges.
 final class ApiVersionsHandler implements KafkaApiHandler<ApiVersionsRequestData> {

@@ -2,8 +2,10 @@
 package dev.weir.broker.kafka;
 
 import dev.weir.broker.foundation.limits.ParsedRequestLimits;
-import java.nio.ByteBuffer;
+
 import org.apache.kafka.common.protocol.ByteBufferAccessor;
+
+import java.nio.ByteBuffer;
 
 /// The buffer from which a Kafka request is parsed. It limits the number of parsed parts (numbers,
 /// strings and lists), because two bytes on the wire can become several hundred bytes of objects.

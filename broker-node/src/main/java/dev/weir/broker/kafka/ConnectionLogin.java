@@ -16,15 +16,11 @@ import dev.weir.broker.foundation.security.authn.SaslExchange;
 import dev.weir.broker.foundation.security.authn.SaslExchange.Step;
 import dev.weir.broker.kafka.protocol.KafkaApi;
 import dev.weir.common.Endpoint;
+
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
 import io.netty.handler.ssl.SslHandler;
-import java.util.Objects;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Future;
-import java.util.concurrent.TimeUnit;
-import java.util.function.Consumer;
-import java.util.function.ObjLongConsumer;
+
 import org.apache.kafka.common.message.SaslAuthenticateRequestData;
 import org.apache.kafka.common.message.SaslAuthenticateResponseData;
 import org.apache.kafka.common.message.SaslHandshakeRequestData;
@@ -32,6 +28,13 @@ import org.apache.kafka.common.message.SaslHandshakeResponseData;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.protocol.Readable;
 import org.jspecify.annotations.Nullable;
+
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.ObjLongConsumer;
 
 /// Tracks the login of one Kafka connection at the client listener of a node that has `tls.dir`:
 /// the SASL exchange, re-authentication (KIP-368), and the end of the session.

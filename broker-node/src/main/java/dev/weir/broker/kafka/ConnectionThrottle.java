@@ -8,14 +8,16 @@ import dev.weir.broker.foundation.security.RequestContext;
 import dev.weir.broker.kafka.protocol.KafkaApi;
 import dev.weir.common.security.QuotaKey;
 import dev.weir.time.Clock;
-import java.util.concurrent.Future;
-import java.util.concurrent.TimeUnit;
+
 import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.message.FetchResponseData;
 import org.apache.kafka.common.message.ProduceRequestData;
 import org.apache.kafka.common.message.ProduceResponseData;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.jspecify.annotations.Nullable;
+
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
 
 /// Applies client quotas to one Kafka connection (KIP-219). When a client exceeds its quota, the
 /// response is sent at once with `throttle_time_ms`. If the client sends another request of the

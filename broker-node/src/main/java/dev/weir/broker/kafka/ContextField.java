@@ -9,13 +9,16 @@ import dev.weir.broker.foundation.security.RequestContext;
 import dev.weir.broker.kafka.protocol.KafkaApi;
 import dev.weir.broker.kafka.protocol.KafkaFrameCodec;
 import dev.weir.time.Clock;
+
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
-import java.util.List;
-import java.util.Optional;
+
 import org.apache.kafka.common.message.ApiVersionsRequestData;
 import org.apache.kafka.common.message.RequestHeaderData;
 import org.apache.kafka.common.protocol.types.RawTaggedField;
+
+import java.util.List;
+import java.util.Optional;
 
 /// Passes a Kafka client's identity along when this node relays the client's requests to another
 /// node (gateway mode). The [ContextHeader] is sent as a tagged header field of the ApiVersions

@@ -6,14 +6,10 @@ import dev.weir.broker.foundation.limits.ParsedRequestLimits;
 import dev.weir.broker.foundation.security.RequestContext;
 import dev.weir.broker.kafka.protocol.KafkaApi;
 import dev.weir.broker.kafka.protocol.KafkaFrameCodec;
+
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.EventLoop;
-import java.util.ArrayList;
-import java.util.List;
-import java.util.Objects;
-import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.Supplier;
+
 import org.apache.kafka.common.message.ProduceResponseData;
 import org.apache.kafka.common.message.RequestHeaderData;
 import org.apache.kafka.common.protocol.ApiMessage;
@@ -21,6 +17,13 @@ import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Supplier;
 
 /// Tracks one Kafka request from when it is fully received until its response is sent. It parses
 /// the request, runs its handler, encodes the response, and accounts for the memory of both.

@@ -5,8 +5,10 @@ import dev.weir.broker.foundation.limits.OpenStreamRegistry;
 import dev.weir.broker.foundation.net.ProtocolDetector;
 import dev.weir.broker.kafka.protocol.KafkaApi;
 import dev.weir.common.Endpoint;
+
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandler;
+
 import org.apache.kafka.common.message.ApiVersionsRequestData;
 import org.jspecify.annotations.Nullable;
 

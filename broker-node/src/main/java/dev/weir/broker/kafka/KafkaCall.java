@@ -3,10 +3,13 @@ package dev.weir.broker.kafka;
 
 import dev.weir.broker.foundation.limits.FetchMemoryLimiter;
 import dev.weir.broker.foundation.security.RequestContext;
+
 import io.netty.channel.EventLoop;
-import java.util.function.Supplier;
+
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Message;
+
+import java.util.function.Supplier;
 
 /// A Kafka request in progress, as passed to its handler. Provides the caller's identity and the
 /// methods to respond, reserve memory and schedule work.

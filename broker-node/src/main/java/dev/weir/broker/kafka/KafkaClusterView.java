@@ -8,13 +8,15 @@ import dev.weir.broker.service.catalog.RecentlyFencedNodes;
 import dev.weir.common.Endpoint;
 import dev.weir.metadata.record.BrokerMembership;
 import dev.weir.metadata.record.PartitionState;
+
+import org.apache.kafka.common.protocol.Errors;
+import org.jspecify.annotations.Nullable;
+
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.stream.Stream;
-import org.apache.kafka.common.protocol.Errors;
-import org.jspecify.annotations.Nullable;
 
 /// Presents the cluster's brokers and partitions as they are advertised to Kafka clients. Normally
 /// each unfenced node is one broker. In gateway mode, the whole cluster appears as a single broker

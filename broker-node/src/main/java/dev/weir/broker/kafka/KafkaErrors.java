@@ -4,6 +4,7 @@ package dev.weir.broker.kafka;
 import dev.weir.broker.foundation.error.ApiError;
 import dev.weir.broker.foundation.error.ErrorReason;
 import dev.weir.broker.foundation.security.DeniedResource;
+
 import org.apache.kafka.common.protocol.Errors;
 
 /// Maps Weir's error reasons to Kafka error codes.

@@ -2,6 +2,10 @@
 package dev.weir.broker.kafka;
 
 import dev.weir.broker.kafka.protocol.KafkaApi;
+
+import org.apache.kafka.common.protocol.ApiMessage;
+import org.apache.kafka.common.protocol.Readable;
+
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.Map;
@@ -10,8 +14,6 @@ import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
-import org.apache.kafka.common.protocol.ApiMessage;
-import org.apache.kafka.common.protocol.Readable;
 
 /// Maps Kafka API keys to their handlers. It is filled before the first connection is accepted and
 /// only read afterwards.

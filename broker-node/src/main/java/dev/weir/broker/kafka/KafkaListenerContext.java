@@ -8,6 +8,7 @@ import dev.weir.broker.foundation.limits.QuotaEnforcer;
 import dev.weir.broker.foundation.metrics.NodeMetrics;
 import dev.weir.broker.foundation.security.authn.AuthenticationService;
 import dev.weir.broker.kafka.protocol.KafkaApi;
+
 import java.util.concurrent.Executor;
 
 /// The dependencies and limits shared by all Kafka connections of one listener.

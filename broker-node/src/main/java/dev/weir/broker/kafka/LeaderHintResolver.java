@@ -5,6 +5,7 @@ import dev.weir.broker.foundation.security.ResolvedTopic;
 import dev.weir.common.Endpoint;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.replica.storage.PartitionRegistry;
+
 import java.util.Optional;
 
 /// Looks up the current leader of a partition for Produce and Fetch error responses, so that a

@@ -5,11 +5,13 @@ import dev.weir.broker.foundation.limits.QuotaEnforcer;
 import dev.weir.broker.foundation.security.RequestContext;
 import dev.weir.broker.kafka.protocol.KafkaApi;
 import dev.weir.common.security.QuotaKey;
-import java.util.Map;
+
 import org.apache.kafka.common.message.CreatePartitionsResponseData;
 import org.apache.kafka.common.message.CreateTopicsResponseData;
 import org.apache.kafka.common.message.DeleteTopicsResponseData;
 import org.apache.kafka.common.protocol.ApiMessage;
+
+import java.util.Map;
 
 /// Applies `controller_mutation_rate` to the Kafka requests that create and delete partitions
 /// (KIP-599). Versions that predate `THROTTLING_QUOTA_EXCEEDED` are never rejected. Instead, they

@@ -3,8 +3,10 @@ package dev.weir.broker.kafka;
 
 import dev.weir.broker.foundation.limits.ArrivalMonitor;
 import dev.weir.broker.foundation.limits.MemoryBudget;
-import java.util.concurrent.Executor;
+
 import org.jspecify.annotations.Nullable;
+
+import java.util.concurrent.Executor;
 
 /// Reserves memory for a Kafka request that is still arriving ([RequestFrame]), step by step as its
 /// buffer grows. It also detects a request that arrives so slowly that it should not keep that

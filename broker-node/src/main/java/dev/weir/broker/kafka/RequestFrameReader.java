@@ -2,9 +2,12 @@
 package dev.weir.broker.kafka;
 
 import dev.weir.broker.kafka.protocol.KafkaApi;
+
 import io.netty.buffer.ByteBuf;
-import java.util.Objects;
+
 import org.jspecify.annotations.Nullable;
+
+import java.util.Objects;
 
 /// Splits the byte stream of a Kafka connection into requests. It reads the length and the API key,
 /// and then acquires memory from the budget for that API as the request's bytes arrive. A client

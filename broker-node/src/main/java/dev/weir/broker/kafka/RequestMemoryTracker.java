@@ -2,6 +2,7 @@
 package dev.weir.broker.kafka;
 
 import dev.weir.broker.foundation.limits.MemoryBudget;
+
 import java.util.concurrent.atomic.AtomicLong;
 
 /// Tracks the memory that one Kafka request holds in a budget: first its raw bytes, then also its

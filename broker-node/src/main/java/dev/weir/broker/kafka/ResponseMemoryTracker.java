@@ -3,11 +3,13 @@ package dev.weir.broker.kafka;
 
 import dev.weir.broker.foundation.limits.ResponseMemoryLimiter;
 import dev.weir.broker.kafka.protocol.KafkaApi;
-import java.util.concurrent.atomic.AtomicBoolean;
+
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+
+import java.util.concurrent.atomic.AtomicBoolean;
 
 /// Charges the response to one Kafka request to the listener's [ResponseMemoryLimiter]. If it does
 /// not fit, the connection is closed, because Kafka's protocol has no error code for that. Produce

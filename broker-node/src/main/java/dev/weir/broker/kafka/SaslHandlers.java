@@ -2,6 +2,7 @@
 package dev.weir.broker.kafka;
 
 import dev.weir.broker.kafka.protocol.KafkaApi;
+
 import org.apache.kafka.common.message.SaslAuthenticateRequestData;
 import org.apache.kafka.common.message.SaslAuthenticateResponseData;
 import org.apache.kafka.common.message.SaslHandshakeRequestData;

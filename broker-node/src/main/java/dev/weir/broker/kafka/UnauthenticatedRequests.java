@@ -3,6 +3,7 @@ package dev.weir.broker.kafka;
 
 import dev.weir.broker.foundation.security.authn.AuthenticationService;
 import dev.weir.broker.kafka.protocol.KafkaApi;
+
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;

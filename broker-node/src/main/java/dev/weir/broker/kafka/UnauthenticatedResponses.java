@@ -4,6 +4,7 @@ package dev.weir.broker.kafka;
 import dev.weir.broker.foundation.security.authn.LoginFailure;
 import dev.weir.broker.kafka.protocol.KafkaApi;
 import dev.weir.common.Endpoint;
+
 import org.apache.kafka.common.message.MetadataResponseData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;

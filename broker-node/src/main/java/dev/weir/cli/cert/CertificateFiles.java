@@ -6,6 +6,7 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 import dev.weir.cli.cert.Keytool.CertifiedKey;
 import dev.weir.client.tls.TlsMaterial;
 import dev.weir.file.PrivateDirectories;
+
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;

@@ -9,6 +9,7 @@ import dev.weir.broker.foundation.security.Principal;
 import dev.weir.cli.cert.Keytool.CertifiedKey;
 import dev.weir.client.tls.TlsException;
 import dev.weir.client.tls.TlsMaterial;
+
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.URLEncoder;

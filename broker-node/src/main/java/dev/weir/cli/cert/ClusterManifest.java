@@ -2,6 +2,9 @@
 package dev.weir.cli.cert;
 
 import dev.weir.broker.foundation.config.Listener;
+
+import org.jspecify.annotations.Nullable;
+
 import java.io.IOException;
 import java.io.StringReader;
 import java.util.List;
@@ -9,7 +12,6 @@ import java.util.Properties;
 import java.util.UUID;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /// The facts about a cluster that are needed to issue its certificates and to add nodes. Immutable.
 ///

@@ -6,6 +6,9 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import dev.weir.broker.foundation.security.CertificateIdentity;
 import dev.weir.broker.foundation.security.Principal;
 import dev.weir.client.tls.TlsException;
+
+import org.jspecify.annotations.Nullable;
+
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -20,7 +23,6 @@ import java.util.Collection;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
-import org.jspecify.annotations.Nullable;
 
 /// Creates P-256 keys and X.509 certificates by running the `keytool` of the bundled runtime,
 /// because the JDK has no API for it. Each call takes about a second. Thread-safe.

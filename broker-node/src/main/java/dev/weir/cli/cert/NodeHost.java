@@ -3,6 +3,7 @@ package dev.weir.cli.cert;
 
 import dev.weir.address.HostPort;
 import dev.weir.broker.foundation.config.Listener;
+
 import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.List;

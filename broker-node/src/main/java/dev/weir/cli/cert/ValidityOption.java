@@ -3,8 +3,10 @@ package dev.weir.cli.cert;
 
 import dev.weir.cli.argument.UnitConverters;
 import dev.weir.cli.command.CommandFailedException;
-import java.time.Duration;
+
 import picocli.CommandLine.Option;
+
+import java.time.Duration;
 
 /// The `--valid-for` option of the commands that issue certificates.
 public final class ValidityOption {

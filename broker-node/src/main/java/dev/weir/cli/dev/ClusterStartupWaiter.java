@@ -2,6 +2,7 @@
 package dev.weir.cli.dev;
 
 import dev.weir.cli.command.CommandFailedException;
+
 import java.io.PrintWriter;
 import java.time.Duration;
 import java.util.Optional;

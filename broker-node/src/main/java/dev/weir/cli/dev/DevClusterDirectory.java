@@ -6,6 +6,9 @@ import dev.weir.broker.NodeDirectories;
 import dev.weir.broker.foundation.config.BrokerConfig;
 import dev.weir.cli.command.CommandFailedException;
 import dev.weir.file.PrivateDirectories;
+
+import org.jspecify.annotations.Nullable;
+
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
@@ -25,7 +28,6 @@ import java.util.TreeMap;
 import java.util.UUID;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
-import org.jspecify.annotations.Nullable;
 
 /// Creates and manages the directory of a local development cluster. Each node has a subdirectory
 /// `node-N` with its `weir.properties`, `data` and `server.log`.
@@ -53,7 +55,8 @@ public final class DevClusterDirectory {
     ///   ports
     /// @param listenHost the host of the client listeners; null for loopback
     /// @param settings configuration keys and values for all nodes, which replace generated ones
-    public record Options(int basePort, @Nullable String listenHost, Map<String, String> settings) {}
+    public record Options(
+            int basePort, @Nullable String listenHost, Map<String, String> settings) {}
 
     /// Prepares a cluster directory without extra settings.
     public static List<Path> prepare(

@@ -9,6 +9,9 @@ import dev.weir.client.ClientException;
 import dev.weir.client.ErrorReasons;
 import dev.weir.client.NewTopic;
 import dev.weir.client.WeirClient;
+
+import org.jspecify.annotations.Nullable;
+
 import java.io.PrintWriter;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -21,7 +24,6 @@ import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Collectors;
-import org.jspecify.annotations.Nullable;
 
 /// Starts, stops and monitors a cluster on this machine, with each node in its own child process.
 ///

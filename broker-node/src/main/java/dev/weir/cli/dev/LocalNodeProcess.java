@@ -6,6 +6,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import dev.weir.cli.command.CommandFailedException;
 import dev.weir.cli.server.ProcessWatcher;
 import dev.weir.common.text.TextEscaper;
+
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.UncheckedIOException;

@@ -4,6 +4,7 @@ package dev.weir.cli.dev;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.weir.broker.foundation.config.ConfigEnvironment;
+
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;

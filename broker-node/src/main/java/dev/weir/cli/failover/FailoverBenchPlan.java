@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.cli.failover;
 
+import org.jspecify.annotations.Nullable;
+
 import java.util.List;
 import java.util.OptionalInt;
 import java.util.SortedSet;
-import org.jspecify.annotations.Nullable;
 
 /// The plan for one run of the failover benchmark: the partition to write to and the node to fail.
 ///

@@ -13,6 +13,7 @@ import dev.weir.client.ReaderConfig;
 import dev.weir.client.StartPosition;
 import dev.weir.client.TopicPartition;
 import dev.weir.client.WeirClient;
+
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;

@@ -9,6 +9,9 @@ import dev.weir.client.ProducerConfig;
 import dev.weir.client.ProducerRecord;
 import dev.weir.client.TopicPartition;
 import dev.weir.client.WeirClient;
+
+import org.jspecify.annotations.Nullable;
+
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.Map;
@@ -17,7 +20,6 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.LockSupport;
-import org.jspecify.annotations.Nullable;
 
 /// The load generator of the failover benchmark. It sends 200 numbered records of 1 KiB per second
 /// to one partition with `acks=all`, without waiting for acknowledgements.

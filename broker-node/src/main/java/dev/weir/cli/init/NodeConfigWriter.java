@@ -9,6 +9,7 @@ import dev.weir.broker.service.admin.core.RackMap;
 import dev.weir.cli.cert.ClusterDirectory;
 import dev.weir.cli.cert.NodeHost;
 import dev.weir.file.PrivateDirectories;
+
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

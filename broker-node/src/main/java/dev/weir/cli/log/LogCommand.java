@@ -15,18 +15,20 @@ import dev.weir.record.EndMarker;
 import dev.weir.record.RecordBatch;
 import dev.weir.record.RecordFormatException;
 import dev.weir.record.RecordReader;
-import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.List;
-import java.util.Locale;
-import java.util.Optional;
-import java.util.concurrent.Callable;
+
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
+
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.concurrent.Callable;
 
 /// The `weir log` command group, which dumps, verifies and restores log segment files offline.
 @Command(

@@ -16,12 +16,14 @@ import dev.weir.record.RecordBatch;
 import dev.weir.record.RecordFormatException;
 import dev.weir.record.RecordReader;
 import dev.weir.record.TransactionOutcomes;
-import java.nio.file.Files;
-import java.nio.file.Path;
-import java.util.function.BiConsumer;
+
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
+
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.function.BiConsumer;
 
 /// The `weir log restore` command, which reads the records in a partition directory and produces
 /// them to a topic of a running cluster.

@@ -10,17 +10,19 @@ import dev.weir.cli.server.NodeConfigOption;
 import dev.weir.metadata.quorum.MetadataQuorum;
 import dev.weir.metadata.quorum.VoterDirectory;
 import dev.weir.replica.storage.DataDirectory;
+
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Spec;
+
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.Callable;
-import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Option;
-import picocli.CommandLine.Spec;
 
 /// The `weir discard-history` command, which repairs a node whose metadata log has diverged from
 /// the rest of the cluster. It moves the stopped node's metadata log and replicas aside, so that

@@ -5,6 +5,7 @@ import dev.weir.cli.output.JsonBuilder;
 import dev.weir.metadata.quorum.QuorumRecovery.Plan;
 import dev.weir.metadata.record.PartitionState;
 import dev.weir.metadata.record.QuorumVoter;
+
 import java.io.PrintWriter;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;

@@ -21,6 +21,13 @@ import dev.weir.metadata.QuorumException;
 import dev.weir.metadata.quorum.MetadataQuorum;
 import dev.weir.metadata.quorum.QuorumRecovery;
 import dev.weir.metadata.quorum.QuorumRecovery.Plan;
+
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Spec;
+
 import java.io.PrintWriter;
 import java.nio.file.Path;
 import java.util.Map;
@@ -29,11 +36,6 @@ import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.Callable;
 import java.util.stream.Stream;
-import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Option;
-import picocli.CommandLine.Spec;
 
 /// The `weir recover-quorum` command, which makes a stopped voter the only voter after a majority
 /// of the voters is lost for good (ADR 0032).

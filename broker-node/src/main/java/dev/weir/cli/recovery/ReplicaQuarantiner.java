@@ -8,6 +8,7 @@ import dev.weir.log.disk.Disk;
 import dev.weir.log.disk.RealDisk;
 import dev.weir.metadata.quorum.peer.EmptyLogElectionGuard;
 import dev.weir.replica.storage.DataDirectory;
+
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;

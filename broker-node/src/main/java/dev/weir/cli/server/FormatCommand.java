@@ -8,15 +8,18 @@ import dev.weir.cli.command.CommandFailedException;
 import dev.weir.cli.output.JsonBuilder;
 import dev.weir.cli.output.OutputOption;
 import dev.weir.metadata.quorum.MetadataQuorum;
-import java.util.UUID;
-import java.util.concurrent.Callable;
+
 import org.jspecify.annotations.Nullable;
+
 import picocli.CommandLine.ArgGroup;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
+
+import java.util.UUID;
+import java.util.concurrent.Callable;
 
 /// The `weir format` command, which initializes a node's directories with its cluster, node and
 /// directory ids, like `kafka-storage.sh format`.

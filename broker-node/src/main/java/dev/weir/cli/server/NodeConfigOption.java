@@ -4,10 +4,13 @@ package dev.weir.cli.server;
 import dev.weir.broker.foundation.config.BrokerConfig;
 import dev.weir.broker.foundation.config.ConfigEnvironment;
 import dev.weir.broker.foundation.config.ConfigException;
+
+import org.jspecify.annotations.Nullable;
+
+import picocli.CommandLine.Option;
+
 import java.nio.file.Path;
 import java.util.Map;
-import org.jspecify.annotations.Nullable;
-import picocli.CommandLine.Option;
 
 /// The options of the commands that read a node's configuration.
 public final class NodeConfigOption {

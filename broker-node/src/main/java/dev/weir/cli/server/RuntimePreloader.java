@@ -4,9 +4,14 @@ package dev.weir.cli.server;
 import dev.weir.broker.foundation.config.BrokerConfig;
 import dev.weir.broker.foundation.config.BrokerConfigKey;
 import dev.weir.record.Compression;
+
 import io.grpc.LoadBalancerRegistry;
 import io.grpc.ManagedChannelRegistry;
 import io.grpc.NameResolverRegistry;
+
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
 import java.io.IOException;
 import java.lang.foreign.Linker;
 import java.net.InetAddress;
@@ -16,10 +21,9 @@ import java.security.GeneralSecurityException;
 import java.time.ZoneId;
 import java.util.concurrent.Callable;
 import java.util.concurrent.Executors;
+
 import javax.crypto.Cipher;
 import javax.net.ssl.SSLContext;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /// Loads native libraries and resources at startup instead of on first use. The `weir` binary
 /// unpacks these files into a cache directory, and a running node must keep working if that

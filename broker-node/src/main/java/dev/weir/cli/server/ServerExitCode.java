@@ -8,6 +8,7 @@ import dev.weir.client.tls.TlsException;
 import dev.weir.log.disk.PermissionDiagnostics;
 import dev.weir.metadata.QuorumException;
 import dev.weir.replica.storage.StorageException;
+
 import picocli.CommandLine;
 
 /// Chooses the exit code of `weir server` after a failed start, so that a supervisor can tell a

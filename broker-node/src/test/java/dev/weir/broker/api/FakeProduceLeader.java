@@ -8,6 +8,7 @@ import dev.weir.api.v1.Receipt;
 import dev.weir.broker.foundation.error.ApiError;
 import dev.weir.broker.foundation.net.ApiErrorMapper;
 import dev.weir.record.RecordBatch;
+
 import io.grpc.Channel;
 import io.grpc.Context;
 import io.grpc.Contexts;
@@ -21,6 +22,7 @@ import io.grpc.Status;
 import io.grpc.inprocess.InProcessChannelBuilder;
 import io.grpc.inprocess.InProcessServerBuilder;
 import io.grpc.stub.StreamObserver;
+
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;

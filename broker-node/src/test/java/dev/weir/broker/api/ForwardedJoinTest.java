@@ -2,6 +2,7 @@
 package dev.weir.broker.api;
 
 import static dev.weir.broker.service.group.GroupCoordinator.OFFSETS_TOPIC;
+
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
@@ -44,6 +45,7 @@ import dev.weir.metadata.record.PartitionState;
 import dev.weir.metadata.record.TopicCreated;
 import dev.weir.replica.TransactionChannel;
 import dev.weir.time.Clock;
+
 import io.grpc.BindableService;
 import io.grpc.Channel;
 import io.grpc.ClientInterceptors;
@@ -54,6 +56,11 @@ import io.grpc.inprocess.InProcessChannelBuilder;
 import io.grpc.inprocess.InProcessServerBuilder;
 import io.grpc.protobuf.StatusProto;
 import io.grpc.stub.StreamObserver;
+
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
@@ -64,9 +71,6 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Test;
 
 /// Tests how a node forwards `Join` streams and other requests to the group coordinator. Two fake
 /// coordinators run on in-process gRPC servers, and the test moves leadership between them.

@@ -44,7 +44,13 @@ import dev.weir.replica.core.Acks;
 import dev.weir.replica.core.ProduceReceipt;
 import dev.weir.time.Clock;
 import dev.weir.time.Scheduler;
+
 import io.grpc.Channel;
+
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
@@ -56,9 +62,6 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Test;
 
 /// Tests how a node forwards produced batches to the partition leader. Two fake leaders run on
 /// in-process gRPC servers, and the test moves leadership between them.

@@ -44,6 +44,10 @@ import dev.weir.replica.core.ReplicaDiagnostics;
 import dev.weir.replica.storage.PartitionRegistry;
 import dev.weir.replica.storage.ReplicaAssignmentChange;
 import dev.weir.time.Clock;
+
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
@@ -53,8 +57,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Test;
 
 /// Tests that the batches of one produce session keep their order when leadership moves between
 /// this node and another. The local replica and the remote leader are fakes.

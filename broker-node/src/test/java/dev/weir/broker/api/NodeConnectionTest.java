@@ -9,6 +9,7 @@ import dev.weir.broker.foundation.net.EventLoops;
 import dev.weir.broker.foundation.net.NodeChannels;
 import dev.weir.broker.foundation.security.authn.AuthenticationService;
 import dev.weir.broker.grpc.GrpcServer;
+
 import io.grpc.Context;
 import io.grpc.Grpc;
 import io.grpc.InsecureChannelCredentials;
@@ -17,12 +18,14 @@ import io.grpc.health.v1.HealthCheckResponse;
 import io.grpc.health.v1.HealthCheckResponse.ServingStatus;
 import io.grpc.health.v1.HealthGrpc;
 import io.grpc.stub.StreamObserver;
+
+import org.junit.jupiter.api.Test;
+
 import java.net.InetSocketAddress;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
-import org.junit.jupiter.api.Test;
 
 /// Tests that many canceled calls do not close an inter-node connection, which the forwarded calls
 /// of many clients share.

@@ -15,9 +15,11 @@ import dev.weir.api.v1.TopicRef;
 import dev.weir.broker.foundation.error.ApiError;
 import dev.weir.broker.foundation.error.ErrorReason;
 import dev.weir.broker.foundation.net.ApiErrorMapper;
+
 import io.grpc.Channel;
 import io.grpc.protobuf.StatusProto;
 import io.grpc.stub.StreamObserver;
+
 import java.util.List;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;

@@ -4,8 +4,10 @@ package dev.weir.broker.console;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.broker.foundation.security.Principal;
-import java.util.stream.IntStream;
+
 import org.junit.jupiter.api.Test;
+
+import java.util.stream.IntStream;
 
 /// Tests how the web console's limit on concurrent calls and streams is divided among users.
 class SharedSlotsTest {

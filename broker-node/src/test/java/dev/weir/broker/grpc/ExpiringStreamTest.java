@@ -8,6 +8,7 @@ import dev.weir.broker.foundation.security.Principal;
 import dev.weir.broker.foundation.security.authn.AuthenticationService;
 import dev.weir.broker.foundation.security.authn.LoginResult.Login;
 import dev.weir.broker.foundation.security.authn.Mechanism;
+
 import io.grpc.Attributes;
 import io.grpc.Context;
 import io.grpc.Metadata;
@@ -15,9 +16,11 @@ import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
 import io.grpc.Status;
 import io.netty.channel.embedded.EmbeddedChannel;
+
+import org.junit.jupiter.api.Test;
+
 import java.util.ArrayList;
 import java.util.List;
-import org.junit.jupiter.api.Test;
 
 /// Tests the order of the steps that close a gRPC stream when its client's credentials expire.
 class ExpiringStreamTest {

@@ -6,10 +6,12 @@ import dev.weir.broker.foundation.limits.NodeReadiness;
 import dev.weir.broker.foundation.metrics.NodeMetrics;
 import dev.weir.broker.foundation.net.EventLoops;
 import dev.weir.broker.foundation.security.authn.AuthenticationService;
+
 import io.grpc.BindableService;
 import io.grpc.Grpc;
 import io.grpc.InsecureChannelCredentials;
 import io.grpc.ManagedChannel;
+
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.List;

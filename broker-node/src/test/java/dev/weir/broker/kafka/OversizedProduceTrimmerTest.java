@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.broker.foundation.limits.MemoryBudget;
 import dev.weir.broker.kafka.protocol.KafkaApi;
+
 import io.netty.buffer.Unpooled;
-import java.nio.ByteBuffer;
-import java.util.Random;
+
 import org.apache.kafka.common.message.ProduceRequestData;
 import org.apache.kafka.common.message.ProduceRequestData.PartitionProduceData;
 import org.apache.kafka.common.message.ProduceRequestData.TopicProduceData;
@@ -16,6 +16,9 @@ import org.apache.kafka.common.protocol.ByteBufferAccessor;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+
+import java.nio.ByteBuffer;
+import java.util.Random;
 
 /// Tests that the batches that do not fit are dropped from an oversized Produce request while it is
 /// received, for several API versions and read sizes.

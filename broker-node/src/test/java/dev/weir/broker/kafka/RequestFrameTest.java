@@ -6,13 +6,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.weir.broker.foundation.limits.ArrivalMonitor;
 import dev.weir.broker.foundation.limits.MemoryBudget;
 import dev.weir.common.ResourceOwner;
+
 import io.netty.buffer.Unpooled;
-import java.nio.ByteBuffer;
-import java.util.ArrayList;
-import java.util.Random;
+
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.Random;
 
 /// Tests that a [RequestFrame] grows with the bytes that arrive, and the measurement of their rate.
 class RequestFrameTest {

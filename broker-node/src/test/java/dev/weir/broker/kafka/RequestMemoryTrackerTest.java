@@ -4,6 +4,7 @@ package dev.weir.broker.kafka;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.broker.foundation.limits.MemoryBudget;
+
 import org.junit.jupiter.api.Test;
 
 /// Tests how the objects parsed from Kafka requests are charged to the memory budget.

@@ -3,13 +3,14 @@ package dev.weir.cli.dev;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import org.junit.jupiter.api.Test;
+
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.Test;
 
 /// Tests the progress messages of [ClusterStartupWaiter], with a manual clock.
 class ClusterStartupWaiterTest {

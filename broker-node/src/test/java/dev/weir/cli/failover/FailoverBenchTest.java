@@ -5,11 +5,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.cli.failover.FailoverBenchPlan.PartitionInfo;
 import dev.weir.cli.failover.FailoverBenchPlan.Victim;
+
+import org.junit.jupiter.api.Test;
+
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalInt;
 import java.util.TreeSet;
-import org.junit.jupiter.api.Test;
 
 /// Tests the parts of `weir bench failover` that need no cluster: computing the failover time,
 /// choosing the node to fail, and verifying the records.

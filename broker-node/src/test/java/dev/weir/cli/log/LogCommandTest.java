@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.cli.log;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.weir.cli.Weir;
 import dev.weir.common.TopicIdPartition;
@@ -14,6 +15,11 @@ import dev.weir.log.checkpoint.LogDirectoryIdentity;
 import dev.weir.log.disk.RealDisk;
 import dev.weir.record.Compression;
 import dev.weir.record.RecordBatchBuilder;
+
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -21,9 +27,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.UUID;
-import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 
 /// Tests `weir log dump` and `weir log verify` on a log in a temporary directory.
 class LogCommandTest {

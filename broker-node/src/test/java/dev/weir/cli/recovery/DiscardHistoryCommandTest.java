@@ -4,13 +4,15 @@ package dev.weir.cli.recovery;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.cli.CliRunResult;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.UUID;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 
 /// Tests which quorum configurations `weir discard-history` accepts, on a formatted node that is
 /// not running.

@@ -9,12 +9,14 @@ import dev.weir.metadata.quorum.peer.core.RaftLogPosition;
 import dev.weir.metadata.record.PartitionCreated;
 import dev.weir.metadata.record.PartitionState;
 import dev.weir.metadata.record.TopicCreated;
+
+import org.junit.jupiter.api.Test;
+
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
-import org.junit.jupiter.api.Test;
 
 /// Tests the preview of `weir recover-quorum`.
 class QuorumRecoveryPreviewTest {

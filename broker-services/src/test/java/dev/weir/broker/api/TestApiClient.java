@@ -9,6 +9,7 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.rpc.ErrorInfo;
 import com.google.rpc.RetryInfo;
 import com.google.rpc.Status;
+
 import dev.weir.api.v1.AdminServiceGrpc;
 import dev.weir.api.v1.AppendRequest;
 import dev.weir.api.v1.CreateTopicRequest;
@@ -29,14 +30,17 @@ import dev.weir.broker.foundation.net.StatusCodes;
 import dev.weir.metadata.timing.PauseDetector;
 import dev.weir.record.Compression;
 import dev.weir.record.RecordBatchBuilder;
+
 import io.grpc.Channel;
 import io.grpc.StatusRuntimeException;
 import io.grpc.protobuf.StatusProto;
+
+import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
+
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
-import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 
 /// Provides blocking stubs for the public gRPC API, builders for test batches, and helpers that
 /// parse and validate errors.

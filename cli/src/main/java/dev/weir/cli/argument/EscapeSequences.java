@@ -4,6 +4,7 @@ package dev.weir.cli.argument;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.weir.cli.command.CommandFailedException;
+
 import java.io.ByteArrayOutputStream;
 import java.util.HexFormat;
 

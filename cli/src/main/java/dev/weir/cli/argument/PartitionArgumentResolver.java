@@ -4,8 +4,10 @@ package dev.weir.cli.argument;
 import dev.weir.cli.command.CommandFailedException;
 import dev.weir.client.TopicPartition;
 import dev.weir.client.WeirClient;
-import java.util.List;
+
 import org.jspecify.annotations.Nullable;
+
+import java.util.List;
 
 /// Resolves a command's topic and optional `--partition` argument to a list of partitions.
 /// Stateless.

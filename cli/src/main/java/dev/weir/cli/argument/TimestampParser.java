@@ -2,6 +2,7 @@
 package dev.weir.cli.argument;
 
 import dev.weir.cli.command.CommandFailedException;
+
 import java.time.DateTimeException;
 import java.time.Duration;
 import java.time.Instant;

@@ -2,6 +2,7 @@
 package dev.weir.cli.argument;
 
 import dev.weir.common.config.ConfigUnit;
+
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.TypeConversionException;
 

@@ -2,8 +2,10 @@
 package dev.weir.cli.backup;
 
 import dev.weir.cli.command.Subcommand;
-import java.util.List;
+
 import picocli.CommandLine.Command;
+
+import java.util.List;
 
 /// The `weir backup` command group, which copies a cluster's topics and consumer groups to a
 /// directory and back.

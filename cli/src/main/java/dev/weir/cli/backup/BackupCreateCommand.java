@@ -6,11 +6,13 @@ import dev.weir.cli.backup.core.TopicBackup;
 import dev.weir.cli.command.ClientCommand;
 import dev.weir.client.WeirClient;
 import dev.weir.common.config.ConfigUnit;
-import java.util.List;
-import java.util.Set;
+
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
+
+import java.util.List;
+import java.util.Set;
 
 /// The `weir backup create` command, which creates a backup or brings it up to date.
 @Command(

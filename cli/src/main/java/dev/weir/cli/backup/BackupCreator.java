@@ -19,6 +19,9 @@ import dev.weir.client.ClientException;
 import dev.weir.client.ConfigResource;
 import dev.weir.client.WeirClient;
 import dev.weir.common.config.ConfigKeys;
+
+import org.jspecify.annotations.Nullable;
+
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -32,7 +35,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /// One run of `weir backup create`, which brings a backup directory up to date with a cluster.
 ///

@@ -10,6 +10,9 @@ import dev.weir.cli.backup.core.BackupSegment;
 import dev.weir.common.checksum.ChecksummedFrame;
 import dev.weir.file.DurableFiles;
 import dev.weir.file.PrivateDirectories;
+
+import org.jspecify.annotations.Nullable;
+
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.channels.OverlappingFileLockException;
@@ -23,7 +26,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import org.jspecify.annotations.Nullable;
 
 /// A locked backup directory. It holds the manifest of the last completed run, the checkpoint of an
 /// unfinished run, and the segment files that they refer to.

@@ -4,11 +4,13 @@ package dev.weir.cli.backup;
 import dev.weir.cli.argument.UnitConverters;
 import dev.weir.cli.copy.TopicFilter;
 import dev.weir.cli.copy.TopicPatternConverter;
+
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import picocli.CommandLine.Option;
-import picocli.CommandLine.Parameters;
 
 /// The arguments that `weir backup create` and `weir backup restore` share.
 final class BackupOptions {

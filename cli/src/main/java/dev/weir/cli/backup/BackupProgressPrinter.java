@@ -3,9 +3,11 @@ package dev.weir.cli.backup;
 
 import dev.weir.cli.output.ProgressLine;
 import dev.weir.common.text.TextEscaper;
+
+import org.jspecify.annotations.Nullable;
+
 import java.io.PrintWriter;
 import java.util.concurrent.TimeUnit;
-import org.jspecify.annotations.Nullable;
 
 /// Prints the progress and warnings of `weir backup` on standard error. A terminal gets a line that
 /// is updated in place, and a log gets a line every 10 seconds. Thread-safe.

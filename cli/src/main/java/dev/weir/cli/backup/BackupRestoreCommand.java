@@ -7,16 +7,19 @@ import dev.weir.cli.output.JsonBuilder;
 import dev.weir.cli.output.TextTable;
 import dev.weir.client.WeirClient;
 import dev.weir.common.config.ConfigUnit;
+
+import org.jspecify.annotations.Nullable;
+
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.TreeMap;
-import org.jspecify.annotations.Nullable;
-import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Option;
 
 /// The `weir backup restore` command, which writes a backup into a cluster.
 @Command(

@@ -8,17 +8,19 @@ import dev.weir.cli.output.JsonBuilder;
 import dev.weir.cli.output.OutputOption;
 import dev.weir.cli.output.TextTable;
 import dev.weir.common.config.ConfigUnit;
+
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
+
 import java.io.PrintWriter;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.concurrent.Callable;
-import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 
 /// The `weir backup verify` command, which checks a backup's checksums and lists its contents.
 @Command(

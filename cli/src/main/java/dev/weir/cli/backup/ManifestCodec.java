@@ -5,11 +5,13 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.gson.Gson;
 import com.google.gson.GsonBuilder;
+
 import dev.weir.cli.backup.core.BackupManifest;
 import dev.weir.cli.backup.core.BackupShortfall;
 import dev.weir.cli.backup.core.TopicBackup;
 import dev.weir.common.checksum.ChecksummedFrame;
 import dev.weir.common.checksum.ChecksummedFrame.DecodeResult;
+
 import java.nio.file.Path;
 import java.util.Objects;
 

@@ -13,12 +13,14 @@ import dev.weir.client.TopicPartition;
 import dev.weir.client.WeirClient;
 import dev.weir.common.config.ConfigKeys;
 import dev.weir.record.RecordBatch;
+
+import org.jspecify.annotations.Nullable;
+
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
-import org.jspecify.annotations.Nullable;
 
 /// Brings the backup of one partition up to date.
 ///

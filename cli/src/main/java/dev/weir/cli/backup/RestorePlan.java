@@ -6,6 +6,7 @@ import dev.weir.cli.backup.core.SecurityBackup;
 import dev.weir.cli.backup.core.TopicBackup;
 import dev.weir.common.config.ConfigKeys;
 import dev.weir.record.RecordBatchFormat;
+
 import java.util.List;
 import java.util.Map;
 import java.util.SortedSet;

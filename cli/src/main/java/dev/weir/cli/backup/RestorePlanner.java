@@ -19,13 +19,15 @@ import dev.weir.client.TopicPartition;
 import dev.weir.client.WeirClient;
 import dev.weir.common.config.ConfigKeys;
 import dev.weir.common.config.ConfigUnit;
+
+import org.jspecify.annotations.Nullable;
+
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
-import org.jspecify.annotations.Nullable;
 
 /// Checks a backup and the target cluster, and plans the restore. It changes nothing. Not
 /// thread-safe.

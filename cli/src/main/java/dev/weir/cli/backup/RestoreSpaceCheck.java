@@ -5,6 +5,7 @@ import dev.weir.api.v1.DirectoryDescription;
 import dev.weir.api.v1.NodeDescription;
 import dev.weir.cli.backup.RestorePlan.Action;
 import dev.weir.common.config.ConfigUnit;
+
 import java.util.List;
 
 /// Refuses a restore that cannot fit on the nodes' disks under any placement of the replicas.

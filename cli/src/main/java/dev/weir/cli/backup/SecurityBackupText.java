@@ -3,8 +3,10 @@ package dev.weir.cli.backup;
 
 import dev.weir.cli.backup.core.SecurityBackup;
 import dev.weir.cli.output.JsonBuilder;
-import java.io.PrintWriter;
+
 import org.jspecify.annotations.Nullable;
+
+import java.io.PrintWriter;
 
 /// Shows the ACLs and quotas of a backup in the output of `weir backup`. A null argument stands for
 /// a backup that does not include them.

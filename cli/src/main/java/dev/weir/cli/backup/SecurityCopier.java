@@ -16,6 +16,7 @@ import dev.weir.client.ClientException;
 import dev.weir.client.ErrorReasons;
 import dev.weir.client.SecurityAdmin;
 import dev.weir.common.security.Acl;
+
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashSet;

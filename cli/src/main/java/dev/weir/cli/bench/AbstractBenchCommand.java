@@ -6,11 +6,14 @@ import dev.weir.cli.command.ClientCommand;
 import dev.weir.cli.command.CommandFailedException;
 import dev.weir.cli.output.JsonBuilder;
 import dev.weir.client.WeirClient;
+
+import org.jspecify.annotations.Nullable;
+
+import picocli.CommandLine.Option;
+
 import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
-import org.jspecify.annotations.Nullable;
-import picocli.CommandLine.Option;
 
 /// The base class of the produce and consume benchmarks. It provides the common options, generates
 /// record values, measures CPU usage and prints the results.

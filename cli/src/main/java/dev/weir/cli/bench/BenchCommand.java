@@ -2,10 +2,12 @@
 package dev.weir.cli.bench;
 
 import dev.weir.cli.command.Subcommand;
+
+import picocli.CommandLine.Command;
+
 import java.util.List;
 import java.util.function.Function;
 import java.util.function.Supplier;
-import picocli.CommandLine.Command;
 
 /// The `weir bench` command group, whose subcommands measure throughput, latency, failover time and
 /// rebalance time.
@@ -32,7 +34,8 @@ public final class BenchCommand extends Subcommand.Group {
     /// @param failover creates `weir bench failover`, which starts nodes and therefore needs the
     ///   server's code
     /// @param launcher prepares a `weir` process with the given arguments
-    public BenchCommand(Supplier<Object> failover, Function<List<String>, ProcessBuilder> launcher) {
+    public BenchCommand(
+            Supplier<Object> failover, Function<List<String>, ProcessBuilder> launcher) {
         this.failover = failover;
         this.launcher = launcher;
     }

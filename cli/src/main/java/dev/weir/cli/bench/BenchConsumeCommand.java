@@ -5,9 +5,11 @@ import dev.weir.cli.command.CommandFailedException;
 import dev.weir.cli.output.ProgressLine;
 import dev.weir.client.StartPosition;
 import dev.weir.client.WeirClient;
-import java.time.Duration;
+
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
+
+import java.time.Duration;
 
 /// The `weir bench consume` command, which measures maximum consume throughput. Latency is the time
 /// spent waiting for each batch.

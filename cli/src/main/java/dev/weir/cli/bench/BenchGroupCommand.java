@@ -12,6 +12,10 @@ import dev.weir.client.NewTopic;
 import dev.weir.client.TopicChange;
 import dev.weir.client.TopicPartition;
 import dev.weir.client.WeirClient;
+
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
 import java.io.IOException;
 import java.lang.ProcessBuilder.Redirect;
 import java.time.Duration;
@@ -26,8 +30,6 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
-import picocli.CommandLine.Command;
-import picocli.CommandLine.Option;
 
 /// The `weir bench group` command, which measures how long partitions go unconsumed while a
 /// consumer group rebalances.

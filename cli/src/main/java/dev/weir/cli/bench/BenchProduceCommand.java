@@ -15,12 +15,15 @@ import dev.weir.client.TransactionConfig;
 import dev.weir.client.Transactions;
 import dev.weir.client.WeirClient;
 import dev.weir.record.Compression;
+
+import org.jspecify.annotations.Nullable;
+
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
 import java.time.Duration;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicReference;
-import org.jspecify.annotations.Nullable;
-import picocli.CommandLine.Command;
-import picocli.CommandLine.Option;
 
 /// The `weir bench produce` command, which measures maximum produce throughput. Latency is the time
 /// from `send` to the acknowledgement.

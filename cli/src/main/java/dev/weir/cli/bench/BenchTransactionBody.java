@@ -7,8 +7,10 @@ import dev.weir.client.Receipt;
 import dev.weir.client.SendCallback;
 import dev.weir.client.Transaction;
 import dev.weir.client.TransactionBody;
-import java.util.concurrent.TimeUnit;
+
 import org.jspecify.annotations.Nullable;
+
+import java.util.concurrent.TimeUnit;
 
 /// Sends the records of each transaction in `weir bench produce --transaction-ms`. It sends for a
 /// fixed time per transaction and measures the latencies. A transaction that is retried starts

@@ -2,8 +2,10 @@
 package dev.weir.cli.bench;
 
 import dev.weir.cli.output.JsonBuilder;
-import java.util.concurrent.TimeUnit;
+
 import org.HdrHistogram.Histogram;
+
+import java.util.concurrent.TimeUnit;
 
 /// A fixed-size latency histogram with a relative error below 1%. Thread-safe.
 final class LatencyHistogram {

@@ -13,10 +13,13 @@ import dev.weir.cli.output.ProtoJsonConverter;
 import dev.weir.cli.output.TextTable;
 import dev.weir.client.Admin;
 import dev.weir.client.WeirClient;
-import java.util.List;
+
 import org.jspecify.annotations.Nullable;
+
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
+
+import java.util.List;
 
 /// The `weir cluster acknowledge-loss` command. After an event that may have lost records, such as
 /// an unclean election, the cluster's health reports a problem until an operator acknowledges it.

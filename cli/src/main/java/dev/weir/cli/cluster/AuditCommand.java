@@ -9,11 +9,14 @@ import dev.weir.cli.command.ClientCommand;
 import dev.weir.cli.command.CommandFailedException;
 import dev.weir.cli.output.ProtoJsonConverter;
 import dev.weir.client.WeirClient;
-import java.time.Instant;
+
 import org.jspecify.annotations.Nullable;
+
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
+
+import java.time.Instant;
 
 /// The `weir cluster audit` command, which lists logins and denied requests, newest first.
 @Command(

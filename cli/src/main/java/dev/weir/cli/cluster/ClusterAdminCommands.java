@@ -14,15 +14,18 @@ import dev.weir.client.ClientException;
 import dev.weir.client.ConfigResource;
 import dev.weir.client.ErrorReasons;
 import dev.weir.client.WeirClient;
+
+import org.jspecify.annotations.Nullable;
+
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
-import picocli.CommandLine.Command;
-import picocli.CommandLine.Option;
-import picocli.CommandLine.Parameters;
 
 /// The `weir cluster` subcommands that change the cluster: `add-voter`, `remove-voter`, `drain` and
 /// `remove-broker`.

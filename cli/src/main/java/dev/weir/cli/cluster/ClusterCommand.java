@@ -18,13 +18,16 @@ import dev.weir.cli.reassignment.ReassignmentText;
 import dev.weir.cli.reassignment.ReassignmentsCommand;
 import dev.weir.client.AdminResults;
 import dev.weir.client.WeirClient;
+
+import org.jspecify.annotations.Nullable;
+
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
 import java.time.Duration;
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
-import picocli.CommandLine.Command;
-import picocli.CommandLine.Option;
 
 /// The `weir cluster` command group, which inspects and manages the nodes, the metadata quorum and
 /// the cluster metadata.

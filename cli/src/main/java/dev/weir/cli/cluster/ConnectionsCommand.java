@@ -10,6 +10,7 @@ import dev.weir.cli.output.ProtoJsonConverter;
 import dev.weir.cli.output.TextTable;
 import dev.weir.client.WeirClient;
 import dev.weir.common.text.DisplayText;
+
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 

@@ -11,11 +11,14 @@ import dev.weir.cli.output.JsonBuilder;
 import dev.weir.cli.output.ProtoJsonConverter;
 import dev.weir.client.Admin;
 import dev.weir.client.WeirClient;
-import java.util.List;
+
 import org.jspecify.annotations.Nullable;
+
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
+
+import java.util.List;
 
 /// The `weir cluster elect-leaders` command, which runs preferred elections, or previews and then
 /// runs unclean ones.

@@ -13,9 +13,11 @@ import dev.weir.cli.output.ProtoJsonConverter;
 import dev.weir.client.ClientException;
 import dev.weir.client.ErrorReasons;
 import dev.weir.client.WeirClient;
-import java.util.concurrent.TimeUnit;
+
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
+
+import java.util.concurrent.TimeUnit;
 
 /// The `weir cluster health` command, which reports the cluster's health and sets the exit code for
 /// scripts. It can also wait until a rolling restart may continue.

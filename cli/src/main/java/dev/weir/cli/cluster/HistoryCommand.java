@@ -6,10 +6,12 @@ import dev.weir.cli.command.ClientCommand;
 import dev.weir.cli.command.CommandFailedException;
 import dev.weir.cli.output.ProtoJsonConverter;
 import dev.weir.client.WeirClient;
-import java.time.Instant;
+
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
+
+import java.time.Instant;
 
 /// The `weir cluster history` command, which lists recent metadata changes, newest first.
 @Command(

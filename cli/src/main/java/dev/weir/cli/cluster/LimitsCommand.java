@@ -10,13 +10,16 @@ import dev.weir.cli.output.JsonBuilder;
 import dev.weir.cli.output.TextTable;
 import dev.weir.client.WeirClient;
 import dev.weir.common.text.DisplayText;
+
+import org.jspecify.annotations.Nullable;
+
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.function.BinaryOperator;
-import org.jspecify.annotations.Nullable;
-import picocli.CommandLine.Command;
-import picocli.CommandLine.Option;
 
 /// The `weir cluster limits` command, which shows each limit of the nodes and its use.
 @Command(

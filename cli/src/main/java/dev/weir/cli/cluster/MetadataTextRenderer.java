@@ -7,6 +7,7 @@ import dev.weir.api.v1.MetadataImage;
 import dev.weir.api.v1.PartitionDescription;
 import dev.weir.api.v1.ScopedConfig;
 import dev.weir.cli.output.ProtoJsonConverter;
+
 import java.util.ArrayList;
 import java.util.List;
 

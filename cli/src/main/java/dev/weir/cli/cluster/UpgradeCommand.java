@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.cli.cluster;
 
-import dev.weir.common.FeatureLevels;
 import dev.weir.cli.argument.UnitConverters;
 import dev.weir.cli.cluster.UpgradeStatus.State;
 import dev.weir.cli.cluster.UpgradeStatus.Step;
@@ -13,11 +12,14 @@ import dev.weir.cli.output.TextTable;
 import dev.weir.cli.output.WaitReasonPrinter;
 import dev.weir.client.Admin;
 import dev.weir.client.WeirClient;
+import dev.weir.common.FeatureLevels;
+
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
 import java.util.Locale;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
-import picocli.CommandLine.Command;
-import picocli.CommandLine.Option;
 
 /// The `weir cluster upgrade` command, which shows the state of a rolling upgrade and finalizes it.
 @Command(

@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.cli.cluster;
 
-import dev.weir.common.FeatureLevels;
 import dev.weir.api.v1.BrokerDescription;
 import dev.weir.api.v1.DescribeClusterResponse;
 import dev.weir.api.v1.NodeDescription;
+import dev.weir.common.FeatureLevels;
+
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;

@@ -11,10 +11,12 @@ import dev.weir.cli.output.TextTable;
 import dev.weir.client.WeirClient;
 import dev.weir.common.ResourceOwner;
 import dev.weir.common.text.DisplayText;
+
+import picocli.CommandLine.Command;
+
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
-import picocli.CommandLine.Command;
 
 /// The `weir cluster usage` command, which shows the users and clients that use the most of each
 /// memory limit on each node.

@@ -7,12 +7,14 @@ import dev.weir.cli.command.ClientCommand;
 import dev.weir.cli.output.JsonBuilder;
 import dev.weir.client.Admin;
 import dev.weir.client.WeirClient;
-import java.util.ArrayList;
-import java.util.List;
-import java.util.stream.Collectors;
+
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Collectors;
 
 /// The `weir cluster` subcommands that change the voters by node id: `voters` and `replace-voter`.
 final class VoterCommands {

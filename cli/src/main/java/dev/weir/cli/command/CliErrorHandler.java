@@ -5,14 +5,16 @@ import dev.weir.client.ClientException;
 import dev.weir.client.tls.TlsException;
 import dev.weir.common.ExpectedFailure;
 import dev.weir.common.text.TextEscaper;
+
+import picocli.CommandLine;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.UnmatchedArgumentException;
+
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.UncheckedIOException;
 import java.util.Objects;
 import java.util.stream.Stream;
-import picocli.CommandLine;
-import picocli.CommandLine.ParameterException;
-import picocli.CommandLine.UnmatchedArgumentException;
 
 /// Converts a command's failure into a one-line error message and an exit code.
 public final class CliErrorHandler {

@@ -9,6 +9,14 @@ import dev.weir.client.ConnectionConfig;
 import dev.weir.client.ErrorReasons;
 import dev.weir.client.WeirClient;
 import dev.weir.common.validation.TopicNameValidator;
+
+import org.jspecify.annotations.Nullable;
+
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Spec;
+
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.net.InetAddress;
@@ -20,11 +28,6 @@ import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
-import org.jspecify.annotations.Nullable;
-import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Spec;
 
 /// The base class of commands that connect to a running cluster. It provides the connection and
 /// output options, opens the client, and adds remedies to error messages.

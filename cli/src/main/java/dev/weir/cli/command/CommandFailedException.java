@@ -2,6 +2,7 @@
 package dev.weir.cli.command;
 
 import dev.weir.common.ExpectedFailure;
+
 import org.jspecify.annotations.Nullable;
 
 /// Thrown when a CLI command fails in an expected way. The message is the single line shown to the

@@ -41,8 +41,8 @@ public final class ConfirmationOptions {
     ///
     /// @param consequence the start of the error message if there is no terminal
     /// @throws CommandFailedException if there is no terminal, or the response is not `yes`
-    @SuppressWarnings(
-            "SystemConsoleNull") public // since Java 25, it is null again when there is no terminal
+    @SuppressWarnings("SystemConsoleNull")
+    public // since Java 25, it is null again when there is no terminal
     static void prompt(ClientCommand command, String consequence) {
         command.out().flush();
         var console = System.console();

@@ -8,6 +8,11 @@ import dev.weir.client.ErrorReasons;
 import dev.weir.client.LeaderRouting;
 import dev.weir.client.tls.TlsException;
 import dev.weir.client.tls.TlsMaterial;
+
+import org.jspecify.annotations.Nullable;
+
+import picocli.CommandLine.Option;
+
 import java.io.PrintWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -15,8 +20,6 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Map;
 import java.util.Optional;
-import org.jspecify.annotations.Nullable;
-import picocli.CommandLine.Option;
 
 /// The options and environment variables that select a cluster and the credentials for it.
 ///

@@ -14,15 +14,17 @@ import dev.weir.client.WeirClient;
 import dev.weir.common.config.ConfigKeys;
 import dev.weir.common.config.ConfigUnit;
 import dev.weir.common.config.Secret;
+
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
-import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Option;
-import picocli.CommandLine.Parameters;
 
 /// The `weir broker` command group, which manages the dynamic configuration of one node.
 @Command(

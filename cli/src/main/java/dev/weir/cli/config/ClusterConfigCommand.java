@@ -7,12 +7,14 @@ import dev.weir.cli.command.ConfirmationOptions;
 import dev.weir.cli.output.JsonBuilder;
 import dev.weir.client.ConfigResource;
 import dev.weir.client.WeirClient;
-import java.util.LinkedHashMap;
-import java.util.List;
-import java.util.Map;
+
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
+
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
 
 /// The `weir cluster config` command, which shows and changes the cluster-wide configuration,
 /// including the topic defaults.

@@ -9,6 +9,7 @@ import dev.weir.cli.output.JsonBuilder;
 import dev.weir.cli.output.TextTable;
 import dev.weir.client.AlterMode;
 import dev.weir.common.config.ConfigUnit;
+
 import java.util.Optional;
 import java.util.function.Function;
 

@@ -5,6 +5,7 @@ import dev.weir.api.v1.ConfigEntry;
 import dev.weir.cli.output.JsonBuilder;
 import dev.weir.cli.output.TextTable;
 import dev.weir.common.config.ConfigUnit;
+
 import java.util.List;
 import java.util.Locale;
 

@@ -4,6 +4,7 @@ package dev.weir.cli.consume;
 import dev.weir.cli.output.WaitReasonPrinter;
 import dev.weir.client.ConsumerRecord;
 import dev.weir.client.TopicPartition;
+
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;

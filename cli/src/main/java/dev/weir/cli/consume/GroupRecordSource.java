@@ -16,6 +16,7 @@ import dev.weir.client.ReaderConfig;
 import dev.weir.client.StartPosition;
 import dev.weir.client.TopicPartition;
 import dev.weir.client.WeirClient;
+
 import java.io.Flushable;
 import java.io.IOException;
 import java.io.UncheckedIOException;

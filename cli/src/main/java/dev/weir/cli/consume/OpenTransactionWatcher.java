@@ -6,6 +6,7 @@ import dev.weir.cli.output.WaitReasonPrinter;
 import dev.weir.client.Admin;
 import dev.weir.client.ClientException;
 import dev.weir.client.TopicPartition;
+
 import java.util.Comparator;
 import java.util.Map;
 import java.util.Optional;

@@ -6,13 +6,15 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import dev.weir.cli.argument.EscapeSequences;
 import dev.weir.cli.command.CommandFailedException;
 import dev.weir.record.Record;
+
+import org.jspecify.annotations.Nullable;
+
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
 
 /// Writes records according to the `--format` string of `weir consume`, which consists of literal
 /// text and `%` fields. Keys and values are written byte for byte; a null one produces no output.

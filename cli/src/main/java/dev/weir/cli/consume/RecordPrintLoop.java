@@ -6,13 +6,15 @@ import dev.weir.cli.output.WaitReasonPrinter;
 import dev.weir.client.ConsumerRecord;
 import dev.weir.client.TopicPartition;
 import dev.weir.record.Record;
+
+import org.jspecify.annotations.Nullable;
+
 import java.io.IOException;
 import java.io.OutputStream;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import org.jspecify.annotations.Nullable;
 
 /// The main loop of `weir consume`, which polls a source and writes its records to the output until
 /// a limit is reached or it is stopped. Not thread-safe, except for [#stop] and [#waitingFor].

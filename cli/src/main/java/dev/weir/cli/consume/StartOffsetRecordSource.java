@@ -6,6 +6,7 @@ import dev.weir.client.ConsumerRecord;
 import dev.weir.client.Reader;
 import dev.weir.client.StartPosition;
 import dev.weir.client.TopicPartition;
+
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;

@@ -4,6 +4,7 @@ package dev.weir.cli.explain;
 import dev.weir.api.v1.ReplicaLogEnd;
 import dev.weir.api.v1.ReplicaLogState;
 import dev.weir.api.v1.UncleanElectionPreview;
+
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;

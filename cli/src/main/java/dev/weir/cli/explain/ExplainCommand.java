@@ -2,16 +2,19 @@
 package dev.weir.cli.explain;
 
 import com.google.protobuf.Message;
+
 import dev.weir.cli.command.ClientCommand;
 import dev.weir.cli.command.CommandFailedException;
 import dev.weir.cli.command.Subcommand;
 import dev.weir.cli.output.ProtoJsonConverter;
 import dev.weir.client.TopicPartition;
 import dev.weir.client.WeirClient;
-import java.util.List;
-import java.util.function.Supplier;
+
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
+
+import java.util.List;
+import java.util.function.Supplier;
 
 /// The `weir explain` command group, which diagnoses the cluster, a partition, a record or a
 /// consumer group and suggests remedies.

@@ -12,6 +12,7 @@ import dev.weir.api.v1.ReplicaProgress;
 import dev.weir.api.v1.StoredBatch;
 import dev.weir.client.TopicPartition;
 import dev.weir.common.text.DisplayText;
+
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;

@@ -18,14 +18,17 @@ import dev.weir.client.OffsetReset;
 import dev.weir.client.StartPosition;
 import dev.weir.client.TopicPartition;
 import dev.weir.client.WeirClient;
-import java.util.ArrayList;
-import java.util.List;
-import java.util.OptionalLong;
+
 import org.jspecify.annotations.Nullable;
+
 import picocli.CommandLine.ArgGroup;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.OptionalLong;
 
 /// The `weir group` command group, which lists, describes, configures and deletes consumer groups
 /// and resets their offsets.

@@ -6,12 +6,14 @@ import dev.weir.cli.config.ConfigFormatter;
 import dev.weir.cli.output.JsonBuilder;
 import dev.weir.client.ConfigResource;
 import dev.weir.client.WeirClient;
-import java.util.LinkedHashMap;
-import java.util.List;
-import java.util.Map;
+
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
+
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
 
 /// The `weir group config` command, which shows and changes the configuration of a consumer group.
 @Command(

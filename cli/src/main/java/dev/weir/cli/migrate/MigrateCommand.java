@@ -12,15 +12,18 @@ import dev.weir.cli.output.TextTable;
 import dev.weir.cli.output.WaitReasonPrinter;
 import dev.weir.client.WeirClient;
 import dev.weir.common.text.TextEscaper;
+
+import org.jspecify.annotations.Nullable;
+
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
-import org.jspecify.annotations.Nullable;
-import picocli.CommandLine.Command;
-import picocli.CommandLine.Option;
 
 /// The `weir migrate` command, which copies topics, their records at the same offsets, and consumer
 /// group offsets from a running Kafka cluster to Weir.

@@ -2,16 +2,18 @@
 package dev.weir.cli.migrate;
 
 import dev.weir.address.HostPort;
+
+import org.apache.kafka.clients.admin.AdminClientConfig;
+import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.utils.Utils;
+import org.jspecify.annotations.Nullable;
+
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import org.apache.kafka.clients.admin.AdminClientConfig;
-import org.apache.kafka.common.KafkaException;
-import org.apache.kafka.common.utils.Utils;
-import org.jspecify.annotations.Nullable;
 
 /// The addresses of the source Kafka cluster and the settings for connecting to it. Kafka's client
 /// library interprets the settings, as it does for `--command-config` of Kafka's tools.

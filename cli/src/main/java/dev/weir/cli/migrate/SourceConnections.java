@@ -2,10 +2,7 @@
 package dev.weir.cli.migrate;
 
 import dev.weir.address.HostPort;
-import java.net.InetSocketAddress;
-import java.util.HashMap;
-import java.util.List;
-import java.util.Map;
+
 import org.apache.kafka.clients.ApiVersions;
 import org.apache.kafka.clients.ClientResponse;
 import org.apache.kafka.clients.ClientUtils;
@@ -23,6 +20,11 @@ import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.requests.AbstractRequest;
 import org.apache.kafka.common.utils.LogContext;
 import org.apache.kafka.common.utils.Time;
+
+import java.net.InetSocketAddress;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
 
 /// Blocking requests to the brokers of the source cluster through Kafka's [NetworkClient], which
 /// implements TLS, SASL, version negotiation and throttling. Not thread-safe.

@@ -2,7 +2,11 @@
 package dev.weir.cli.output;
 
 import com.google.gson.stream.JsonWriter;
+
 import dev.weir.common.text.TextEscaper;
+
+import org.jspecify.annotations.Nullable;
+
 import java.io.IOException;
 import java.io.StringWriter;
 import java.io.UncheckedIOException;
@@ -11,7 +15,6 @@ import java.math.RoundingMode;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import org.jspecify.annotations.Nullable;
 
 /// Builds a JSON object for the CLI's machine-readable output. The object is written on one line,
 /// with keys in insertion order.

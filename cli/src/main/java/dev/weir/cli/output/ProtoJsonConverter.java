@@ -5,9 +5,11 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.Descriptors.EnumValueDescriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
+
+import org.jspecify.annotations.Nullable;
+
 import java.util.HexFormat;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
 
 /// Converts protobuf API responses to the CLI's JSON output. Field names follow protobuf's JSON
 /// mapping, but 64-bit integers are written as numbers, ids as hexadecimal strings, and fields with

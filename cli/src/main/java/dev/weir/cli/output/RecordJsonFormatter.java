@@ -4,12 +4,14 @@ package dev.weir.cli.output;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.weir.record.Record;
+
+import org.jspecify.annotations.Nullable;
+
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.util.Base64;
-import org.jspecify.annotations.Nullable;
 
 /// Formats a record as one line of JSON. A key or value that is valid UTF-8 is written as a string;
 /// otherwise it is Base64-encoded and the field name gets the suffix `Base64`. A null key or value

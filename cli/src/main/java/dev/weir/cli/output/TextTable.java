@@ -2,6 +2,7 @@
 package dev.weir.cli.output;
 
 import dev.weir.common.text.TextEscaper;
+
 import java.io.PrintWriter;
 import java.util.ArrayList;
 import java.util.Arrays;

@@ -2,10 +2,12 @@
 package dev.weir.cli.produce;
 
 import dev.weir.cli.command.CommandFailedException;
+
+import org.jspecify.annotations.Nullable;
+
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.Arrays;
-import org.jspecify.annotations.Nullable;
 
 /// Splits an input stream into lines of raw bytes at a delimiter, which is `\n` by default.
 ///

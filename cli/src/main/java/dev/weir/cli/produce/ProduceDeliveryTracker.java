@@ -5,11 +5,13 @@ import dev.weir.client.ClientException;
 import dev.weir.client.Producer;
 import dev.weir.client.ProducerRecord;
 import dev.weir.client.Receipt;
+
+import org.jspecify.annotations.Nullable;
+
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
-import org.jspecify.annotations.Nullable;
 
 /// Sends the records of `weir produce` and tracks how many were acknowledged and which failed
 /// first.

@@ -3,6 +3,9 @@ package dev.weir.cli.produce;
 
 import dev.weir.cli.command.CommandFailedException;
 import dev.weir.cli.output.ProgressLine;
+
+import org.jspecify.annotations.Nullable;
+
 import java.io.FileDescriptor;
 import java.io.FileInputStream;
 import java.io.IOException;
@@ -16,7 +19,6 @@ import java.util.Arrays;
 import java.util.Deque;
 import java.util.List;
 import java.util.TreeMap;
-import org.jspecify.annotations.Nullable;
 
 /// Reads the input of `weir produce` from a sequence of files or standard input, returning one
 /// record per line or per file. Not thread-safe.

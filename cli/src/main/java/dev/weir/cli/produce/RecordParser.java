@@ -7,10 +7,12 @@ import dev.weir.cli.argument.EscapeSequences;
 import dev.weir.cli.command.CommandFailedException;
 import dev.weir.client.ProducerRecord;
 import dev.weir.record.RecordHeader;
+
+import org.jspecify.annotations.Nullable;
+
 import java.util.Arrays;
 import java.util.List;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 
 /// Converts the input lines of `weir produce` into producer records, applying the key, header and
 /// null-value options.

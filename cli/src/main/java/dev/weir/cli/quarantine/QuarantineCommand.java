@@ -12,14 +12,16 @@ import dev.weir.cli.output.RecordJsonFormatter;
 import dev.weir.cli.output.TextTable;
 import dev.weir.client.WeirClient;
 import dev.weir.common.text.DisplayText;
-import java.time.Instant;
-import java.time.temporal.ChronoUnit;
-import java.util.List;
+
 import picocli.CommandLine.ArgGroup;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
+
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.List;
 
 /// The `weir quarantine` command group, which manages quarantined records. When a replica must give
 /// up records that may exist nowhere else, its node sets them aside in quarantine instead of

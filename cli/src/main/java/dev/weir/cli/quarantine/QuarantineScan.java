@@ -10,6 +10,7 @@ import dev.weir.record.RecordBatch;
 import dev.weir.record.RecordFormatException;
 import dev.weir.record.RecordReader;
 import dev.weir.record.TransactionOutcomes;
+
 import java.io.PrintWriter;
 import java.nio.ByteBuffer;
 import java.util.function.Consumer;

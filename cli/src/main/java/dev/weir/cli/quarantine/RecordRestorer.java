@@ -14,6 +14,7 @@ import dev.weir.record.Compression;
 import dev.weir.record.Record;
 import dev.weir.record.RecordBatchBuilder;
 import dev.weir.record.RecordHeader;
+
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;

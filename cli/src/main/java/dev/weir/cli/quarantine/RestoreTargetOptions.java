@@ -2,9 +2,12 @@
 package dev.weir.cli.quarantine;
 
 import dev.weir.client.WeirClient;
-import java.util.function.IntSupplier;
+
 import org.jspecify.annotations.Nullable;
+
 import picocli.CommandLine.Option;
+
+import java.util.function.IntSupplier;
 
 /// The options that name the partition to which a command restores stored records, and the first
 /// record to restore.

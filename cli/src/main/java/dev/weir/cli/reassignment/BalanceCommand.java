@@ -3,6 +3,7 @@ package dev.weir.cli.reassignment;
 
 import dev.weir.cli.command.ClientCommand;
 import dev.weir.client.WeirClient;
+
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;

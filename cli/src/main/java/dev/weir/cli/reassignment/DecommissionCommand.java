@@ -11,6 +11,7 @@ import dev.weir.cli.output.ProtoJsonConverter;
 import dev.weir.client.Admin;
 import dev.weir.client.WeirClient;
 import dev.weir.common.text.DisplayText;
+
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;

@@ -6,7 +6,9 @@ import dev.weir.cli.output.ProgressLine;
 import dev.weir.client.Admin;
 import dev.weir.client.ClientException;
 import dev.weir.common.text.TextEscaper;
+
 import io.grpc.Status;
+
 import java.io.PrintWriter;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;

@@ -6,15 +6,18 @@ import dev.weir.cli.command.CommandFailedException;
 import dev.weir.client.Admin;
 import dev.weir.client.TopicPartition;
 import dev.weir.client.WeirClient;
-import java.nio.file.Path;
-import java.util.LinkedHashMap;
-import java.util.List;
-import java.util.Map;
+
 import org.jspecify.annotations.Nullable;
+
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
+
+import java.nio.file.Path;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
 
 /// The `weir cluster reassign` command, which sets the target replicas of partitions.
 @Command(

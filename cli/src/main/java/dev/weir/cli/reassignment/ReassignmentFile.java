@@ -7,8 +7,12 @@ import com.google.gson.JsonObject;
 import com.google.gson.JsonParseException;
 import com.google.gson.JsonParser;
 import com.google.gson.JsonPrimitive;
+
 import dev.weir.cli.command.CommandFailedException;
 import dev.weir.client.TopicPartition;
+
+import org.jspecify.annotations.Nullable;
+
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -16,7 +20,6 @@ import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import org.jspecify.annotations.Nullable;
 
 /// Reads target replicas from a file in the format of `kafka-reassign-partitions.sh`:
 /// `{"version":1,"partitions":[{"topic":"orders","partition":0,"replicas":[4,2,3]}]}`.

@@ -6,6 +6,7 @@ import dev.weir.api.v1.ReassignmentPlan;
 import dev.weir.cli.command.ClientCommand;
 import dev.weir.cli.output.TextTable;
 import dev.weir.common.text.DisplayText;
+
 import java.io.PrintWriter;
 
 /// Prints a reassignment plan as text: the partitions, the effect on each node and disk, and the

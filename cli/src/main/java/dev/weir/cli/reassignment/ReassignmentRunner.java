@@ -18,6 +18,7 @@ import dev.weir.client.ConfigResource;
 import dev.weir.client.TopicPartition;
 import dev.weir.common.config.ConfigKeys;
 import dev.weir.common.text.DisplayText;
+
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;

@@ -6,6 +6,7 @@ import dev.weir.api.v1.ReassignmentProgress;
 import dev.weir.api.v1.ReassignmentState;
 import dev.weir.common.config.ConfigUnit;
 import dev.weir.common.text.DisplayText;
+
 import java.util.List;
 import java.util.stream.Collectors;
 

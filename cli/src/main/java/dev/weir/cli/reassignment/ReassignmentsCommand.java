@@ -12,12 +12,15 @@ import dev.weir.client.TopicPartition;
 import dev.weir.client.WeirClient;
 import dev.weir.common.config.ConfigUnit;
 import dev.weir.common.text.DisplayText;
-import java.util.LinkedHashMap;
-import java.util.List;
+
 import org.jspecify.annotations.Nullable;
+
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
+
+import java.util.LinkedHashMap;
+import java.util.List;
 
 /// The `weir cluster reassignments` command, which lists, awaits and cancels reassignments.
 @Command(

@@ -2,6 +2,7 @@
 package dev.weir.cli.reassignment;
 
 import dev.weir.cli.argument.UnitConverters;
+
 import picocli.CommandLine.Option;
 
 /// The `--wait` and `--timeout` options of the commands that reassign partitions.

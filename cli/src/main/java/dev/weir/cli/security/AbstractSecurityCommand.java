@@ -6,6 +6,7 @@ import dev.weir.cli.output.JsonBuilder;
 import dev.weir.client.SecurityAdmin;
 import dev.weir.client.WeirClient;
 import dev.weir.common.text.TextEscaper;
+
 import java.util.List;
 
 /// The base class of the commands for users, ACLs and quotas.

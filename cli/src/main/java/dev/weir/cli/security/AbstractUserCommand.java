@@ -3,8 +3,10 @@ package dev.weir.cli.security;
 
 import dev.weir.cli.argument.UserNameConverter;
 import dev.weir.cli.output.JsonBuilder;
-import java.util.List;
+
 import picocli.CommandLine.Parameters;
+
+import java.util.List;
 
 /// The base class of the commands that change one user.
 abstract class AbstractUserCommand extends AbstractSecurityCommand {

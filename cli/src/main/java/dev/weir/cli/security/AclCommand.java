@@ -14,16 +14,19 @@ import dev.weir.cli.output.JsonBuilder;
 import dev.weir.client.ClientException;
 import dev.weir.client.SecurityAdmin;
 import dev.weir.common.security.Acl;
-import java.util.ArrayList;
-import java.util.List;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
+
 import org.jspecify.annotations.Nullable;
+
 import picocli.CommandLine.ArgGroup;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /// The `weir acl` command group, which manages the permissions of users.
 @Command(

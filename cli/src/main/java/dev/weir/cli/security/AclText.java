@@ -10,6 +10,7 @@ import dev.weir.api.v1.AclPatternType;
 import dev.weir.api.v1.AclResourceType;
 import dev.weir.cli.output.JsonBuilder;
 import dev.weir.cli.output.TextTable;
+
 import java.util.List;
 import java.util.Locale;
 

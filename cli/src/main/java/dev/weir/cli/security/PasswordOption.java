@@ -3,6 +3,11 @@ package dev.weir.cli.security;
 
 import dev.weir.cli.command.CommandFailedException;
 import dev.weir.common.text.TextEscaper;
+
+import org.jspecify.annotations.Nullable;
+
+import picocli.CommandLine.Option;
+
 import java.io.Console;
 import java.io.IOException;
 import java.io.InputStream;
@@ -14,8 +19,6 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.Arrays;
-import org.jspecify.annotations.Nullable;
-import picocli.CommandLine.Option;
 
 /// The `--password-file` option, and the other sources of a new password. A password is never an
 /// argument, because other users of the host can see arguments.

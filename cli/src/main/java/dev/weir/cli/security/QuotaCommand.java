@@ -13,14 +13,17 @@ import dev.weir.cli.output.TextTable;
 import dev.weir.client.SecurityAdmin;
 import dev.weir.common.config.ConfigUnit;
 import dev.weir.common.security.QuotaKey;
+
+import org.jspecify.annotations.Nullable;
+
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
 import java.math.BigDecimal;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import org.jspecify.annotations.Nullable;
-import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Option;
 
 /// The `weir quota` command group, which limits the throughput of clients.
 @Command(

@@ -4,7 +4,9 @@ package dev.weir.cli.security;
 import dev.weir.address.IpLiterals;
 import dev.weir.api.v1.QuotaEntity;
 import dev.weir.cli.argument.UserNameConverter;
+
 import org.jspecify.annotations.Nullable;
+
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;

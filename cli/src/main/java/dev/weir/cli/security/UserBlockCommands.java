@@ -4,8 +4,10 @@ package dev.weir.cli.security;
 import dev.weir.cli.output.JsonBuilder;
 import dev.weir.cli.output.TextTable;
 import dev.weir.client.SecurityAdmin;
-import java.util.List;
+
 import picocli.CommandLine.Command;
+
+import java.util.List;
 
 /// The subcommands of `weir user` that block users, unblock them and list the blocks.
 final class UserBlockCommands {

@@ -8,13 +8,16 @@ import dev.weir.cli.output.ProtoJsonConverter;
 import dev.weir.cli.output.TextTable;
 import dev.weir.client.SecurityAdmin;
 import dev.weir.common.text.DisplayText;
-import java.nio.file.Path;
-import java.util.List;
-import java.util.stream.Collectors;
+
 import org.jspecify.annotations.Nullable;
+
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
+
+import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.Collectors;
 
 /// The `weir user` command group, which manages the users that log in with a password.
 @Command(

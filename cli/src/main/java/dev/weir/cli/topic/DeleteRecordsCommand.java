@@ -13,17 +13,20 @@ import dev.weir.client.ReaderConfig;
 import dev.weir.client.StartPosition;
 import dev.weir.client.TopicPartition;
 import dev.weir.client.WeirClient;
+
+import org.jspecify.annotations.Nullable;
+
+import picocli.CommandLine.ArgGroup;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.OptionalLong;
-import org.jspecify.annotations.Nullable;
-import picocli.CommandLine.ArgGroup;
-import picocli.CommandLine.Command;
-import picocli.CommandLine.Option;
-import picocli.CommandLine.Parameters;
 
 /// The `weir topic delete-records` command, which deletes the records before an offset or timestamp
 /// by advancing the log start offset.

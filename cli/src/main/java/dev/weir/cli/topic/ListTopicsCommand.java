@@ -11,12 +11,14 @@ import dev.weir.cli.output.JsonBuilder;
 import dev.weir.cli.output.TextTable;
 import dev.weir.client.AdminResults;
 import dev.weir.client.WeirClient;
+
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
 import java.util.Map;
 import java.util.OptionalLong;
 import java.util.UUID;
 import java.util.function.Predicate;
-import picocli.CommandLine.Command;
-import picocli.CommandLine.Option;
 
 /// The `weir topic list` command, which lists all topics, optionally with their partition counts
 /// and replication state.

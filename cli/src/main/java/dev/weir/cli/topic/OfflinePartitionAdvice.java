@@ -2,6 +2,7 @@
 package dev.weir.cli.topic;
 
 import dev.weir.api.v1.PartitionDescription;
+
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;

@@ -2,10 +2,13 @@
 package dev.weir.cli.topic;
 
 import dev.weir.cli.command.CommandFailedException;
+
+import org.jspecify.annotations.Nullable;
+
+import picocli.CommandLine.Option;
+
 import java.util.Arrays;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
-import picocli.CommandLine.Option;
 
 /// The `--replica-assignment` option of `weir topic create` and `weir topic alter`.
 final class ReplicaAssignmentOption {

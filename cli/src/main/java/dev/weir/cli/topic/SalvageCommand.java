@@ -11,18 +11,21 @@ import dev.weir.client.ClientException;
 import dev.weir.client.SalvageMode;
 import dev.weir.client.TopicPartition;
 import dev.weir.client.WeirClient;
-import java.time.Duration;
-import java.util.ArrayList;
-import java.util.List;
-import java.util.Map;
-import java.util.TreeMap;
+
 import org.jspecify.annotations.Nullable;
+
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 
 /// The `weir topic salvage` command, which brings a partition back online after all of its replicas
 /// have lost files, keeping every record that any replica still has.

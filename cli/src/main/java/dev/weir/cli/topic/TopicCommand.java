@@ -25,6 +25,14 @@ import dev.weir.client.TopicChange;
 import dev.weir.client.WeirClient;
 import dev.weir.common.config.ConfigKeys;
 import dev.weir.common.config.ConfigUnit;
+
+import org.jspecify.annotations.Nullable;
+
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
 import java.io.PrintWriter;
 import java.time.Instant;
 import java.util.LinkedHashMap;
@@ -32,11 +40,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
-import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Option;
-import picocli.CommandLine.Parameters;
 
 /// The `weir topic` command group, which creates, describes, alters and deletes topics.
 @Command(

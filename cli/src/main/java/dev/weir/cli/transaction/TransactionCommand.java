@@ -12,13 +12,16 @@ import dev.weir.cli.output.TextTable;
 import dev.weir.client.WeirClient;
 import dev.weir.common.text.DisplayText;
 import dev.weir.common.text.TextEscaper;
-import java.time.Duration;
-import java.util.List;
-import java.util.Locale;
+
 import org.jspecify.annotations.Nullable;
+
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
+
+import java.time.Duration;
+import java.util.List;
+import java.util.Locale;
 
 /// The `weir transaction` command group, which lists, describes and aborts transactions.
 @Command(

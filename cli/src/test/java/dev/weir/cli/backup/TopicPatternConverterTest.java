@@ -4,10 +4,13 @@ package dev.weir.cli.backup;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.weir.cli.migrate.MigrateCommand;
-import java.util.List;
+
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+
 import picocli.CommandLine;
+
+import java.util.List;
 
 /// Tests the validation of topic patterns on the command line.
 class TopicPatternConverterTest {

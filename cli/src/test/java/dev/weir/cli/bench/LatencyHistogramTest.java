@@ -3,10 +3,11 @@ package dev.weir.cli.bench;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.util.Arrays;
-import java.util.Random;
 import org.assertj.core.data.Percentage;
 import org.junit.jupiter.api.Test;
+
+import java.util.Arrays;
+import java.util.Random;
 
 /// Tests the accuracy and the range of [LatencyHistogram].
 class LatencyHistogramTest {

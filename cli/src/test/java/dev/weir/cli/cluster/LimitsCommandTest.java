@@ -4,10 +4,12 @@ package dev.weir.cli.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.api.v1.NodeDescription;
+
+import org.junit.jupiter.api.Test;
+
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.util.List;
-import org.junit.jupiter.api.Test;
 
 /// Tests the table of `weir cluster limits`.
 class LimitsCommandTest {

@@ -4,6 +4,7 @@ package dev.weir.cli.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+
 import dev.weir.api.v1.BrokerDescription;
 import dev.weir.api.v1.Membership;
 import dev.weir.api.v1.MetadataChange;
@@ -13,8 +14,10 @@ import dev.weir.api.v1.PartitionDescription;
 import dev.weir.api.v1.ScopedConfig;
 import dev.weir.api.v1.TopicImage;
 import dev.weir.cli.output.ProtoJsonConverter;
-import java.util.HexFormat;
+
 import org.junit.jupiter.api.Test;
+
+import java.util.HexFormat;
 
 /// Tests the text and JSON forms in which the CLI prints cluster metadata and its changes.
 class MetadataTextRendererTest {

@@ -1,15 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.cli.cluster;
 
-import dev.weir.common.FeatureLevels;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.cli.cluster.UpgradeStatus.Binary;
 import dev.weir.cli.cluster.UpgradeStatus.Node;
 import dev.weir.cli.cluster.UpgradeStatus.State;
+import dev.weir.common.FeatureLevels;
+
+import org.junit.jupiter.api.Test;
+
 import java.util.List;
 import java.util.Optional;
-import org.junit.jupiter.api.Test;
 
 /// Tests the next step that `weir cluster upgrade` recommends in each phase of a rolling upgrade.
 class UpgradeStatusTest {

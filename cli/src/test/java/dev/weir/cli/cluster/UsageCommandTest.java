@@ -5,10 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.api.v1.NodeDescription;
 import dev.weir.api.v1.ResourceUsage;
+
+import org.junit.jupiter.api.Test;
+
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.util.List;
-import org.junit.jupiter.api.Test;
 
 /// Tests the table of `weir cluster usage`.
 class UsageCommandTest {

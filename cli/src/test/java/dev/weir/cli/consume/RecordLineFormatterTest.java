@@ -1,19 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.cli.consume;
 
-import static java.nio.charset.StandardCharsets.ISO_8859_1;
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.weir.cli.command.CommandFailedException;
 import dev.weir.record.Record;
 import dev.weir.record.RecordHeader;
+
+import org.junit.jupiter.api.Test;
+
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;
-import org.junit.jupiter.api.Test;
 
 /// Tests the placeholders and escapes of `weir consume --format`.
 class RecordLineFormatterTest {

@@ -2,20 +2,7 @@
 package dev.weir.cli.migrate;
 
 import dev.weir.address.HostPort;
-import java.io.DataInputStream;
-import java.io.IOException;
-import java.io.UncheckedIOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
-import java.net.Socket;
-import java.nio.ByteBuffer;
-import java.util.ArrayDeque;
-import java.util.List;
-import java.util.Queue;
-import java.util.function.Supplier;
-import javax.net.ServerSocketFactory;
-import javax.security.sasl.SaslException;
-import javax.security.sasl.SaslServer;
+
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.message.ApiVersionsResponseData;
 import org.apache.kafka.common.message.DescribeConfigsResponseData;
@@ -43,6 +30,22 @@ import org.apache.kafka.common.protocol.MessageSizeAccumulator;
 import org.apache.kafka.common.protocol.ObjectSerializationCache;
 import org.apache.kafka.common.requests.DescribeConfigsResponse.ConfigSource;
 import org.apache.kafka.common.requests.RequestHeader;
+
+import java.io.DataInputStream;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.nio.ByteBuffer;
+import java.util.ArrayDeque;
+import java.util.List;
+import java.util.Queue;
+import java.util.function.Supplier;
+
+import javax.net.ServerSocketFactory;
+import javax.security.sasl.SaslException;
+import javax.security.sasl.SaslServer;
 
 /// A stub Kafka broker that leads the only partition of one topic and returns scripted Fetch
 /// responses, including those that Weir never sends.

@@ -3,8 +3,9 @@ package dev.weir.cli.output;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.util.List;
 import org.junit.jupiter.api.Test;
+
+import java.util.List;
 
 /// Tests the JSON text that [JsonBuilder] produces.
 class JsonBuilderTest {

@@ -3,8 +3,9 @@ package dev.weir.cli.output;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.util.Optional;
 import org.junit.jupiter.api.Test;
+
+import java.util.Optional;
 
 /// Tests when [WaitReasonPrinter] reports why a command is waiting, with a manual clock.
 class WaitReasonPrinterTest {

@@ -4,9 +4,11 @@ package dev.weir.cli.topic;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.api.v1.PartitionDescription;
+
+import org.junit.jupiter.api.Test;
+
 import java.util.List;
 import java.util.OptionalInt;
-import org.junit.jupiter.api.Test;
 
 /// Tests the advice that the CLI prints for a partition without a leader.
 class OfflinePartitionAdviceTest {

@@ -4,10 +4,12 @@ package dev.weir.broker.api;
 import static dev.weir.broker.api.TestApiClient.rejection;
 import static dev.weir.broker.api.TestApiClient.rejectionBeforeDeadline;
 import static dev.weir.broker.api.TestApiClient.topic;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.rpc.BadRequest;
 import com.google.rpc.QuotaFailure;
+
 import dev.weir.api.v1.AlterConfigsRequest;
 import dev.weir.api.v1.AlterTopicRequest;
 import dev.weir.api.v1.ConfigEntry;
@@ -31,15 +33,17 @@ import dev.weir.api.v1.WatchMetadataResponse;
 import dev.weir.broker.TestCluster;
 import dev.weir.broker.TestNode;
 import dev.weir.broker.foundation.error.ErrorReason;
+
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
 import java.nio.file.Path;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 
 /// Tests the gRPC admin and metadata services and `InitProducer` on a single node.
 class AdminAndMetadataApiTest {

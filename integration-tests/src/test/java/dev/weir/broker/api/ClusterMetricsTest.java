@@ -3,19 +3,23 @@ package dev.weir.broker.api;
 
 import static dev.weir.broker.api.TestApiClient.batch;
 import static dev.weir.broker.api.TestApiClient.rejection;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+
 import dev.weir.api.v1.AppendRequest;
 import dev.weir.api.v1.CreateTopicRequest;
 import dev.weir.api.v1.ReadRequest;
 import dev.weir.api.v1.StartPosition;
 import dev.weir.broker.TestCluster;
 import dev.weir.broker.foundation.error.ErrorReason;
-import java.nio.file.Path;
-import java.util.regex.Pattern;
+
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+
+import java.nio.file.Path;
+import java.util.regex.Pattern;
 
 /// Tests that the metrics of three nodes add up to the clients' actual traffic when requests are
 /// forwarded.

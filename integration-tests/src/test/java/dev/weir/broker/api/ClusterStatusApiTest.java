@@ -2,10 +2,12 @@
 package dev.weir.broker.api;
 
 import static dev.weir.testkit.Await.await;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.ProtocolMessageEnum;
+
 import dev.weir.api.v1.AppendRequest;
 import dev.weir.api.v1.ClusterStatusServiceGrpc;
 import dev.weir.api.v1.CommitOffsetsRequest;
@@ -31,14 +33,16 @@ import dev.weir.api.v1.TopicRow;
 import dev.weir.broker.TestCluster;
 import dev.weir.broker.operations.diagnostics.status.GroupSearch;
 import dev.weir.broker.operations.diagnostics.status.TopicSearch;
-import java.nio.file.Path;
-import java.util.function.Predicate;
-import java.util.function.Supplier;
-import java.util.stream.IntStream;
+
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+
+import java.nio.file.Path;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import java.util.stream.IntStream;
 
 /// Tests that each of three nodes reports the status of the whole cluster through the gRPC cluster
 /// status service.

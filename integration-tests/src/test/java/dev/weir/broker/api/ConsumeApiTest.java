@@ -4,6 +4,7 @@ package dev.weir.broker.api;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+
 import dev.weir.api.v1.AdminServiceGrpc;
 import dev.weir.api.v1.AppendRequest;
 import dev.weir.api.v1.ConsumeResponse;
@@ -20,11 +21,13 @@ import dev.weir.api.v1.TopicRef;
 import dev.weir.broker.SharedCluster;
 import dev.weir.broker.TestCluster;
 import dev.weir.broker.foundation.error.ErrorReason;
+
+import org.junit.jupiter.api.Test;
+
 import java.util.Collections;
 import java.util.HashSet;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
-import org.junit.jupiter.api.Test;
 
 /// Tests the `Consume` stream, which lets a plain gRPC stub consume in a group, on three nodes.
 class ConsumeApiTest {

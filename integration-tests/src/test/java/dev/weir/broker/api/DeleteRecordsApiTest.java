@@ -3,6 +3,7 @@ package dev.weir.broker.api;
 
 import static dev.weir.broker.api.TestApiClient.batch;
 import static dev.weir.broker.api.TestApiClient.rejection;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.api.v1.CreateTopicRequest;
@@ -20,7 +21,16 @@ import dev.weir.broker.foundation.error.ErrorReason;
 import dev.weir.record.Compression;
 import dev.weir.record.RecordBatchBuilder;
 import dev.weir.testkit.Await;
+
 import io.grpc.StatusRuntimeException;
+
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -28,12 +38,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.function.BooleanSupplier;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.io.TempDir;
 
 /// Tests `DeleteRecords` and its effect on reads, through the gRPC API of three nodes.
 class DeleteRecordsApiTest {

@@ -4,9 +4,11 @@ package dev.weir.broker.api;
 import static dev.weir.broker.api.TestApiClient.batch;
 import static dev.weir.broker.api.TestApiClient.rejection;
 import static dev.weir.testkit.Await.await;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+
 import dev.weir.api.v1.Acks;
 import dev.weir.api.v1.AppendRequest;
 import dev.weir.api.v1.ConfigSource;
@@ -31,15 +33,18 @@ import dev.weir.log.journal.JournalFile;
 import dev.weir.log.sim.DiskFault;
 import dev.weir.log.sim.DiskOperation;
 import dev.weir.log.sim.SimulatedDisk;
+
 import io.grpc.Channel;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.io.TempDir;
 
 /// Tests the findings that the gRPC explain service of a single node returns for partitions and
 /// records.
@@ -185,7 +190,10 @@ public class ExplainApiTest {
         }
         // The proto enum also has UNRECOGNIZED.
         assertThat(FindingCode.values())
-                .hasSize(dev.weir.broker.operations.diagnostics.explain.core.FindingCode.values().length + 1);
+                .hasSize(
+                        dev.weir.broker.operations.diagnostics.explain.core.FindingCode.values()
+                                        .length
+                                + 1);
     }
 
     private static boolean isHealthy(ExplainPartitionResponse response) {

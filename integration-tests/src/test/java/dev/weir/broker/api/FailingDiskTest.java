@@ -4,10 +4,12 @@ package dev.weir.broker.api;
 import static dev.weir.broker.api.TestApiClient.batch;
 import static dev.weir.broker.api.TestApiClient.rejection;
 import static dev.weir.testkit.Await.await;
+
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
 import com.google.protobuf.ByteString;
+
 import dev.weir.api.v1.AppendRequest;
 import dev.weir.api.v1.DescribeTopicRequest;
 import dev.weir.api.v1.ElectLeadersRequest;
@@ -33,16 +35,19 @@ import dev.weir.log.journal.JournalFile;
 import dev.weir.log.sim.DiskFault;
 import dev.weir.log.sim.DiskOperation;
 import dev.weir.log.sim.SimulatedDisk;
+
 import io.grpc.netty.NettyChannelBuilder;
+
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
-import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 
 /// Tests the responses that gRPC clients get from a node whose simulated disk fails, hangs or
 /// corrupts data.

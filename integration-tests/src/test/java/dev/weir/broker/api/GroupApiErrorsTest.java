@@ -20,8 +20,10 @@ import dev.weir.broker.foundation.error.ApiException;
 import dev.weir.broker.foundation.error.ErrorReason;
 import dev.weir.broker.foundation.net.ApiErrorMapper;
 import dev.weir.broker.foundation.net.PeerClient;
+
 import io.grpc.StatusRuntimeException;
 import io.grpc.protobuf.StatusProto;
+
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;

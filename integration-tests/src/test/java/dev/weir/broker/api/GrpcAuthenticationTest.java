@@ -2,10 +2,12 @@
 package dev.weir.broker.api;
 
 import static dev.weir.broker.AuthenticationFixture.PASSWORD;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import com.google.rpc.ErrorInfo;
+
 import dev.weir.api.v1.ConsumeRequest;
 import dev.weir.api.v1.FetchServiceGrpc;
 import dev.weir.api.v1.GroupServiceGrpc;
@@ -25,6 +27,7 @@ import dev.weir.broker.foundation.security.RequestContext;
 import dev.weir.broker.kafka.RecordRequestFactory;
 import dev.weir.client.net.ClusterIdHeader;
 import dev.weir.record.Compression;
+
 import io.grpc.CallOptions;
 import io.grpc.Channel;
 import io.grpc.ClientInterceptors;
@@ -39,6 +42,13 @@ import io.grpc.reflection.v1.ServerReflectionGrpc;
 import io.grpc.stub.ClientCalls;
 import io.grpc.stub.MetadataUtils;
 import io.grpc.stub.StreamObserver;
+
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
@@ -55,11 +65,6 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 
 /// Tests logins over gRPC with generated stubs.
 @Tag("long")

@@ -4,10 +4,12 @@ package dev.weir.broker.api;
 import static dev.weir.broker.api.TestApiClient.batch;
 import static dev.weir.broker.api.TestApiClient.rejection;
 import static dev.weir.broker.api.TestApiClient.request;
+
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import com.google.protobuf.ByteString;
+
 import dev.weir.api.v1.AppendRequest;
 import dev.weir.api.v1.FetchRequest;
 import dev.weir.api.v1.FetchResponse;
@@ -19,15 +21,18 @@ import dev.weir.broker.SharedCluster;
 import dev.weir.broker.TestCluster;
 import dev.weir.broker.TestNode;
 import dev.weir.broker.foundation.error.ErrorReason;
+
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.health.v1.HealthCheckRequest;
 import io.grpc.health.v1.HealthCheckResponse.ServingStatus;
 import io.grpc.health.v1.HealthGrpc;
-import java.nio.file.Path;
-import java.util.Map;
+
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+
+import java.nio.file.Path;
+import java.util.Map;
 
 /// Tests how a node handles idle gRPC streams, oversized messages and streams that are open at
 /// shutdown.

@@ -2,6 +2,7 @@
 package dev.weir.broker.api;
 
 import static dev.weir.testkit.Await.await;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.api.v1.FetchRequest;
@@ -22,6 +23,12 @@ import dev.weir.client.Reader;
 import dev.weir.client.ReaderConfig;
 import dev.weir.client.TopicPartition;
 import dev.weir.client.WeirClient;
+
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -30,10 +37,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 
 /// Tests reading from a follower in the reader's rack, on three nodes in three racks.
 class RackAwareReadTest {

@@ -2,9 +2,11 @@
 package dev.weir.broker.api;
 
 import static dev.weir.broker.api.TestApiClient.rejection;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+
 import dev.weir.api.v1.AppendRequest;
 import dev.weir.api.v1.Compression;
 import dev.weir.api.v1.CreateTopicRequest;
@@ -21,12 +23,14 @@ import dev.weir.broker.SharedCluster;
 import dev.weir.broker.TestNode;
 import dev.weir.broker.foundation.error.ErrorReason;
 import dev.weir.record.Murmur2;
+
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+
 import java.nio.charset.StandardCharsets;
 import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Test;
 
 /// Tests the unary gRPC calls `Append`, `Read` and `ListOffsets` on a single node.
 class ReadApiTest {

@@ -28,13 +28,7 @@ import dev.weir.client.ReassignmentAdmin;
 import dev.weir.client.TopicPartition;
 import dev.weir.client.WeirClient;
 import dev.weir.testkit.Await;
-import java.nio.file.Path;
-import java.time.Duration;
-import java.util.List;
-import java.util.Map;
-import java.util.Optional;
-import java.util.function.Predicate;
-import java.util.function.Supplier;
+
 import org.apache.kafka.clients.admin.NewPartitionReassignment;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AfterAll;
@@ -45,6 +39,14 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.io.TempDir;
+
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
 
 /// Follows `docs/guides/scaling.md` on one cluster, which grows from three nodes to five and
 /// shrinks again. Each test continues with the cluster that the previous one leaves.

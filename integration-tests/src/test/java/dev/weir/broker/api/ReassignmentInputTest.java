@@ -15,14 +15,16 @@ import dev.weir.client.NewTopic;
 import dev.weir.client.ReassignmentAdmin;
 import dev.weir.client.TopicPartition;
 import dev.weir.client.WeirClient;
-import java.nio.file.Path;
-import java.util.List;
-import java.util.Map;
+
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
 
 /// Tests that a node rejects invalid reassignment requests in one line, and changes nothing.
 class ReassignmentInputTest {

@@ -3,9 +3,11 @@ package dev.weir.broker.api;
 
 import static dev.weir.broker.api.TestApiClient.batch;
 import static dev.weir.broker.api.TestApiClient.rejection;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+
 import dev.weir.api.v1.Acks;
 import dev.weir.api.v1.AppendRequest;
 import dev.weir.api.v1.CreateTopicRequest;
@@ -27,19 +29,22 @@ import dev.weir.api.v1.TopicDescription;
 import dev.weir.api.v1.TopicRef;
 import dev.weir.broker.TestCluster;
 import dev.weir.broker.foundation.error.ErrorReason;
+
 import io.grpc.ManagedChannel;
 import io.grpc.Status;
 import io.grpc.netty.NettyChannelBuilder;
+
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 
 /// Tests request forwarding on three nodes. Each partition has one replica, and requests are sent
 /// to a node that does not host it.

@@ -2,6 +2,7 @@
 package dev.weir.broker.api;
 
 import static dev.weir.testkit.Await.await;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.broker.foundation.limits.NodeReadiness;
@@ -9,6 +10,7 @@ import dev.weir.broker.foundation.metrics.NodeMetrics;
 import dev.weir.broker.foundation.net.EventLoops;
 import dev.weir.broker.foundation.security.authn.AuthenticationService;
 import dev.weir.broker.grpc.GrpcServer;
+
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
 import io.grpc.Grpc;
@@ -22,6 +24,12 @@ import io.grpc.health.v1.HealthCheckResponse.ServingStatus;
 import io.grpc.health.v1.HealthGrpc;
 import io.grpc.reflection.v1.ServerReflectionGrpc;
 import io.grpc.reflection.v1.ServerReflectionRequest;
+
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.List;
@@ -29,10 +37,6 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
 
 /// Tests the limits of the health and reflection services at a listener without authentication.
 class StandardServiceLimitsTest {

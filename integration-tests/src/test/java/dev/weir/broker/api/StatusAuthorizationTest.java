@@ -2,6 +2,7 @@
 package dev.weir.broker.api;
 
 import static dev.weir.broker.api.TestApiClient.topic;
+
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -40,8 +41,17 @@ import dev.weir.broker.service.admin.wire.QuarantineCodec;
 import dev.weir.broker.service.admin.wire.RemoteReplicaSalvage;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.common.config.ConfigKeys;
+
 import io.grpc.ManagedChannel;
 import io.grpc.netty.NettyChannelBuilder;
+
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -52,12 +62,6 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 
 /// Tests the status, explain and reassignment APIs, and the RPCs between nodes behind them, for a
 /// caller who may not describe the topics and groups whose names begin with `secret`. Node 4 is an

@@ -10,9 +10,11 @@ import dev.weir.api.v1.DeliveryResult;
 import dev.weir.api.v1.GroupServiceGrpc;
 import dev.weir.api.v1.Output;
 import dev.weir.broker.foundation.net.ApiErrorMapper;
+
 import io.grpc.Channel;
 import io.grpc.protobuf.StatusProto;
 import io.grpc.stub.StreamObserver;
+
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;

@@ -4,9 +4,11 @@ package dev.weir.broker.api;
 import static dev.weir.broker.api.TestApiClient.batch;
 import static dev.weir.broker.api.TestApiClient.rejection;
 import static dev.weir.testkit.Await.await;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+
 import dev.weir.api.v1.AlterTopicRequest;
 import dev.weir.api.v1.AppendRequest;
 import dev.weir.api.v1.CreateTopicRequest;
@@ -20,13 +22,15 @@ import dev.weir.api.v1.StoredRecord;
 import dev.weir.api.v1.TopicRef;
 import dev.weir.broker.TestCluster;
 import dev.weir.broker.foundation.error.ErrorReason;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.io.TempDir;
 
 /// Tests retention and compaction through the gRPC API of a single node.
 class TopicRetentionApiTest {

@@ -3,9 +3,11 @@ package dev.weir.broker.api;
 
 import static dev.weir.broker.api.TestApiClient.rejection;
 import static dev.weir.testkit.Await.repeatUntil;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+
 import dev.weir.api.v1.AlterQuotasRequest;
 import dev.weir.api.v1.AppendRequest;
 import dev.weir.api.v1.ConsumeResponse;
@@ -35,9 +37,18 @@ import dev.weir.broker.foundation.security.Authorizer;
 import dev.weir.broker.foundation.security.Authorizer.Resource;
 import dev.weir.testkit.Await;
 import dev.weir.testkit.Latency;
+
 import io.grpc.Channel;
 import io.grpc.StatusRuntimeException;
 import io.grpc.netty.NettyChannelBuilder;
+
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -49,12 +60,6 @@ import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 
 /// Tests `Transact` and the results of `Consume` with generated stubs, on three nodes.
 @Tag("long")

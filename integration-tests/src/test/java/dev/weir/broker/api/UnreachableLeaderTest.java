@@ -2,6 +2,7 @@
 package dev.weir.broker.api;
 
 import static dev.weir.broker.service.group.GroupCoordinator.OFFSETS_TOPIC;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.api.v1.ExplainGroupRequest;
@@ -44,8 +45,13 @@ import dev.weir.replica.TransactionChannel;
 import dev.weir.replica.core.FlushActivity;
 import dev.weir.testkit.Await;
 import dev.weir.time.Clock;
+
 import io.grpc.inprocess.InProcessChannelBuilder;
 import io.grpc.inprocess.InProcessServerBuilder;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -53,8 +59,6 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.ForkJoinPool;
 import java.util.function.Function;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 
 /// Tests the explain service of a node that has no controller and cannot reach the leader named in
 /// its metadata.

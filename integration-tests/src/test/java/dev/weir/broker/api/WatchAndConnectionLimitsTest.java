@@ -2,6 +2,7 @@
 package dev.weir.broker.api;
 
 import static dev.weir.broker.api.TestApiClient.rejection;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.api.v1.AdminServiceGrpc;
@@ -15,16 +16,19 @@ import dev.weir.api.v1.WatchMetadataResponse;
 import dev.weir.broker.TestCluster;
 import dev.weir.broker.TestNode;
 import dev.weir.broker.foundation.error.ErrorReason;
+
 import io.grpc.Channel;
 import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.stub.StreamObserver;
+
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
-import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 
 /// Tests a node's limits on connections, on metadata watches, and on how far a watch may lag.
 class WatchAndConnectionLimitsTest {

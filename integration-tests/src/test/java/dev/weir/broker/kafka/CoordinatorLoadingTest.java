@@ -5,8 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.broker.TestCluster;
 import dev.weir.broker.kafka.protocol.KafkaApi;
-import java.nio.file.Path;
-import java.time.Duration;
+
 import org.apache.kafka.common.message.FindCoordinatorRequestData;
 import org.apache.kafka.common.message.FindCoordinatorResponseData;
 import org.apache.kafka.common.message.OffsetFetchRequestData;
@@ -14,6 +13,9 @@ import org.apache.kafka.common.message.OffsetFetchResponseData;
 import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+
+import java.nio.file.Path;
+import java.time.Duration;
 
 /// Tests requests that reach a group coordinator before it has loaded its groups.
 class CoordinatorLoadingTest {

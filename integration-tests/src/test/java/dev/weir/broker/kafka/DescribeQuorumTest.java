@@ -2,6 +2,7 @@
 package dev.weir.broker.kafka;
 
 import static dev.weir.testkit.Await.await;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.api.v1.DescribeQuorumRequest;
@@ -9,10 +10,7 @@ import dev.weir.api.v1.DescribeQuorumResponse;
 import dev.weir.api.v1.MetadataServiceGrpc;
 import dev.weir.broker.TestCluster;
 import dev.weir.broker.kafka.protocol.KafkaApi;
-import java.nio.file.Path;
-import java.util.List;
-import java.util.Map;
-import java.util.stream.Stream;
+
 import org.apache.kafka.common.message.DescribeQuorumRequestData;
 import org.apache.kafka.common.message.DescribeQuorumResponseData;
 import org.apache.kafka.common.message.DescribeQuorumResponseData.PartitionData;
@@ -25,6 +23,11 @@ import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.io.TempDir;
+
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
 
 /// Tests `DescribeQuorum` on three voters and one observer. The tests are ordered, because the
 /// later ones stop nodes.

@@ -2,6 +2,7 @@
 package dev.weir.broker.kafka;
 
 import static dev.weir.testkit.Await.await;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.broker.TestCluster;
@@ -10,8 +11,7 @@ import dev.weir.broker.api.TestApiClient;
 import dev.weir.broker.kafka.protocol.KafkaApi;
 import dev.weir.client.NewTopic;
 import dev.weir.client.WeirClient;
-import java.nio.file.Path;
-import java.util.Map;
+
 import org.apache.kafka.common.message.InitProducerIdRequestData;
 import org.apache.kafka.common.message.InitProducerIdResponseData;
 import org.apache.kafka.common.message.ProduceResponseData;
@@ -20,6 +20,9 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+
+import java.nio.file.Path;
+import java.util.Map;
 
 /// Tests the first batch of a producer that the new leader of a partition does not know.
 class FirstBatchAfterLeaderChangeTest {

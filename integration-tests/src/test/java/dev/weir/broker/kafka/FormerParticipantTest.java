@@ -3,6 +3,7 @@ package dev.weir.broker.kafka;
 
 import static dev.weir.broker.kafka.RawTransactionalProducer.TIMEOUT_MS;
 import static dev.weir.testkit.Await.await;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.api.v1.PartitionDescription;
@@ -12,10 +13,7 @@ import dev.weir.broker.service.group.GroupCoordinator;
 import dev.weir.client.WeirClient;
 import dev.weir.log.sim.DiskFault;
 import dev.weir.log.sim.SimulatedDisk;
-import java.nio.file.Path;
-import java.util.List;
-import java.util.Map;
-import java.util.stream.Stream;
+
 import org.apache.kafka.clients.consumer.ConsumerGroupMetadata;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.KafkaProducer;
@@ -27,6 +25,11 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
 
 /// Tests that a transactional application can restart while a partition or group that its earlier
 /// transactions wrote to cannot commit records. Only that partition or group has replicas on nodes

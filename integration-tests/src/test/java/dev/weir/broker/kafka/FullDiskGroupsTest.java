@@ -3,6 +3,7 @@ package dev.weir.broker.kafka;
 
 import static dev.weir.broker.service.group.GroupCoordinator.OFFSETS_TOPIC;
 import static dev.weir.testkit.Await.await;
+
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -15,13 +16,7 @@ import dev.weir.client.WeirClient;
 import dev.weir.log.disk.ReservedSpaceDisk;
 import dev.weir.log.segment.SegmentFileNames;
 import dev.weir.log.sim.SimulatedDisk;
-import java.io.IOException;
-import java.net.InetAddress;
-import java.nio.file.Path;
-import java.util.List;
-import java.util.Map;
-import java.util.stream.IntStream;
-import java.util.stream.Stream;
+
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.ListConsumerGroupOffsetsOptions;
 import org.apache.kafka.clients.consumer.ConsumerGroupMetadata;
@@ -41,6 +36,14 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+
+import java.io.IOException;
+import java.net.InetAddress;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /// Tests that the space that a full disk has reserved for consumer groups is divided among clients.
 /// Each loopback address counts as a separate client.

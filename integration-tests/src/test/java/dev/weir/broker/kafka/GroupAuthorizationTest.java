@@ -2,6 +2,7 @@
 package dev.weir.broker.kafka;
 
 import static dev.weir.testkit.Await.await;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.api.v1.AssignedPartition;
@@ -21,13 +22,9 @@ import dev.weir.broker.foundation.net.TopicRefs;
 import dev.weir.broker.foundation.security.Authorizer;
 import dev.weir.broker.foundation.security.Authorizer.Resource;
 import dev.weir.broker.kafka.protocol.KafkaApi;
+
 import io.grpc.ManagedChannel;
-import java.nio.file.Path;
-import java.util.List;
-import java.util.Map;
-import java.util.Set;
-import java.util.UUID;
-import java.util.concurrent.ConcurrentHashMap;
+
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.consumer.ConsumerPartitionAssignor;
@@ -66,6 +63,13 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
 
 /// Tests that the group APIs of both protocols reveal no topic that the caller may not describe.
 @Tag("long")

@@ -8,9 +8,7 @@ import dev.weir.broker.TestNode;
 import dev.weir.broker.kafka.protocol.KafkaApi;
 import dev.weir.client.NewTopic;
 import dev.weir.client.WeirClient;
-import java.nio.file.Path;
-import java.util.List;
-import java.util.Map;
+
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.AlterPartitionReassignmentsRequestData;
 import org.apache.kafka.common.message.AlterPartitionReassignmentsRequestData.ReassignablePartition;
@@ -61,6 +59,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInfo;
 import org.junit.jupiter.api.io.TempDir;
+
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
 
 /// Tests boundary cases of Kafka admin requests. The expected values are those of Apache Kafka
 /// 4.3.1.

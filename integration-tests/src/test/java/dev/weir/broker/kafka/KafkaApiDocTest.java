@@ -8,8 +8,14 @@ import dev.weir.broker.SharedCluster;
 import dev.weir.broker.TestNode;
 import dev.weir.broker.kafka.protocol.KafkaApi;
 import dev.weir.broker.kafka.protocol.KafkaFrameCodec;
+
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
+
+import org.apache.kafka.common.message.ApiVersionsRequestData;
+import org.apache.kafka.common.message.ApiVersionsResponseData;
+import org.junit.jupiter.api.Test;
+
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -17,9 +23,6 @@ import java.net.Socket;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import org.apache.kafka.common.message.ApiVersionsRequestData;
-import org.apache.kafka.common.message.ApiVersionsResponseData;
-import org.junit.jupiter.api.Test;
 
 /// Checks that the table in `docs/guides/kafka.md` lists the APIs and versions in a node's
 /// `ApiVersions` response.

@@ -2,6 +2,7 @@
 package dev.weir.broker.kafka;
 
 import dev.weir.broker.kafka.protocol.KafkaApi;
+
 import java.util.Arrays;
 import java.util.Locale;
 import java.util.stream.Collectors;

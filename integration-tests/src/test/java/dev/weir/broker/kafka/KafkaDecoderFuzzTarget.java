@@ -5,12 +5,14 @@ import dev.weir.broker.kafka.protocol.KafkaApi;
 import dev.weir.broker.service.group.classic.core.ConsumerProtocolParser;
 import dev.weir.broker.service.group.classic.core.OpaqueBytes;
 import dev.weir.broker.work.GrpcDecoderFuzzTarget;
-import java.nio.ByteBuffer;
+
 import org.apache.kafka.common.message.ApiMessageType;
 import org.apache.kafka.common.message.ProduceRequestData;
 import org.apache.kafka.common.message.RequestHeaderData;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.record.internal.MemoryRecords;
+
+import java.nio.ByteBuffer;
 
 /// The Jazzer target for the code that decodes a Kafka request. A node closes the connection after
 /// any `RuntimeException` of the parser, so the findings are errors, such as a full heap or stack,

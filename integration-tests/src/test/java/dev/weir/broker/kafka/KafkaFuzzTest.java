@@ -2,6 +2,7 @@
 package dev.weir.broker.kafka;
 
 import static dev.weir.testkit.Await.await;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.broker.TestCluster;
@@ -9,6 +10,15 @@ import dev.weir.broker.TestNode;
 import dev.weir.broker.kafka.protocol.KafkaApi;
 import dev.weir.client.NewTopic;
 import dev.weir.client.WeirClient;
+
+import org.apache.kafka.common.message.ApiVersionsRequestData;
+import org.apache.kafka.common.message.ApiVersionsResponseData;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -25,13 +35,6 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
-import org.apache.kafka.common.message.ApiVersionsRequestData;
-import org.apache.kafka.common.message.ApiVersionsResponseData;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 
 /// Sends random requests to the supported Kafka APIs. Each request must get a response or close its
 /// connection, without an internal error and without leaking memory or connections.

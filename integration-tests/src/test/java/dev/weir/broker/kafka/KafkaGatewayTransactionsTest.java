@@ -3,6 +3,7 @@ package dev.weir.broker.kafka;
 
 import static dev.weir.broker.TestTransactionalProducer.eventually;
 import static dev.weir.broker.kafka.RawTransactionalProducer.TIMEOUT_MS;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.address.HostPort;
@@ -10,10 +11,7 @@ import dev.weir.broker.TestCluster;
 import dev.weir.broker.kafka.protocol.KafkaApi;
 import dev.weir.testkit.FreePorts;
 import dev.weir.testkit.TcpProxy;
-import java.io.IOException;
-import java.nio.file.Path;
-import java.util.Map;
-import java.util.stream.IntStream;
+
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.TransactionListing;
 import org.apache.kafka.clients.producer.ProducerRecord;
@@ -25,6 +23,11 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.stream.IntStream;
 
 /// Tests Kafka transactions through a node that relays all client requests (gateway mode), and that
 /// may or may not be their coordinator.

@@ -8,8 +8,7 @@ import dev.weir.broker.TestNode;
 import dev.weir.broker.kafka.protocol.KafkaApi;
 import dev.weir.client.NewTopic;
 import dev.weir.client.WeirClient;
-import java.util.List;
-import java.util.Map;
+
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
@@ -30,6 +29,9 @@ import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
+
+import java.util.List;
+import java.util.Map;
 
 /// Tests Kafka's `ListOffsets` and `OffsetForLeaderEpoch` requests on a single node.
 class KafkaOffsetsTest {

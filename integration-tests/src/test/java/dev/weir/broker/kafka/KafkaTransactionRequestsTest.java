@@ -3,6 +3,7 @@ package dev.weir.broker.kafka;
 
 import static dev.weir.broker.TestTransactionalProducer.eventually;
 import static dev.weir.broker.kafka.RawTransactionalProducer.TIMEOUT_MS;
+
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -11,10 +12,7 @@ import dev.weir.broker.TestNode;
 import dev.weir.broker.kafka.protocol.KafkaApi;
 import dev.weir.broker.service.transaction.core.TransactionSettings;
 import dev.weir.replica.core.ProducerIdentity;
-import java.nio.file.Path;
-import java.util.List;
-import java.util.Map;
-import java.util.stream.IntStream;
+
 import org.apache.kafka.clients.admin.AbortTransactionSpec;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.ListTransactionsOptions;
@@ -45,6 +43,11 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.IntStream;
 
 /// Tests the error codes and the administration of transactions with single Kafka requests.
 @Timeout(60)

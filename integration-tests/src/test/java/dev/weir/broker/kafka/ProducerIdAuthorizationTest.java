@@ -11,16 +11,18 @@ import dev.weir.broker.foundation.security.Authorizer;
 import dev.weir.broker.foundation.security.Authorizer.Operation;
 import dev.weir.broker.foundation.security.Authorizer.Resource;
 import dev.weir.broker.kafka.protocol.KafkaApi;
-import java.nio.file.Path;
-import java.util.List;
-import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
+
 import org.apache.kafka.common.message.InitProducerIdRequestData;
 import org.apache.kafka.common.message.InitProducerIdResponseData;
 import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 
 /// Tests that both protocols apply Kafka's rule for who gets a producer id (KIP-679).
 @Tag("long")

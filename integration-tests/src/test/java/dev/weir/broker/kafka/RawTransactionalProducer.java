@@ -2,12 +2,14 @@
 package dev.weir.broker.kafka;
 
 import static dev.weir.broker.TestTransactionalProducer.eventually;
-import static java.nio.charset.StandardCharsets.UTF_8;
+
 import static org.assertj.core.api.Assertions.assertThat;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.weir.broker.kafka.protocol.KafkaApi;
 import dev.weir.replica.core.ProducerIdentity;
-import java.util.List;
+
 import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.message.AddOffsetsToTxnRequestData;
 import org.apache.kafka.common.message.AddOffsetsToTxnResponseData;
@@ -31,6 +33,8 @@ import org.apache.kafka.common.message.TxnOffsetCommitResponseData;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.SimpleRecord;
+
+import java.util.List;
 
 /// Sends the requests of a transactional Kafka producer one by one, and returns their error codes.
 /// It writes to partition 0 of the topic that is named like its transactional id.

@@ -2,19 +2,13 @@
 package dev.weir.broker.kafka;
 
 import static dev.weir.broker.AuthenticationFixture.PASSWORD;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.broker.AuthenticationFixture;
 import dev.weir.broker.kafka.protocol.KafkaApi;
 import dev.weir.record.Compression;
-import java.nio.file.Path;
-import java.time.Duration;
-import java.util.ArrayDeque;
-import java.util.List;
-import java.util.Map;
-import java.util.concurrent.Future;
-import java.util.concurrent.TimeUnit;
-import java.util.stream.IntStream;
+
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
@@ -29,6 +23,15 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
 
 /// Tests short SASL sessions (KIP-368) at a gateway that relays to two other nodes. For a long run,
 /// set the system properties `weir.sasl.session.ms` and `weir.sasl.duration.ms`.

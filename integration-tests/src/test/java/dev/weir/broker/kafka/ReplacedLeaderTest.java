@@ -2,6 +2,7 @@
 package dev.weir.broker.kafka;
 
 import static dev.weir.testkit.Await.await;
+
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -17,12 +18,9 @@ import dev.weir.client.NewTopic;
 import dev.weir.client.WeirClient;
 import dev.weir.testkit.FreePorts;
 import dev.weir.testkit.TcpProxy;
+
 import io.grpc.Status;
-import java.nio.file.Path;
-import java.util.List;
-import java.util.Map;
-import java.util.OptionalInt;
-import java.util.concurrent.TimeUnit;
+
 import org.apache.kafka.common.message.FetchResponseData;
 import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.AfterEach;
@@ -30,6 +28,12 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalInt;
+import java.util.concurrent.TimeUnit;
 
 /// Tests when a leader reports an offset beyond its log as out of range. Node 1 is the only voter.
 /// Node 2 leads the partition at first, and reaches node 1 through a proxy.

@@ -2,6 +2,7 @@
 package dev.weir.broker.kafka;
 
 import static dev.weir.testkit.Await.await;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.broker.TestCluster;
@@ -13,14 +14,7 @@ import dev.weir.common.FairShare;
 import dev.weir.common.ResourceOwner;
 import dev.weir.common.ResourceUsage;
 import dev.weir.record.Compression;
-import java.io.UncheckedIOException;
-import java.net.InetAddress;
-import java.nio.ByteBuffer;
-import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.Collections;
-import java.util.List;
-import java.util.Map;
+
 import org.apache.kafka.common.message.ApiVersionsRequestData;
 import org.apache.kafka.common.message.ApiVersionsResponseData;
 import org.apache.kafka.common.message.DescribeGroupsRequestData;
@@ -35,6 +29,15 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+
+import java.io.UncheckedIOException;
+import java.net.InetAddress;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
 
 /// Tests that the incomplete Kafka requests of one client do not delay the requests of another. The
 /// node's budgets for requests are 1/600 of the heap.

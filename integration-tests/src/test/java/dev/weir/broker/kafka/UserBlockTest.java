@@ -3,10 +3,12 @@ package dev.weir.broker.kafka;
 
 import static dev.weir.broker.AuthenticationFixture.PASSWORD;
 import static dev.weir.testkit.Await.await;
-import static java.nio.charset.StandardCharsets.UTF_8;
+
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.tuple;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.weir.api.v1.ClientConnection;
 import dev.weir.api.v1.ClusterStatusServiceGrpc;
@@ -16,17 +18,12 @@ import dev.weir.api.v1.WhoAmIRequest;
 import dev.weir.broker.AuthenticationFixture;
 import dev.weir.broker.kafka.protocol.KafkaApi;
 import dev.weir.cli.CliRunResult;
+
 import io.grpc.Channel;
 import io.grpc.ClientInterceptors;
 import io.grpc.Metadata;
 import io.grpc.stub.MetadataUtils;
-import java.io.IOException;
-import java.nio.file.Path;
-import java.time.Duration;
-import java.util.Base64;
-import java.util.List;
-import java.util.Map;
-import java.util.regex.Pattern;
+
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.TopicPartition;
@@ -46,6 +43,14 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Base64;
+import java.util.List;
+import java.util.Map;
+import java.util.regex.Pattern;
 
 /// Tests that an operator can see the connections and memory of a user on three nodes, and can
 /// block it however it authenticates.

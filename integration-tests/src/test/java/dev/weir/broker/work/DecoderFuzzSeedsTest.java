@@ -7,6 +7,9 @@ import dev.weir.broker.kafka.KafkaDecoderFuzzTarget;
 import dev.weir.broker.kafka.RecordRequestFactory;
 import dev.weir.broker.kafka.protocol.KafkaApi;
 import dev.weir.record.Compression;
+
+import org.junit.jupiter.api.Test;
+
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -15,7 +18,6 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.function.Predicate;
-import org.junit.jupiter.api.Test;
 
 /// Runs the Jazzer targets on their seeds, which are small generated requests, and on truncated
 /// copies. With `-Dweir.fuzz.dir=DIRECTORY`, it writes the seeds and the class path for `.ci/fuzz`.

@@ -2,6 +2,7 @@
 package dev.weir.broker.work;
 
 import com.google.protobuf.Descriptors;
+
 import dev.weir.broker.foundation.limits.MemoryBudget;
 import dev.weir.broker.grpc.GrpcReceiveBudgets;
 import dev.weir.broker.grpc.ParsedRequestLimiter;
@@ -10,11 +11,13 @@ import dev.weir.record.BatchValidator;
 import dev.weir.record.RecordBatch;
 import dev.weir.record.RecordBatchFormat;
 import dev.weir.record.RecordReader;
+
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.ServiceDescriptor;
 import io.grpc.StatusRuntimeException;
+
 import java.io.ByteArrayInputStream;
 import java.nio.ByteBuffer;
 import java.util.List;

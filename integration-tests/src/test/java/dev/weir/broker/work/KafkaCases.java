@@ -6,6 +6,14 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import dev.weir.broker.kafka.RecordRequestFactory;
 import dev.weir.broker.kafka.protocol.KafkaApi;
 import dev.weir.record.Compression;
+
+import org.apache.kafka.common.message.ApiMessageType;
+import org.apache.kafka.common.protocol.types.NullableSchema;
+import org.apache.kafka.common.protocol.types.Schema;
+import org.apache.kafka.common.protocol.types.TaggedFields;
+import org.apache.kafka.common.protocol.types.Type;
+import org.apache.kafka.common.utils.ByteUtils;
+
 import java.io.ByteArrayOutputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
@@ -17,12 +25,6 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
-import org.apache.kafka.common.message.ApiMessageType;
-import org.apache.kafka.common.protocol.types.NullableSchema;
-import org.apache.kafka.common.protocol.types.Schema;
-import org.apache.kafka.common.protocol.types.TaggedFields;
-import org.apache.kafka.common.protocol.types.Type;
-import org.apache.kafka.common.utils.ByteUtils;
 
 /// Generates length-prefixed requests from the schema of a Kafka API, with every [RequestShape]
 /// that applies to each of its lists. The other fields get values that pass the usual validation,

@@ -2,28 +2,21 @@
 package dev.weir.broker.work;
 
 import static dev.weir.testkit.Await.await;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.Descriptors;
+
 import dev.weir.broker.AuthenticationFixture;
 import dev.weir.broker.TestCluster;
 import dev.weir.broker.kafka.KeyedEntries;
 import dev.weir.broker.kafka.RawKafkaClient;
 import dev.weir.broker.kafka.protocol.KafkaApi;
 import dev.weir.testkit.FreePorts;
+
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
-import java.net.Socket;
-import java.nio.file.Path;
-import java.time.Duration;
-import java.util.ArrayList;
-import java.util.Arrays;
-import java.util.List;
-import java.util.Map;
-import java.util.function.Function;
-import java.util.function.Predicate;
-import java.util.stream.Gatherers;
-import javax.net.ssl.SSLSocket;
+
 import org.apache.kafka.common.message.FindCoordinatorRequestData;
 import org.apache.kafka.common.message.FindCoordinatorResponseData;
 import org.junit.jupiter.api.AfterAll;
@@ -36,6 +29,19 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Isolated;
+
+import java.net.Socket;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.stream.Gatherers;
+
+import javax.net.ssl.SSLSocket;
 
 /// Checks that the CPU time for a request is proportional to its size, and that its memory is
 /// released, for every Kafka API and every RPC, before and after a login. The requests are

@@ -5,12 +5,15 @@ import static dev.weir.cli.KafkaTopicFixture.dump;
 import static dev.weir.cli.KafkaTopicFixture.produce;
 import static dev.weir.cli.KafkaTopicFixture.record;
 import static dev.weir.testkit.Await.await;
-import static java.nio.charset.StandardCharsets.UTF_8;
+
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import com.google.gson.JsonParser;
 import com.google.protobuf.ByteString;
+
 import dev.weir.address.HostPort;
 import dev.weir.api.v1.AppendRequest;
 import dev.weir.api.v1.CommitOffsetsRequest;
@@ -47,6 +50,7 @@ import dev.weir.common.checksum.ChecksummedFrame;
 import dev.weir.record.Compression;
 import dev.weir.record.RecordBatchBuilder;
 import dev.weir.testkit.TcpProxy;
+
 import io.grpc.CallOptions;
 import io.grpc.Channel;
 import io.grpc.ClientCall;
@@ -57,6 +61,15 @@ import io.grpc.MethodDescriptor;
 import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.protobuf.StatusProto;
 import io.grpc.stub.MetadataUtils;
+
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -76,13 +89,6 @@ import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
-import org.apache.kafka.clients.producer.ProducerRecord;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.io.TempDir;
 
 /// Tests `weir backup` and the procedures of `docs/guides/backup.md` between two single-node
 /// clusters. Each test uses its own topics.

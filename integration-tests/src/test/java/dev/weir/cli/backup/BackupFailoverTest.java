@@ -4,6 +4,7 @@ package dev.weir.cli.backup;
 import static dev.weir.cli.KafkaTopicFixture.dump;
 import static dev.weir.cli.KafkaTopicFixture.produce;
 import static dev.weir.cli.KafkaTopicFixture.record;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.broker.TestCluster;
@@ -16,6 +17,14 @@ import dev.weir.client.TopicChange;
 import dev.weir.client.TopicPartition;
 import dev.weir.client.WeirClient;
 import dev.weir.testkit.TcpProxy;
+
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -23,12 +32,6 @@ import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.io.TempDir;
 
 /// Tests `weir backup` while the leaders of a cluster of three nodes change.
 @Tag("long")

@@ -4,9 +4,11 @@ package dev.weir.cli.backup;
 import static dev.weir.cli.KafkaTopicFixture.dump;
 import static dev.weir.cli.KafkaTopicFixture.produce;
 import static dev.weir.cli.KafkaTopicFixture.record;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
-import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.broker.TestCluster;
 import dev.weir.broker.TestNode;
@@ -17,6 +19,14 @@ import dev.weir.client.ProducerRecord;
 import dev.weir.client.TopicPartition;
 import dev.weir.client.Transaction;
 import dev.weir.client.WeirClient;
+
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -25,12 +35,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.io.TempDir;
 
 /// Tests `weir backup` while the cluster cannot serve all records, or has lost some.
 @Tag("long")

@@ -12,13 +12,15 @@ import dev.weir.broker.TestCluster;
 import dev.weir.broker.TestNode;
 import dev.weir.cli.Weir;
 import dev.weir.client.TopicPartition;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 
 /// Tests the output of `weir explain`, against a node in this process and with a prepared response.
 class ExplainCommandTest {

@@ -2,9 +2,11 @@
 package dev.weir.cli.migrate;
 
 import static dev.weir.testkit.Await.await;
-import static java.nio.charset.StandardCharsets.UTF_8;
+
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.weir.address.HostPort;
 import dev.weir.broker.TestCluster;
@@ -22,13 +24,7 @@ import dev.weir.client.StartPosition;
 import dev.weir.client.TopicChange;
 import dev.weir.client.TopicPartition;
 import dev.weir.client.WeirClient;
-import java.lang.management.ManagementFactory;
-import java.nio.ByteBuffer;
-import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.List;
-import java.util.Map;
-import javax.management.ObjectName;
+
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.record.internal.MemoryRecords;
@@ -39,6 +35,15 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+
+import java.lang.management.ManagementFactory;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+
+import javax.management.ObjectName;
 
 /// Tests [KafkaMigration] between two Weir nodes. The source node stands in for a Kafka cluster and
 /// is read over the Kafka protocol.

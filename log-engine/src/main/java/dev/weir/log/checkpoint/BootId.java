@@ -2,6 +2,7 @@
 package dev.weir.log.checkpoint;
 
 import dev.weir.log.error.LogException;
+
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;

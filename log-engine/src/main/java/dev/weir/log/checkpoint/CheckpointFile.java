@@ -4,6 +4,7 @@ package dev.weir.log.checkpoint;
 import dev.weir.common.checksum.ChecksummedFrame;
 import dev.weir.log.disk.Disk;
 import dev.weir.log.error.LogException;
+
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.Optional;

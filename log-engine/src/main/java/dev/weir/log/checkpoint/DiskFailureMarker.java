@@ -3,6 +3,7 @@ package dev.weir.log.checkpoint;
 
 import dev.weir.log.disk.Disk;
 import dev.weir.log.error.LogException;
+
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;

@@ -3,6 +3,7 @@ package dev.weir.log.checkpoint;
 
 import dev.weir.common.TopicIdPartition;
 import dev.weir.log.disk.Disk;
+
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;

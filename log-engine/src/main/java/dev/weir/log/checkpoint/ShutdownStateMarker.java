@@ -2,6 +2,7 @@
 package dev.weir.log.checkpoint;
 
 import dev.weir.log.disk.Disk;
+
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;

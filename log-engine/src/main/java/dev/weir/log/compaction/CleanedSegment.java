@@ -10,9 +10,11 @@ import dev.weir.log.segment.SegmentIndex;
 import dev.weir.log.segment.SegmentSidecar;
 import dev.weir.log.segment.SidecarContent;
 import dev.weir.record.RecordBatch;
+
+import org.jspecify.annotations.Nullable;
+
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
-import org.jspecify.annotations.Nullable;
 
 /// A new segment that compaction writes to replace one or more old segments. Its files have
 /// temporary `.cleaned` names until it is installed.

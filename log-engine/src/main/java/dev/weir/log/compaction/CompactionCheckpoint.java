@@ -8,10 +8,12 @@ import dev.weir.log.disk.Disk;
 import dev.weir.log.error.LogException;
 import dev.weir.log.segment.PartitionFiles;
 import dev.weir.log.segment.SegmentFileNames;
+
+import org.jspecify.annotations.Nullable;
+
 import java.nio.file.Path;
 import java.util.Optional;
 import java.util.concurrent.locks.ReentrantLock;
-import org.jspecify.annotations.Nullable;
 
 /// Persists the compaction progress of a log, and makes the replacement of old segments by a
 /// compacted segment (a swap) atomic across crashes.

@@ -11,6 +11,9 @@ import dev.weir.log.segment.PartitionFiles;
 import dev.weir.record.RecordBatch;
 import dev.weir.record.RecordBatchFilter;
 import dev.weir.record.RecordFormatException;
+
+import org.jspecify.annotations.Nullable;
+
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.Iterator;
@@ -21,7 +24,6 @@ import java.util.OptionalLong;
 import java.util.function.Consumer;
 import java.util.function.IntConsumer;
 import java.util.function.LongPredicate;
-import org.jspecify.annotations.Nullable;
 
 /// Runs one compaction pass over the sealed segments of a log, in steps. Each [#run] produces one
 /// compacted segment, which the log's writer swaps in before the next step.

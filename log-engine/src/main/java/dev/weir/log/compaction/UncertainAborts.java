@@ -7,6 +7,7 @@ import dev.weir.log.producer.AbortedIndex;
 import dev.weir.log.quarantine.QuarantineEntry.Reason;
 import dev.weir.log.quarantine.QuarantinedLogs;
 import dev.weir.record.RecordBatch;
+
 import java.util.function.Consumer;
 
 /// Keeps compaction from destroying records that are marked as aborted although their transaction
@@ -46,7 +47,8 @@ public record UncertainAborts(
     /// Adds batches to the quarantine; see [QuarantinedLogs#addBatches].
     ///
     /// @param firstEpoch the leader epoch of the first batch
-    /// @throws dev.weir.log.error.LogException.DiskFullException if they do not fit, which ends the pass
+    /// @throws dev.weir.log.error.LogException.DiskFullException if they do not fit, which ends the
+    ///   pass
     void keep(long baseOffset, int firstEpoch, Consumer<Consumer<RecordBatch>> source, long nowMs) {
         var reason =
                 firstEpoch < firstCompleteEpoch ? Reason.TRUNCATED : Reason.PRESUMED_UNCOMMITTED;

@@ -2,15 +2,18 @@
 package dev.weir.log.disk;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+
 import dev.weir.diskspace.Ballast;
 import dev.weir.diskspace.DiskShortage;
 import dev.weir.diskspace.DiskSpace;
 import dev.weir.log.error.LogException;
+
+import org.jspecify.annotations.Nullable;
+
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
 
 /// A [Disk] decorator for one data directory on a real file system. It lets the directory write its
 /// state files after another program has filled the disk, by freeing the space of placeholder files

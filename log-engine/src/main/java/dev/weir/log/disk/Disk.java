@@ -24,9 +24,9 @@ import java.util.concurrent.Executor;
 /// interrupted, because that would close the file channel for all threads.
 ///
 /// Methods throw [dev.weir.log.error.LogException.DiskFullException] if disk space runs out,
-/// [dev.weir.log.error.LogException.ResourcesExhaustedException] if file descriptors or memory run out,
-/// [dev.weir.log.error.LogException.MissingFileException] if a file or directory does not exist, and
-/// [dev.weir.log.error.LogException.DiskFailedException] for every other I/O error.
+/// [dev.weir.log.error.LogException.ResourcesExhaustedException] if file descriptors or memory run
+/// out, [dev.weir.log.error.LogException.MissingFileException] if a file or directory does not
+/// exist, and [dev.weir.log.error.LogException.DiskFailedException] for every other I/O error.
 public interface Disk {
 
     /// Creates an empty file and opens it for reading and writing.

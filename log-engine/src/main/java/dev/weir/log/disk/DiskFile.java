@@ -31,8 +31,8 @@ public interface DiskFile extends AutoCloseable {
     ///
     /// @param fromBytes the current [#sizeBytes]
     /// @param toBytes the new size, above `fromBytes`
-    /// @throws dev.weir.log.error.LogException.DiskFullException if the disk is full; the size is then
-    ///   unchanged
+    /// @throws dev.weir.log.error.LogException.DiskFullException if the disk is full; the size is
+    ///   then unchanged
     void allocate(long fromBytes, long toBytes);
 
     /// Writes the remaining bytes of all sources in order, extending the file if necessary.

@@ -2,6 +2,9 @@
 package dev.weir.log.disk;
 
 import dev.weir.log.error.LogException;
+
+import org.jspecify.annotations.Nullable;
+
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.List;
@@ -11,7 +14,6 @@ import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 
 /// A [Disk] decorator that permanently rejects writes and flushes after the first I/O error in a
 /// data directory.

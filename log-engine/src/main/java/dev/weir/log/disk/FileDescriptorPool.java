@@ -2,7 +2,11 @@
 package dev.weir.log.disk;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+
 import dev.weir.log.error.LogException;
+
+import org.jspecify.annotations.Nullable;
+
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
@@ -17,7 +21,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 
 /// Limits the number of file descriptors of a [PooledDisk] by closing the least recently used
 /// files. It also tracks the current name of every file, so that an evicted file can be reopened

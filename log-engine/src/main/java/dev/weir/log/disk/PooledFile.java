@@ -2,12 +2,14 @@
 package dev.weir.log.disk;
 
 import dev.weir.log.error.LogException;
+
+import org.jspecify.annotations.Nullable;
+
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 import java.util.function.LongConsumer;
-import org.jspecify.annotations.Nullable;
 
 /// A file of a [PooledDisk]. Its file descriptor can be closed while the file is idle and is
 /// reopened on the next use.

@@ -2,6 +2,7 @@
 package dev.weir.log.disk;
 
 import dev.weir.log.error.LogException;
+
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.channels.OverlappingFileLockException;

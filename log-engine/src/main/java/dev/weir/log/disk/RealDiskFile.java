@@ -2,6 +2,7 @@
 package dev.weir.log.disk;
 
 import dev.weir.log.error.LogException;
+
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;

@@ -2,8 +2,10 @@
 package dev.weir.log.disk;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+
 import dev.weir.diskspace.DiskShortage;
 import dev.weir.log.error.LogException;
+
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.FunctionDescriptor;

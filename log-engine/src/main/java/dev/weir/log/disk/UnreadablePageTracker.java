@@ -2,7 +2,9 @@
 package dev.weir.log.disk;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+
 import dev.weir.log.error.LogException;
+
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.ClosedByInterruptException;

@@ -2,9 +2,11 @@
 package dev.weir.log.error;
 
 import dev.weir.common.ExpectedFailure;
+
+import org.jspecify.annotations.Nullable;
+
 import java.nio.file.Path;
 import java.util.OptionalLong;
-import org.jspecify.annotations.Nullable;
 
 /// The base class of storage failures: the disk is full or has failed, stored data is corrupt or
 /// missing, or the log or its directory is closed or locked.

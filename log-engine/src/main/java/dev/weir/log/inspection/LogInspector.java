@@ -7,6 +7,7 @@ import dev.weir.log.error.LogException;
 import dev.weir.log.journal.JournalFile;
 import dev.weir.log.segment.SegmentFileNames;
 import dev.weir.record.RecordBatch;
+
 import java.nio.file.Path;
 import java.util.HashSet;
 import java.util.List;

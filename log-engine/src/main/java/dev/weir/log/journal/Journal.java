@@ -2,8 +2,14 @@
 package dev.weir.log.journal;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+
 import dev.weir.log.disk.Disk;
 import dev.weir.log.error.LogException;
+
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
@@ -16,9 +22,6 @@ import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.IntConsumer;
 import java.util.function.LongSupplier;
 import java.util.stream.Gatherers;
-import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /// The write-ahead journal of one data directory. [#write] makes recent appends to any number of
 /// segments durable by copying them into one file. [#checkpoint] later flushes those segments, and

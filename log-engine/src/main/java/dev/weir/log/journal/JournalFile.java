@@ -5,6 +5,7 @@ import dev.weir.log.checkpoint.LogDirectoryIdentity;
 import dev.weir.log.disk.Disk;
 import dev.weir.log.disk.DiskFile;
 import dev.weir.log.error.LogException;
+
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.List;

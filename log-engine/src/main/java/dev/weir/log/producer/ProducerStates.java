@@ -4,6 +4,9 @@ package dev.weir.log.producer;
 import dev.weir.common.checksum.ChecksummedFrame;
 import dev.weir.record.EndMarker;
 import dev.weir.record.RecordBatchFormat;
+
+import org.jspecify.annotations.Nullable;
+
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -15,7 +18,6 @@ import java.util.OptionalLong;
 import java.util.PriorityQueue;
 import java.util.function.LongPredicate;
 import java.util.stream.LongStream;
-import org.jspecify.annotations.Nullable;
 
 /// Tracks the epoch and the last five batches of each idempotent producer of a partition, to detect
 /// duplicates and sequence gaps, and the partition's open and aborted transactions. It corresponds

@@ -8,6 +8,7 @@ import dev.weir.log.segment.BufferedBatchReader;
 import dev.weir.log.segment.SegmentFileNames;
 import dev.weir.log.segment.SegmentInfo;
 import dev.weir.record.BatchValidationResult;
+
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.List;

@@ -2,6 +2,7 @@
 package dev.weir.log.quarantine;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+
 import dev.weir.common.TopicIdPartition;
 import dev.weir.log.checkpoint.CheckpointFile;
 import dev.weir.log.disk.Disk;
@@ -10,6 +11,7 @@ import dev.weir.log.quarantine.QuarantineEntry.Reason;
 import dev.weir.log.segment.SegmentFileNames;
 import dev.weir.log.segment.SegmentInfo;
 import dev.weir.record.RecordBatch;
+
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;

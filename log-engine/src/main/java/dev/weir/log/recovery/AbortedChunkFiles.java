@@ -7,6 +7,7 @@ import dev.weir.log.producer.AbortedChunk;
 import dev.weir.log.producer.AbortedIndex;
 import dev.weir.log.segment.PartitionFiles;
 import dev.weir.log.segment.SegmentFileNames;
+
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.Optional;

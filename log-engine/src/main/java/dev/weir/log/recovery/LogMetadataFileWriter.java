@@ -6,12 +6,14 @@ import dev.weir.log.error.LogException;
 import dev.weir.log.producer.AbortedIndex;
 import dev.weir.log.producer.ProducerStates;
 import dev.weir.log.segment.PartitionFiles;
+
+import org.jspecify.annotations.Nullable;
+
 import java.util.List;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 
 /// Writes the metadata files of a partition's log: the leader epoch history, producer snapshots and
 /// the log start offset.

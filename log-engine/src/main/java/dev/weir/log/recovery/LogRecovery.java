@@ -18,6 +18,7 @@ import dev.weir.log.segment.PartitionFiles;
 import dev.weir.log.segment.SegmentFileNames;
 import dev.weir.log.segment.SegmentSidecar;
 import dev.weir.log.segment.SidecarContent;
+
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;

@@ -12,6 +12,7 @@ import dev.weir.log.segment.SegmentList;
 import dev.weir.log.segment.VerifiedBatchScan;
 import dev.weir.record.BatchValidationResult;
 import dev.weir.record.BatchValidator;
+
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.HashSet;

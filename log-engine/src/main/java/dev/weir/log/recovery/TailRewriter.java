@@ -13,6 +13,7 @@ import dev.weir.log.segment.SegmentIndex.Entry;
 import dev.weir.log.segment.SegmentSidecar;
 import dev.weir.record.BatchValidationResult;
 import dev.weir.record.RecordBatch;
+
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;

@@ -13,6 +13,9 @@ import dev.weir.record.RecordBatchBuilder;
 import dev.weir.record.RecordBatchFilter;
 import dev.weir.record.RecordBatchFormat;
 import dev.weir.record.TransactionOutcomes;
+
+import org.jspecify.annotations.Nullable;
+
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -21,7 +24,6 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
-import org.jspecify.annotations.Nullable;
 
 /// Builds a new log for a partition from the intact records of its replicas, following a
 /// [SalvagePlan]. Runs on the node that the plan names.

@@ -6,6 +6,7 @@ import dev.weir.log.error.LogException;
 import dev.weir.log.segment.PartitionFiles;
 import dev.weir.record.BatchValidationResult;
 import dev.weir.record.BatchValidator;
+
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;

@@ -2,10 +2,13 @@
 package dev.weir.log.segment;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+
 import dev.weir.record.RecordBatch;
+
+import org.jspecify.annotations.Nullable;
+
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
-import org.jspecify.annotations.Nullable;
 
 /// Keeps copies of the latest small appends to the segments of one data directory.
 ///

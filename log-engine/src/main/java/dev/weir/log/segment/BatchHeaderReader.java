@@ -7,9 +7,11 @@ import dev.weir.record.BatchValidationResult;
 import dev.weir.record.BatchValidator;
 import dev.weir.record.RecordBatch;
 import dev.weir.record.RecordBatchFormat;
+
+import org.jspecify.annotations.Nullable;
+
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
-import org.jspecify.annotations.Nullable;
 
 /// Reads the batch header at a given position of a segment, from a memory mapping or through the
 /// file channel.

@@ -7,6 +7,9 @@ import dev.weir.log.disk.DiskFile;
 import dev.weir.log.disk.WritePriority;
 import dev.weir.log.error.LogException;
 import dev.weir.record.RecordBatches;
+
+import org.jspecify.annotations.Nullable;
+
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.Optional;
@@ -16,7 +19,6 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
-import org.jspecify.annotations.Nullable;
 
 /// One segment of a partition's log: a file of record batches in offset order, with its index. A
 /// segment is either active and accepts appends, or permanently sealed.

@@ -8,6 +8,7 @@ import dev.weir.log.disk.DiskFile;
 import dev.weir.log.epoch.LeaderEpochHistory;
 import dev.weir.log.error.LogException;
 import dev.weir.log.producer.ProducerStates;
+
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.List;

@@ -4,6 +4,7 @@ package dev.weir.log.segment;
 import dev.weir.log.error.LogException;
 import dev.weir.record.BatchValidationResult;
 import dev.weir.record.BatchValidator;
+
 import java.nio.ByteBuffer;
 
 /// The part of a log flush that covers one segment. The log's writer captures the segment's state,

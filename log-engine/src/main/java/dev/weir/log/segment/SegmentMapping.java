@@ -2,10 +2,13 @@
 package dev.weir.log.segment;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+
 import dev.weir.log.error.LogException;
+
+import org.jspecify.annotations.Nullable;
+
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
-import org.jspecify.annotations.Nullable;
 
 /// Manages the memory mapping of one segment, and trims its unused preallocated space once no
 /// mapping covers it.

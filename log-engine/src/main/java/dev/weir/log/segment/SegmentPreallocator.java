@@ -2,8 +2,10 @@
 package dev.weir.log.segment;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+
 import dev.weir.log.disk.DiskFile;
 import dev.weir.log.error.LogException;
+
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicLong;

@@ -5,10 +5,12 @@ import dev.weir.log.error.LogException;
 import dev.weir.record.BatchValidationResult;
 import dev.weir.record.BatchValidator;
 import dev.weir.record.RecordBatch;
+
+import org.jspecify.annotations.Nullable;
+
 import java.nio.ByteBuffer;
 import java.util.Objects;
 import java.util.Optional;
-import org.jspecify.annotations.Nullable;
 
 /// Reads batches from one log segment and verifies them. Small reads of recent data come from the
 /// segment's memory mapping, and all other reads go through the file channel.

@@ -5,6 +5,9 @@ import dev.weir.log.disk.Disk;
 import dev.weir.log.disk.DiskFile;
 import dev.weir.log.error.LogException;
 import dev.weir.log.segment.SegmentIndex.Entry;
+
+import org.jspecify.annotations.Nullable;
+
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.List;
@@ -12,7 +15,6 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Predicate;
-import org.jspecify.annotations.Nullable;
 
 /// Reads and writes a segment's sidecar: the append-only file next to its `.log` file that stores
 /// the segment's identity, index entries and end. It takes the place of Kafka's `.index` and

@@ -7,9 +7,11 @@ import dev.weir.record.BatchValidator;
 import dev.weir.record.RecordBatch;
 import dev.weir.record.RecordBatchFilter;
 import dev.weir.record.RecordBatchFormat;
+
+import org.jspecify.annotations.Nullable;
+
 import java.nio.ByteBuffer;
 import java.util.Optional;
-import org.jspecify.annotations.Nullable;
 
 /// Reads the batches of a segment for a caller that must be able to rely on their headers, and on
 /// the content of transaction markers, even if the segment is corrupt.

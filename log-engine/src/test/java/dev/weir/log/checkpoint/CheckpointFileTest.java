@@ -7,12 +7,14 @@ import dev.weir.common.checksum.ChecksummedFrame;
 import dev.weir.log.disk.Disk;
 import dev.weir.log.sim.CrashPolicy;
 import dev.weir.log.sim.SimulatedDisk;
+
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.HashSet;
-import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Test;
 
 /// Tests that a [CheckpointFile] is replaced atomically and durably, and that corruption is
 /// detected.

@@ -4,11 +4,13 @@ package dev.weir.log.disk;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.log.error.LogException;
+
+import org.junit.jupiter.api.Test;
+
 import java.io.IOException;
 import java.nio.file.FileSystemException;
 import java.nio.file.Path;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.Test;
 
 /// Tests how [IoExceptionMapper] classifies a lack of file descriptors or memory.
 class IoExceptionMapperTest {

@@ -9,13 +9,15 @@ import dev.weir.log.sim.CrashPolicy;
 import dev.weir.log.sim.DiskFault;
 import dev.weir.log.sim.DiskOperation;
 import dev.weir.log.sim.SimulatedDisk;
+
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Test;
 
 /// Tests how a [PooledDisk] evicts, flushes and reopens files to stay within its limit on open
 /// files.

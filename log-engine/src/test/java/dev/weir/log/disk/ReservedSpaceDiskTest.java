@@ -6,10 +6,12 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.weir.log.error.LogException;
 import dev.weir.log.sim.SimulatedDisk;
-import java.nio.ByteBuffer;
-import java.nio.file.Path;
+
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
 
 /// Tests that a [ReservedSpaceDisk] keeps segment files out of the reserved space and lets other
 /// files use it.

@@ -15,13 +15,15 @@ import dev.weir.log.sim.SimulatedDisk;
 import dev.weir.record.Compression;
 import dev.weir.record.RecordBatch;
 import dev.weir.record.RecordBatchBuilder;
+
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
-import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Test;
 
 /// Tests what [LogInspector] reports for healthy, truncated and corrupt logs.
 class LogInspectorTest {

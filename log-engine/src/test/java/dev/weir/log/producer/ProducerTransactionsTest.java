@@ -6,9 +6,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.weir.common.checksum.ChecksummedFrame;
 import dev.weir.record.EndMarker;
 import dev.weir.record.RecordBatchFormat;
+
+import org.junit.jupiter.api.Test;
+
 import java.util.List;
 import java.util.stream.LongStream;
-import org.junit.jupiter.api.Test;
 
 /// Tests how [ProducerStates] treats transactional batches and markers.
 class ProducerTransactionsTest {

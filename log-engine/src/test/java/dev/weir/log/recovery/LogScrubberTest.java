@@ -15,6 +15,10 @@ import dev.weir.log.sim.SimulatedDisk;
 import dev.weir.record.RecordBatch;
 import dev.weir.record.RecordBatchFormat;
 import dev.weir.record.RecordBatches;
+
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -23,8 +27,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
-import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Test;
 
 /// Corrupts segments on a simulated disk and checks that reads and the scrubber detect the
 /// corruption, and that the scrubber repairs it from an intact replica.

@@ -8,6 +8,7 @@ import static dev.weir.log.recovery.RecoveryMode.KEEP_ALL;
 import static dev.weir.log.recovery.RecoveryMode.KEEP_VALID_PREFIX;
 import static dev.weir.log.recovery.RecoveryMode.REJECT_TORN_TAIL;
 import static dev.weir.log.recovery.RecoveryMode.TRUNCATE_AMBIGUOUS_GAP;
+
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -19,13 +20,15 @@ import dev.weir.log.segment.SegmentIndex;
 import dev.weir.log.segment.SegmentSidecar;
 import dev.weir.log.sim.CrashPolicy;
 import dev.weir.log.sim.DiskFault;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.UUID;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 
 /// Tests what each [RecoveryMode] keeps, discards and rejects in a log of several segments.
 class RecoveryModeTest {

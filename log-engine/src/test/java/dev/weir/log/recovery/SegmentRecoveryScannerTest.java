@@ -11,6 +11,7 @@ import static dev.weir.record.RecordBatchFormat.HEADER_BYTES;
 import static dev.weir.record.RecordBatchFormat.LAST_OFFSET_DELTA_POSITION;
 import static dev.weir.record.RecordBatchFormat.MAGIC_POSITION;
 import static dev.weir.record.RecordBatchFormat.RECORD_COUNT_POSITION;
+
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -19,12 +20,14 @@ import dev.weir.log.epoch.LeaderEpochHistory;
 import dev.weir.log.error.LogException;
 import dev.weir.log.segment.SegmentIndex;
 import dev.weir.record.RecordBatch;
-import java.nio.ByteBuffer;
-import java.util.List;
+
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
+
+import java.nio.ByteBuffer;
+import java.util.List;
 
 /// Tests where recovery ends a segment whose batches, sidecar (index file) and epoch history
 /// contradict each other. Without an epoch history, recovery reads every batch.

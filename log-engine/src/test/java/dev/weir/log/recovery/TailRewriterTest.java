@@ -3,6 +3,7 @@ package dev.weir.log.recovery;
 
 import static dev.weir.log.LogFixture.batch;
 import static dev.weir.log.LogFixture.flush;
+
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -16,12 +17,14 @@ import dev.weir.log.sim.CrashPolicy;
 import dev.weir.log.sim.DiskFault;
 import dev.weir.log.sim.DiskOperation;
 import dev.weir.log.sim.SimulatedDisk;
-import java.nio.ByteBuffer;
-import java.nio.file.Path;
-import java.util.List;
+
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.List;
 
 /// Tests recovery after failed flushes, which leave the pages above the recovery point marked clean
 /// in the page cache although they never reached the disk.

@@ -4,6 +4,7 @@ package dev.weir.log.sim;
 import dev.weir.log.disk.Disk;
 import dev.weir.log.disk.DiskFile;
 import dev.weir.log.error.LogException;
+
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.HashMap;

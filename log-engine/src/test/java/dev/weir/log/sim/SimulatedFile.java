@@ -5,6 +5,7 @@ import dev.weir.log.disk.DiskFile;
 import dev.weir.log.disk.FileBoundsChecks;
 import dev.weir.log.disk.MappedBytes;
 import dev.weir.log.error.LogException;
+
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;

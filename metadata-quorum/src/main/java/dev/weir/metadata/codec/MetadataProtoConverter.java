@@ -2,6 +2,7 @@
 package dev.weir.metadata.codec;
 
 import com.google.protobuf.ByteString;
+
 import dev.weir.common.DeletionBoundary;
 import dev.weir.common.Endpoint;
 import dev.weir.common.TopicIdPartition;
@@ -16,6 +17,7 @@ import dev.weir.metadata.record.PartitionState;
 import dev.weir.metadata.record.QuorumVoter;
 import dev.weir.metadata.record.RecordsDeleted;
 import dev.weir.metadata.v1.LeaderAndIsr;
+
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Collection;

@@ -5,6 +5,7 @@ import static dev.weir.metadata.codec.MetadataProtoConverter.bytes;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
+
 import dev.weir.common.security.QuotaEntity;
 import dev.weir.common.security.QuotaKey;
 import dev.weir.metadata.record.BrokerFenced;

@@ -1,13 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.codec;
 
-import dev.weir.common.FeatureLevels;
 import static dev.weir.metadata.codec.MetadataProtoConverter.id;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;
 import com.google.protobuf.Parser;
+
+import dev.weir.common.FeatureLevels;
 import dev.weir.common.ResourceOwner;
 import dev.weir.common.security.Acl;
 import dev.weir.common.security.QuotaKey;
@@ -39,6 +40,7 @@ import dev.weir.metadata.v1.BlockedUser;
 import dev.weir.metadata.v1.BrokerRef;
 import dev.weir.metadata.v1.DirectoryRef;
 import dev.weir.metadata.v1.QuotaEntry;
+
 import java.util.Optional;
 
 /// Decodes and validates the protobuf body of a metadata record whose type is known.

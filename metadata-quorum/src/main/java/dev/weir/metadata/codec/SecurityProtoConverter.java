@@ -2,6 +2,7 @@
 package dev.weir.metadata.codec;
 
 import com.google.protobuf.ByteString;
+
 import dev.weir.common.security.Acl;
 import dev.weir.common.security.AclOperation;
 import dev.weir.common.security.AclPatternType;

@@ -5,6 +5,7 @@ import dev.weir.common.config.ConfigKey;
 import dev.weir.common.config.ConfigKeys;
 import dev.weir.common.config.ConfigScope;
 import dev.weir.metadata.image.ConfigsImage;
+
 import java.util.Optional;
 
 /// Reads the replication throttles for replicas outside the ISR from the cluster metadata. All

@@ -8,6 +8,7 @@ import dev.weir.common.config.ConfigScope;
 import dev.weir.common.validation.TopicNameValidator;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.ConfigsImage;
+
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;

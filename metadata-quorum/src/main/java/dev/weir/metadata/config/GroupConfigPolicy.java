@@ -6,6 +6,7 @@ import dev.weir.common.config.ConfigKeys;
 import dev.weir.common.config.ConfigScope;
 import dev.weir.common.config.GroupConfigKeys;
 import dev.weir.metadata.image.ConfigsImage;
+
 import java.util.Optional;
 import java.util.SortedMap;
 

@@ -7,6 +7,7 @@ import dev.weir.common.config.ConfigScope;
 import dev.weir.metadata.image.BrokerState;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.RecoveryAcknowledgement;
+
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;

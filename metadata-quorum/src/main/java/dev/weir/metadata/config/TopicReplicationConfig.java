@@ -5,6 +5,7 @@ import dev.weir.common.config.ConfigKeys;
 import dev.weir.common.config.ConfigScope;
 import dev.weir.metadata.image.BrokersImage;
 import dev.weir.metadata.image.ConfigsImage;
+
 import java.util.UUID;
 
 /// Resolves the replication settings of topics. The result is the same on every node.

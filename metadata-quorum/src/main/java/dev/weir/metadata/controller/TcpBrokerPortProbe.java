@@ -2,6 +2,7 @@
 package dev.weir.metadata.controller;
 
 import dev.weir.common.Endpoint;
+
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.InetSocketAddress;

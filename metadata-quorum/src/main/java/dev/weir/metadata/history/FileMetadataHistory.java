@@ -11,6 +11,9 @@ import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.MetadataHistoryEntry;
 import dev.weir.metadata.record.MetadataBatch;
 import dev.weir.time.Clock;
+
+import org.jspecify.annotations.Nullable;
+
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -21,7 +24,6 @@ import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
-import org.jspecify.annotations.Nullable;
 
 /// Stores the history of the cluster metadata on disk as a sequence of segments, each holding a
 /// metadata image and the batches applied after it.

@@ -3,6 +3,7 @@ package dev.weir.metadata.identity;
 
 import dev.weir.file.DurableFiles;
 import dev.weir.metadata.QuorumException;
+
 import java.io.IOException;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileAttribute;

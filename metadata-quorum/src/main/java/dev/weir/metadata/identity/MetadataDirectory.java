@@ -4,6 +4,9 @@ package dev.weir.metadata.identity;
 import dev.weir.diskspace.Ballast;
 import dev.weir.file.PrivateDirectories;
 import dev.weir.metadata.QuorumException;
+
+import org.jspecify.annotations.Nullable;
+
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
@@ -13,7 +16,6 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiConsumer;
-import org.jspecify.annotations.Nullable;
 
 /// An open metadata directory, verified to belong to this node and locked against other processes
 /// until [#close].

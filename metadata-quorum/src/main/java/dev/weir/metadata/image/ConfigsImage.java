@@ -2,11 +2,13 @@
 package dev.weir.metadata.image;
 
 import dev.weir.common.config.ConfigScope;
+
+import org.pcollections.PSortedMap;
+import org.pcollections.TreePMap;
+
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
-import org.pcollections.PSortedMap;
-import org.pcollections.TreePMap;
 
 /// The part of a [ClusterImage] that holds the dynamic configuration. It contains only explicitly
 /// set values, not defaults. Immutable.

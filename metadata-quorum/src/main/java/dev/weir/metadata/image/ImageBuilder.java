@@ -30,6 +30,12 @@ import dev.weir.metadata.record.ReplicasChanged;
 import dev.weir.metadata.record.SecurityRecord;
 import dev.weir.metadata.record.TopicCreated;
 import dev.weir.metadata.record.TopicDeleted;
+
+import org.pcollections.PSortedMap;
+import org.pcollections.TreePMap;
+import org.pcollections.TreePSet;
+import org.pcollections.TreePVector;
+
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -38,10 +44,6 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.UUID;
 import java.util.function.UnaryOperator;
-import org.pcollections.PSortedMap;
-import org.pcollections.TreePMap;
-import org.pcollections.TreePSet;
-import org.pcollections.TreePVector;
 
 /// Replays metadata records on a [ClusterImage] to build the next image, and tracks what they
 /// changed.

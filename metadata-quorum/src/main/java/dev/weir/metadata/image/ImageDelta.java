@@ -4,6 +4,7 @@ package dev.weir.metadata.image;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.common.config.ConfigScope;
 import dev.weir.metadata.record.MetadataRecord;
+
 import java.util.List;
 import java.util.SortedMap;
 import java.util.SortedSet;

@@ -11,6 +11,7 @@ import dev.weir.metadata.record.FeatureLevelSet;
 import dev.weir.metadata.record.MetadataRecord;
 import dev.weir.metadata.record.PartitionCreated;
 import dev.weir.metadata.record.TopicCreated;
+
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;

@@ -3,6 +3,7 @@ package dev.weir.metadata.image;
 
 import dev.weir.common.config.ConfigScope;
 import dev.weir.metadata.record.ConfigSet;
+
 import java.util.OptionalLong;
 
 /// Stores which run of `weir recover-quorum` an operator has last acknowledged. A recovery counts

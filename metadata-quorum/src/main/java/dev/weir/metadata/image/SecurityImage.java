@@ -15,14 +15,16 @@ import dev.weir.metadata.record.SecurityRecord.QuotaRemoved;
 import dev.weir.metadata.record.SecurityRecord.QuotaSet;
 import dev.weir.metadata.record.SecurityRecord.UserBlocked;
 import dev.weir.metadata.record.SecurityRecord.UserUnblocked;
-import java.util.ArrayList;
-import java.util.List;
-import java.util.Optional;
-import java.util.stream.Stream;
+
 import org.pcollections.PSortedMap;
 import org.pcollections.PSortedSet;
 import org.pcollections.TreePMap;
 import org.pcollections.TreePSet;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
 
 /// The part of a [ClusterImage] that holds users, ACLs and quotas. Immutable.
 ///

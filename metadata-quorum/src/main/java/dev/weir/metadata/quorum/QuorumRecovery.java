@@ -14,6 +14,11 @@ import dev.weir.metadata.quorum.peer.VoterProbe;
 import dev.weir.metadata.quorum.peer.core.RaftLogPosition;
 import dev.weir.metadata.quorum.peer.core.RaftState;
 import dev.weir.metadata.record.QuorumVoter;
+
+import org.apache.ratis.proto.RaftProtos.RaftPeerProto;
+import org.apache.ratis.protocol.RaftPeer;
+import org.apache.ratis.util.ProtoUtils;
+
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.Comparator;
@@ -25,9 +30,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.stream.Stream;
-import org.apache.ratis.proto.RaftProtos.RaftPeerProto;
-import org.apache.ratis.protocol.RaftPeer;
-import org.apache.ratis.util.ProtoUtils;
 
 /// Makes a stopped voter the only voter, after a majority of the voters is lost for good (ADR
 /// 0032).

@@ -6,11 +6,7 @@ import dev.weir.metadata.QuorumException;
 import dev.weir.metadata.identity.AtomicFile;
 import dev.weir.metadata.identity.DirectoryIdentity;
 import dev.weir.metadata.identity.MetadataDirectory;
-import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
-import java.util.List;
+
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.server.RaftServerConfigKeys.Log.CorruptionPolicy;
 import org.apache.ratis.server.storage.RaftStorage;
@@ -19,6 +15,12 @@ import org.apache.ratis.util.ProtoUtils;
 import org.apache.ratis.util.SizeInBytes;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.util.List;
 
 /// Formats and validates the Ratis storage directory, `raft/<clusterId>/`.
 ///

@@ -3,12 +3,14 @@ package dev.weir.metadata.quorum;
 
 import dev.weir.common.Endpoint;
 import dev.weir.metadata.record.QuorumVoter;
+
+import org.apache.ratis.protocol.RaftPeer;
+import org.apache.ratis.protocol.RaftPeerId;
+
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.UUID;
-import org.apache.ratis.protocol.RaftPeer;
-import org.apache.ratis.protocol.RaftPeerId;
 
 /// Converts between Weir's voter types and Ratis peers, whose ids have the form
 /// `<nodeId>-<directoryId>`.

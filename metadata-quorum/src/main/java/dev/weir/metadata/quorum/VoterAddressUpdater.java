@@ -4,6 +4,11 @@ package dev.weir.metadata.quorum;
 import dev.weir.common.Endpoint;
 import dev.weir.metadata.quorum.peer.VoterAdmissionGate;
 import dev.weir.metadata.quorum.peer.VoterProbe;
+
+import org.apache.ratis.protocol.RaftPeer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -12,9 +17,6 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
-import org.apache.ratis.protocol.RaftPeer;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /// Records a voter's new address in the Raft configuration, like `UpdateVoter` in KIP-853 (ADR
 /// 0032). It acts only on the leader.

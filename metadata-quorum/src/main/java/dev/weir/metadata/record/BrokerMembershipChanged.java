@@ -2,6 +2,7 @@
 package dev.weir.metadata.record;
 
 import dev.weir.common.validation.ArgumentChecks;
+
 import java.util.UUID;
 
 /// A metadata record that sets the [BrokerMembership] of a node id. The membership outlives the

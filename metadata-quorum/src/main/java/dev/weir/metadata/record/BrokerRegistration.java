@@ -3,6 +3,7 @@ package dev.weir.metadata.record;
 
 import dev.weir.common.Endpoint;
 import dev.weir.common.validation.ArgumentChecks;
+
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;

@@ -2,6 +2,7 @@
 package dev.weir.metadata.record;
 
 import dev.weir.common.validation.ArgumentChecks;
+
 import java.util.Optional;
 import java.util.UUID;
 

@@ -2,6 +2,7 @@
 package dev.weir.metadata.record;
 
 import dev.weir.common.validation.ArgumentChecks;
+
 import java.util.UUID;
 
 /// A metadata record that marks a broker's log directory as failed, because it had an I/O error or

@@ -2,6 +2,7 @@
 package dev.weir.metadata.record;
 
 import dev.weir.common.validation.ArgumentChecks;
+
 import java.util.UUID;
 
 /// A metadata record that returns a broker's failed log directory to service, after an operator has

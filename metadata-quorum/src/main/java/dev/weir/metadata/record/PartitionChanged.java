@@ -2,6 +2,7 @@
 package dev.weir.metadata.record;
 
 import dev.weir.common.validation.ArgumentChecks;
+
 import java.util.List;
 import java.util.OptionalInt;
 import java.util.UUID;

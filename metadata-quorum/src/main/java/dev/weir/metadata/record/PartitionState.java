@@ -3,6 +3,7 @@ package dev.weir.metadata.record;
 
 import dev.weir.common.DeletionBoundary;
 import dev.weir.common.validation.ArgumentChecks;
+
 import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalInt;

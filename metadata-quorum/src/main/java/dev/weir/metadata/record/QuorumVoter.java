@@ -3,6 +3,7 @@ package dev.weir.metadata.record;
 
 import dev.weir.common.Endpoint;
 import dev.weir.common.validation.ArgumentChecks;
+
 import java.util.UUID;
 
 /// The identity and address of a voter in the metadata quorum.

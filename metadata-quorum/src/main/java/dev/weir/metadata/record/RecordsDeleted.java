@@ -3,6 +3,7 @@ package dev.weir.metadata.record;
 
 import dev.weir.common.DeletionBoundary;
 import dev.weir.common.validation.ArgumentChecks;
+
 import java.util.UUID;
 
 /// A metadata record that deletes a partition's records below an offset, as requested by

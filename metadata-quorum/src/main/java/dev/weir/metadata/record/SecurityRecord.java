@@ -34,7 +34,8 @@ public sealed interface SecurityRecord extends MetadataRecord {
     /// Removes an existing verifier. The user ceases to exist with its last verifier.
     record CredentialRemoved(String user, ScramAlgorithm algorithm) implements SecurityRecord {}
 
-    /// Blocks a user that is not blocked yet. Requires [dev.weir.common.FeatureLevels#CLIENT_ISOLATION_LEVEL].
+    /// Blocks a user that is not blocked yet. Requires
+    /// [dev.weir.common.FeatureLevels#CLIENT_ISOLATION_LEVEL].
     record UserBlocked(String user) implements SecurityRecord {}
 
     /// Removes an existing block.

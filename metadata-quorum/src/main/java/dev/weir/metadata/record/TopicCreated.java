@@ -3,6 +3,7 @@ package dev.weir.metadata.record;
 
 import dev.weir.common.ResourceOwner;
 import dev.weir.common.validation.TopicNameValidator;
+
 import java.util.UUID;
 
 /// A metadata record that creates a topic. [PartitionCreated] records for its partitions follow in

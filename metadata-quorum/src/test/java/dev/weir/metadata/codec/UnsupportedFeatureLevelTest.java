@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.codec;
 
-import dev.weir.common.FeatureLevels;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.weir.common.FeatureLevels;
 import dev.weir.metadata.UnsupportedFeatureLevelException;
 import dev.weir.metadata.record.FeatureLevelSet;
 import dev.weir.metadata.v1.Batch;

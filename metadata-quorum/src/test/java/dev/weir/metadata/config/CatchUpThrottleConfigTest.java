@@ -6,8 +6,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.weir.common.config.ConfigScope;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.record.ConfigSet;
-import java.util.List;
+
 import org.junit.jupiter.api.Test;
+
+import java.util.List;
 
 /// Tests the precedence of the keys that limit catch-up replication.
 class CatchUpThrottleConfigTest {

@@ -9,11 +9,13 @@ import dev.weir.common.config.ConfigScope;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.record.ConfigSet;
 import dev.weir.metadata.record.TopicCreated;
+
+import org.junit.jupiter.api.Test;
+
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.FutureTask;
-import org.junit.jupiter.api.Test;
 
 /// Tests the validation, levels and defaults of configuration keys.
 class ConfigKeysTest {

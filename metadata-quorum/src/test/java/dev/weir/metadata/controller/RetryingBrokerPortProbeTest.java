@@ -4,8 +4,10 @@ package dev.weir.metadata.controller;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.common.Endpoint;
-import java.util.concurrent.atomic.AtomicInteger;
+
 import org.junit.jupiter.api.Test;
+
+import java.util.concurrent.atomic.AtomicInteger;
 
 /// Tests that [RetryingBrokerPortProbe] repeats its probe while the broker's port still accepts
 /// connections.

@@ -25,9 +25,11 @@ import dev.weir.metadata.record.ProducerIdsAllocated;
 import dev.weir.metadata.record.RecordsDeleted;
 import dev.weir.metadata.record.TopicCreated;
 import dev.weir.metadata.record.TopicDeleted;
+
+import org.junit.jupiter.api.Test;
+
 import java.util.List;
 import java.util.UUID;
-import org.junit.jupiter.api.Test;
 
 /// Tests applying batches to a [ClusterImage]: the activation fence, records that contradict the
 /// image, and the resulting deltas.

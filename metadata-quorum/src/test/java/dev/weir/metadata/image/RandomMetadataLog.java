@@ -38,6 +38,7 @@ import dev.weir.metadata.record.ReplicasChanged;
 import dev.weir.metadata.record.SecurityRecord;
 import dev.weir.metadata.record.TopicCreated;
 import dev.weir.metadata.record.TopicDeleted;
+
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.quorum;
 
-import dev.weir.common.FeatureLevels;
 import static dev.weir.testkit.Await.await;
 
 import dev.weir.common.Endpoint;
+import dev.weir.common.FeatureLevels;
 import dev.weir.common.config.ConfigKeys;
 import dev.weir.metadata.controller.BrokerSession;
 import dev.weir.metadata.controller.core.CommandOutcome;
@@ -13,6 +13,7 @@ import dev.weir.metadata.controller.core.CommandResult;
 import dev.weir.metadata.controller.core.ControllerCommand;
 import dev.weir.metadata.controller.core.Heartbeat;
 import dev.weir.testkit.Await;
+
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;

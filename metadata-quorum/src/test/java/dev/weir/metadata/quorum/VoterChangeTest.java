@@ -2,6 +2,7 @@
 package dev.weir.metadata.quorum;
 
 import static dev.weir.testkit.Await.await;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.common.Endpoint;
@@ -15,6 +16,13 @@ import dev.weir.metadata.controller.core.ControllerCommand.VoterCommand;
 import dev.weir.metadata.quorum.RatisHooks.Point;
 import dev.weir.metadata.record.QuorumVoter;
 import dev.weir.testkit.FreePorts;
+
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -24,11 +32,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 
 /// Tests adding and removing voters while the quorum is running.
 class VoterChangeTest {

@@ -2,6 +2,7 @@
 package dev.weir.metadata.quorum;
 
 import static dev.weir.testkit.Await.await;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.common.Endpoint;
@@ -11,7 +12,9 @@ import dev.weir.metadata.controller.core.ControllerCommand;
 import dev.weir.metadata.controller.core.ControllerCommand.ConfigTarget;
 import dev.weir.metadata.record.QuorumVoter;
 import dev.weir.testkit.FreePorts;
+
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

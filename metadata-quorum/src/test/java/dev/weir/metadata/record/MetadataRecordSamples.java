@@ -13,6 +13,7 @@ import dev.weir.common.security.QuotaEntity;
 import dev.weir.common.security.QuotaKey;
 import dev.weir.common.security.ScramAlgorithm;
 import dev.weir.common.security.ScramVerifier;
+
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;

@@ -3,6 +3,7 @@ package dev.weir.replica.recovery;
 
 import dev.weir.log.error.LogException;
 import dev.weir.replica.core.PartitionAssignment;
+
 import java.util.HashSet;
 import java.util.Set;
 

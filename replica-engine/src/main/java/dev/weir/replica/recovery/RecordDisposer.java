@@ -11,12 +11,14 @@ import dev.weir.log.quarantine.QuarantineEntry.Reason;
 import dev.weir.log.quarantine.ReplacedLog;
 import dev.weir.log.salvage.LogRebuilder;
 import dev.weir.replica.core.ReplicaMessage;
+
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
 import java.nio.file.Path;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.concurrent.TimeUnit;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /// Removes records from a replica without destroying what may be their last copy (ADR 0044).
 /// Records are deleted only if [DeletionEvidence] shows that they are no longer needed. Otherwise
@@ -24,9 +26,9 @@ import org.slf4j.LoggerFactory;
 /// other class may truncate, reset, replace or delete a log.
 ///
 /// Stateless. All methods block on the disk, are durable on return, and throw
-/// [dev.weir.log.error.LogException] if it fails. After a `DiskFullException`, a call may be repeated.
-/// `uncleanEpoch` is the partition's last unclean leader epoch, or 0, and `nowMs` the wall-clock
-/// time.
+/// [dev.weir.log.error.LogException] if it fails. After a `DiskFullException`, a call may be
+/// repeated. `uncleanEpoch` is the partition's last unclean leader epoch, or 0, and `nowMs` the
+/// wall-clock time.
 public final class RecordDisposer {
 
     private static final Logger LOG = LoggerFactory.getLogger(RecordDisposer.class);

@@ -6,6 +6,7 @@ import dev.weir.log.segment.LogSlice;
 import dev.weir.record.RecordBatch;
 import dev.weir.record.RecordBatchFilter;
 import dev.weir.record.RecordBatches;
+
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.HashMap;

@@ -2,6 +2,7 @@
 package dev.weir.replica.shell;
 
 import dev.weir.log.segment.LogSlice;
+
 import java.nio.ByteBuffer;
 
 /// A log slice without batches, returned by a fetch that finds no records.

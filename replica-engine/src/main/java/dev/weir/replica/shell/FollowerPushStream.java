@@ -10,14 +10,16 @@ import dev.weir.replica.core.PushedBatches;
 import dev.weir.replica.core.ReplicaEffect;
 import dev.weir.replica.core.ReplicaMessage;
 import dev.weir.replica.core.ReplicaStateSnapshot;
+
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.List;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Consumer;
-import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /// Streams a partition's log from the leader to one follower during one replication session. Sends
 /// whole batches as stored, up to the log end offset, subject to the follower's flow-control window

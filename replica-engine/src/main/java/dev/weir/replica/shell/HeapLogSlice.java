@@ -2,6 +2,7 @@
 package dev.weir.replica.shell;
 
 import dev.weir.log.segment.LogSlice;
+
 import java.nio.ByteBuffer;
 
 /// A log slice of batches that were read from another replica or filtered. Its buffer is

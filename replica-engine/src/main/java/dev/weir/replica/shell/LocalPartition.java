@@ -45,6 +45,10 @@ import dev.weir.replica.core.ReplicaStateSnapshot;
 import dev.weir.replica.core.ReplicationLane;
 import dev.weir.replica.core.TransactionMessage;
 import dev.weir.replica.core.TransactionalProducerIds;
+
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
@@ -52,8 +56,6 @@ import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.IntConsumer;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /// The [Partition] implementation for a replica whose log is open on this node. Connects the log,
 /// the replica state machine, and the mailbox that serializes the partition's events.

@@ -4,6 +4,7 @@ package dev.weir.replica.shell;
 import dev.weir.log.LogStartCheckpoint;
 import dev.weir.log.PartitionLog;
 import dev.weir.log.error.LogException;
+
 import java.util.OptionalLong;
 import java.util.function.Consumer;
 

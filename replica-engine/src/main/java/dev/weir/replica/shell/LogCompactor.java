@@ -5,12 +5,14 @@ import dev.weir.log.PartitionLog;
 import dev.weir.log.compaction.CompactionTask;
 import dev.weir.log.error.LogException;
 import dev.weir.replica.CompactionScheduler;
-import java.util.concurrent.locks.LockSupport;
-import java.util.function.Consumer;
-import java.util.function.IntConsumer;
+
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.Consumer;
+import java.util.function.IntConsumer;
 
 /// Compacts one partition's log in the background, one step at a time. The [CompactionScheduler]'s
 /// thread reads and rewrites segments, and the partition's mailbox thread only swaps them in.

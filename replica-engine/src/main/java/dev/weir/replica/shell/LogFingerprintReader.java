@@ -8,6 +8,7 @@ import dev.weir.record.RecordBatch;
 import dev.weir.replica.core.LogFingerprint;
 import dev.weir.replica.core.ReplicaEffect;
 import dev.weir.replica.core.ReplicaEvent;
+
 import java.nio.ByteBuffer;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Consumer;

@@ -7,6 +7,7 @@ import dev.weir.replica.FlushScheduler;
 import dev.weir.replica.PartitionDependencies;
 import dev.weir.replica.core.ReplicaIdentity;
 import dev.weir.replica.core.ReplicaLimits;
+
 import java.util.function.Consumer;
 
 /// The dependencies and limits shared by all partitions of one data directory. Partitions get even

@@ -20,6 +20,12 @@ import dev.weir.replica.core.ReplicaEvent;
 import dev.weir.replica.core.ReplicaMessage;
 import dev.weir.replica.core.ReplicaStateMachine;
 import dev.weir.replica.core.ReplicaStateSnapshot;
+
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
+
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -30,10 +36,6 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.LongSupplier;
-import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
-import org.slf4j.event.Level;
 
 /// Processes the events in one partition's mailbox: passes each to the [ReplicaStateMachine] and
 /// executes the resulting effects, such as appends, flushes and responses.

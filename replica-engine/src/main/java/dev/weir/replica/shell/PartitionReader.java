@@ -20,6 +20,10 @@ import dev.weir.replica.core.IsolationLevel;
 import dev.weir.replica.core.OffsetQuery;
 import dev.weir.replica.core.ReplicaRole;
 import dev.weir.replica.core.ReplicaStateSnapshot;
+
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
@@ -29,8 +33,6 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /// Serves fetch and list-offsets requests for one partition. Uses the published state snapshot and
 /// the log's thread-safe reads, so a fetch goes through the partition's mailbox only if it has to

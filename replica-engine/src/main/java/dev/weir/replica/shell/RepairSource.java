@@ -9,6 +9,7 @@ import dev.weir.record.BatchValidator;
 import dev.weir.replica.ReplicaLinks;
 import dev.weir.replica.core.IsolationLevel;
 import dev.weir.replica.core.ReplicaStateSnapshot;
+
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.ArrayList;

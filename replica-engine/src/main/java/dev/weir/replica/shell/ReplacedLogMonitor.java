@@ -8,6 +8,7 @@ import dev.weir.replica.core.ReplicaRole;
 import dev.weir.replica.core.ReplicaStateMachine;
 import dev.weir.replica.core.ReplicaStateSnapshot;
 import dev.weir.replica.recovery.RecordDisposer;
+
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;

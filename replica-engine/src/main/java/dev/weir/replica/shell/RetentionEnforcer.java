@@ -4,11 +4,13 @@ package dev.weir.replica.shell;
 import dev.weir.log.LogStartCheckpoint;
 import dev.weir.log.PartitionLog;
 import dev.weir.log.error.LogException;
-import java.util.concurrent.Executor;
-import java.util.function.Consumer;
+
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+
+import java.util.concurrent.Executor;
+import java.util.function.Consumer;
 
 /// Applies retention to one partition's log. Advances the log start offset, checkpoints it in the
 /// background, and then deletes the segments below it, a few at a time. Interrupted work resumes at

@@ -6,6 +6,7 @@ import dev.weir.log.ReadResult;
 import dev.weir.log.segment.SegmentInfo;
 import dev.weir.record.RecordBatch;
 import dev.weir.record.RecordReader;
+
 import java.util.Optional;
 
 /// Looks up offsets by record timestamp within a range of a log, for list-offsets requests.

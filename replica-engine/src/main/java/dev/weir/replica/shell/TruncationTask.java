@@ -8,13 +8,15 @@ import dev.weir.log.producer.ProducerStates;
 import dev.weir.replica.core.ReplicaEvent;
 import dev.weir.replica.core.ReplicaMessage;
 import dev.weir.replica.recovery.RecordDisposer;
+
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
 import java.util.Optional;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /// Truncates or resets a partition's log on a background thread, because the operation blocks on
 /// the disk. It has exclusive use of the log meanwhile: the partition does not append to, flush or

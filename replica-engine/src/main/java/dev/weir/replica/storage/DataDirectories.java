@@ -11,6 +11,10 @@ import dev.weir.mailbox.NamedThreadFactory;
 import dev.weir.replica.clock.ClockMonitor;
 import dev.weir.replica.core.FlushActivity;
 import dev.weir.replica.shell.LocalPartition;
+
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -28,8 +32,6 @@ import java.util.function.LongConsumer;
 import java.util.function.Predicate;
 import java.util.function.ToLongFunction;
 import java.util.stream.Stream;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /// Opens and manages all data directories of a node. The main directory (`data.dir`) is required.
 /// Each extra directory (`data.extra.dirs`) is opened, fails and recovers independently.

@@ -2,6 +2,7 @@
 package dev.weir.replica.storage;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+
 import dev.weir.common.TopicIdPartition;
 import dev.weir.log.DiskAdmission;
 import dev.weir.log.LogDirectory;
@@ -16,6 +17,11 @@ import dev.weir.replica.recovery.QuarantinePolicy;
 import dev.weir.replica.recovery.RecordDisposer;
 import dev.weir.replica.shell.LocalPartition;
 import dev.weir.replica.shell.PartitionContext;
+
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
@@ -37,9 +43,6 @@ import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.LongConsumer;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /// The [PartitionRegistry] of one data directory. Opens, updates and removes its partitions as the
 /// cluster metadata changes.

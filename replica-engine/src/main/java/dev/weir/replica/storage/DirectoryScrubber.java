@@ -8,6 +8,10 @@ import dev.weir.mailbox.IdleAwarePeriodicTask;
 import dev.weir.mailbox.PeriodicTask;
 import dev.weir.replica.shell.LocalPartition;
 import dev.weir.time.Clock;
+
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -24,8 +28,6 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.IntConsumer;
 import java.util.function.Supplier;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /// Detects and repairs corruption in the stored segments of one data directory. It slowly and
 /// continuously rereads the segments that are no longer being written, least recently verified

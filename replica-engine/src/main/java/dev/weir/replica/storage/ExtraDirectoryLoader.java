@@ -5,6 +5,10 @@ import dev.weir.log.DirectoryShortage;
 import dev.weir.log.checkpoint.DiskFailureMarker;
 import dev.weir.log.checkpoint.LogDirectoryIdentity;
 import dev.weir.log.error.LogException;
+
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -14,8 +18,6 @@ import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.UUID;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /// Opens the directories in `data.extra.dirs` at startup. A directory that cannot be opened does
 /// not affect the others.

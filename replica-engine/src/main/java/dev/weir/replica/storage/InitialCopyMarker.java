@@ -4,6 +4,7 @@ package dev.weir.replica.storage;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.log.LogDirectory;
 import dev.weir.log.checkpoint.CheckpointFile;
+
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 

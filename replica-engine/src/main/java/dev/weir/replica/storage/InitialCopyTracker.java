@@ -5,6 +5,7 @@ import dev.weir.common.TopicIdPartition;
 import dev.weir.log.LogDirectory;
 import dev.weir.log.error.LogException;
 import dev.weir.replica.core.PartitionAssignment;
+
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import java.util.function.Predicate;

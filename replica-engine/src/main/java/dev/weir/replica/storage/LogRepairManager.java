@@ -2,6 +2,7 @@
 package dev.weir.replica.storage;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+
 import dev.weir.common.TopicIdPartition;
 import dev.weir.log.LogDirectory;
 import dev.weir.log.PartitionLog;
@@ -16,6 +17,10 @@ import dev.weir.replica.ReplicaSalvage;
 import dev.weir.replica.recovery.RecordDisposer;
 import dev.weir.replica.shell.LocalPartition;
 import dev.weir.replica.shell.PartitionContext;
+
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
 import java.nio.ByteBuffer;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -27,8 +32,6 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.IntFunction;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /// Repairs whole logs in one data directory, one at a time on a dedicated thread. Restores files
 /// that were deleted or replaced while the log was open, replaces logs that corruption has taken

@@ -8,6 +8,7 @@ import dev.weir.log.error.LogException;
 import dev.weir.log.quarantine.QuarantineEntry;
 import dev.weir.log.quarantine.QuarantineReader;
 import dev.weir.replica.recovery.RecordDisposer;
+
 import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalInt;

@@ -12,11 +12,13 @@ import dev.weir.replica.recovery.RecordDisposer;
 import dev.weir.replica.recovery.SoleReplicaLossPolicy;
 import dev.weir.replica.shell.LocalPartition;
 import dev.weir.replica.shell.PartitionContext;
+
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /// Moves corrupt logs aside (quarantines them) and replaces them with empty logs that are refilled
 /// by replication from the leader. The quarantined files are kept at least until the refill is

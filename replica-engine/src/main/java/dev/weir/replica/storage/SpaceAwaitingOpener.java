@@ -4,10 +4,12 @@ package dev.weir.replica.storage;
 import dev.weir.log.DirectoryShortage;
 import dev.weir.log.disk.Disk;
 import dev.weir.log.error.LogException;
-import java.nio.file.Path;
-import java.util.UUID;
+
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+
+import java.nio.file.Path;
+import java.util.UUID;
 
 /// Opens a data directory, and waits while its disk is too full for that. After a crash, replaying
 /// the write-ahead journal can need as much free space as the journal's size, which is more than

@@ -2,6 +2,7 @@
 package dev.weir.replica.storage;
 
 import dev.weir.common.ExpectedFailure;
+
 import java.nio.file.Path;
 
 /// Thrown when a data directory cannot be used or formatted because of its contents, for example

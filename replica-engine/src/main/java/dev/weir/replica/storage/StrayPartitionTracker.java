@@ -8,6 +8,11 @@ import dev.weir.log.LogDirectory;
 import dev.weir.log.error.LogException;
 import dev.weir.replica.Clocks;
 import dev.weir.replica.recovery.RecordDisposer;
+
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
 import java.util.HashMap;
 import java.util.List;
 import java.util.Optional;
@@ -17,9 +22,6 @@ import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.Predicate;
-import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /// Finds and deletes stray partitions: those that have files in this data directory but are not
 /// assigned to this node, because they were deleted or reassigned while it was down.

@@ -3,6 +3,7 @@ package dev.weir.replica.recovery;
 
 import static dev.weir.log.LogFixture.PARTITION;
 import static dev.weir.log.LogFixture.batch;
+
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -22,6 +23,13 @@ import dev.weir.log.sim.SimulatedDisk;
 import dev.weir.record.RecordBatches;
 import dev.weir.replica.core.ReplicaMessage;
 import dev.weir.replica.core.ReplicationSessionId;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -32,11 +40,6 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.UUID;
 import java.util.stream.LongStream;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /// Tests when records are deleted and when they are set aside in quarantine as a possible last
 /// copy. The log has the offsets 0 to 9 in leader epoch 2 and 10 to 29 in epoch 4, in several

@@ -17,6 +17,7 @@ import dev.weir.replica.core.AssignedReplica;
 import dev.weir.replica.core.ProduceOutcome;
 import dev.weir.replica.core.ReplicaIdentity;
 import dev.weir.replica.core.ReplicaLimits;
+
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayDeque;

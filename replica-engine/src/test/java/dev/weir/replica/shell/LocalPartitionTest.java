@@ -24,6 +24,9 @@ import dev.weir.replica.core.NotLeaderHint;
 import dev.weir.replica.core.OffsetQuery;
 import dev.weir.replica.core.PartitionConfig;
 import dev.weir.replica.core.ProduceOutcome;
+
+import org.junit.jupiter.api.Test;
+
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
@@ -32,7 +35,6 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
-import org.junit.jupiter.api.Test;
 
 /// Tests produce, fetch, offset lookup, disk faults and shutdown on a single-replica
 /// [LocalPartition], using a [PartitionFixture].

@@ -9,9 +9,11 @@ import dev.weir.log.WellCompressedBatch;
 import dev.weir.log.compaction.CompactionConfig;
 import dev.weir.log.error.LogException;
 import dev.weir.replica.core.Acks;
-import java.io.IOException;
+
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+
+import java.io.IOException;
 
 class LogCompactorTest {
 

@@ -27,6 +27,7 @@ import dev.weir.replica.core.ProduceReceipt;
 import dev.weir.replica.core.ReplicaIdentity;
 import dev.weir.replica.core.ReplicaLimits;
 import dev.weir.time.Clock;
+
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayDeque;

@@ -25,6 +25,11 @@ import dev.weir.replica.core.PartitionConfig;
 import dev.weir.replica.core.ProduceOutcome;
 import dev.weir.replica.shell.TestBatches;
 import dev.weir.time.Clock;
+
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -35,9 +40,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 
 /// Tests a node with two data directories (JBOD). Partition 0 is in the main directory, and
 /// partition 1 in the additional one.

@@ -2,6 +2,7 @@
 package dev.weir.replica.storage;
 
 import static dev.weir.testkit.Await.await;
+
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -9,6 +10,7 @@ import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.AppenderBase;
+
 import dev.weir.common.TopicIdPartition;
 import dev.weir.log.LogConfig;
 import dev.weir.log.checkpoint.BootId;
@@ -35,6 +37,10 @@ import dev.weir.replica.core.ProduceOutcome;
 import dev.weir.replica.shell.LocalPartition;
 import dev.weir.replica.shell.TestBatches;
 import dev.weir.replica.storage.DirectoryStartupState.LastShutdown;
+
+import org.junit.jupiter.api.Test;
+import org.slf4j.LoggerFactory;
+
 import java.nio.file.Path;
 import java.util.List;
 import java.util.UUID;
@@ -42,8 +48,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.Test;
-import org.slf4j.LoggerFactory;
 
 /// Tests a data directory whose simulated disk returns I/O errors or runs out of space.
 class FailedDirectoryTest {

@@ -12,12 +12,14 @@ import dev.weir.log.journal.JournalFile;
 import dev.weir.log.sim.CrashPolicy;
 import dev.weir.log.sim.SimulatedDisk;
 import dev.weir.replica.Clocks;
+
+import org.junit.jupiter.api.Test;
+
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicBoolean;
-import org.junit.jupiter.api.Test;
 
 /// Tests the start of a data directory whose disk has space only at the third attempt.
 class SpaceAwaitingOpenerTest {

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.common.config;
 
-
 import java.util.Collection;
 import java.util.Collections;
 import java.util.List;

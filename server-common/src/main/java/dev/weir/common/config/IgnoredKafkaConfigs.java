@@ -2,6 +2,7 @@
 package dev.weir.common.config;
 
 import dev.weir.common.config.ConfigKey.Level;
+
 import java.util.Collection;
 import java.util.Collections;
 import java.util.List;

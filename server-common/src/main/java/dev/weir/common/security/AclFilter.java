@@ -2,6 +2,7 @@
 package dev.weir.common.security;
 
 import dev.weir.common.StableConstants;
+
 import java.util.Optional;
 
 /// Selects [Acl]s, like Kafka's `AclBindingFilter`. An empty component matches every value. Any

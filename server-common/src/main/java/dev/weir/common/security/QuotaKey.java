@@ -2,6 +2,7 @@
 package dev.weir.common.security;
 
 import dev.weir.common.StableConstants;
+
 import java.util.Arrays;
 import java.util.Locale;
 import java.util.Optional;

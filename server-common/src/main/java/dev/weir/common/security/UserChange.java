@@ -2,6 +2,7 @@
 package dev.weir.common.security;
 
 import dev.weir.common.StableConstants;
+
 import java.util.Base64;
 import java.util.Collections;
 import java.util.SortedMap;

@@ -3,12 +3,13 @@ package dev.weir.common.security;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import org.junit.jupiter.api.Test;
+
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.Test;
 
 /// Compares [AclFilterIndex] with [AclFilter#matches].
 class AclFilterIndexTest {

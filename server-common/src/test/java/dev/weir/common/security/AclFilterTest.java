@@ -3,10 +3,11 @@ package dev.weir.common.security;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import org.junit.jupiter.api.Test;
+
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.Test;
 
 /// Tests which ACLs a filter selects, with the cases of KIP-290.
 class AclFilterTest {

@@ -76,7 +76,9 @@ import dev.weir.metadata.controller.core.CommandResult.VotersUpdated;
 import dev.weir.metadata.controller.core.ControllerCommand.ElectionKind;
 import dev.weir.replica.core.IsolationLevel;
 import dev.weir.replica.core.OffsetQuery;
+
 import io.grpc.stub.StreamObserver;
+
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;

@@ -12,6 +12,7 @@ import dev.weir.common.config.ConfigKeys;
 import dev.weir.common.config.ConfigUnit;
 import dev.weir.common.config.GroupConfigKeys;
 import dev.weir.metadata.config.ConfigResolver;
+
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;

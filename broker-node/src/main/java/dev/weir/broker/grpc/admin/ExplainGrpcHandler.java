@@ -18,7 +18,9 @@ import dev.weir.broker.grpc.UnaryCallExecutor;
 import dev.weir.broker.operations.diagnostics.explain.ExplainService;
 import dev.weir.broker.operations.diagnostics.explain.model.PartitionExplanation;
 import dev.weir.broker.operations.diagnostics.health.HealthService;
+
 import io.grpc.stub.StreamObserver;
+
 import java.util.OptionalLong;
 import java.util.concurrent.CompletionStage;
 

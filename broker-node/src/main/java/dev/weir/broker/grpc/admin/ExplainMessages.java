@@ -25,6 +25,7 @@ import dev.weir.broker.service.group.wire.GroupDescriptionMessages;
 import dev.weir.replica.core.OffsetInspection;
 import dev.weir.replica.core.OffsetInspection.BatchHeader;
 import dev.weir.replica.core.ReplicaProgress;
+
 import java.util.List;
 
 /// Builds the protobuf responses of `weir.v1.ExplainService`.

@@ -46,8 +46,10 @@ import dev.weir.broker.service.admin.wire.NodeStorageCodec;
 import dev.weir.broker.service.admin.wire.QuarantineCodec;
 import dev.weir.broker.service.admin.wire.SalvageCodec;
 import dev.weir.replica.ReplicaSalvage;
+
 import io.grpc.ServerServiceDefinition;
 import io.grpc.stub.StreamObserver;
+
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;

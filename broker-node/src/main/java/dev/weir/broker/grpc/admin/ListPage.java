@@ -4,8 +4,10 @@ package dev.weir.broker.grpc.admin;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.MessageLite;
 import com.google.protobuf.Parser;
+
 import dev.weir.broker.foundation.error.ApiError;
 import dev.weir.broker.foundation.error.ApiException;
+
 import java.util.Base64;
 import java.util.List;
 import java.util.Optional;

@@ -14,6 +14,7 @@ import dev.weir.broker.service.admin.LossService;
 import dev.weir.broker.service.admin.core.UnacknowledgedLosses;
 import dev.weir.broker.service.admin.core.UncleanElectionPreview;
 import dev.weir.broker.service.admin.wire.ElectionPreviewCodec;
+
 import java.util.List;
 import java.util.Optional;
 

@@ -39,8 +39,10 @@ import dev.weir.broker.service.catalog.QuorumProgressService;
 import dev.weir.broker.service.catalog.ReplicaDiskUsageService;
 import dev.weir.broker.service.catalog.ServerIdentity;
 import dev.weir.common.TimelinePosition;
+
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
+
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;

@@ -19,6 +19,7 @@ import dev.weir.broker.service.catalog.MetadataView;
 import dev.weir.metadata.record.BrokerMembership;
 import dev.weir.metadata.record.PartitionState;
 import dev.weir.metadata.record.SecurityRecord;
+
 import java.util.List;
 import java.util.SortedMap;
 import java.util.UUID;

@@ -11,14 +11,17 @@ import dev.weir.broker.foundation.net.ApiErrorMapper;
 import dev.weir.broker.grpc.ExpiringStream;
 import dev.weir.broker.service.catalog.MetadataReadService;
 import dev.weir.mailbox.SerialExecutor;
+
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.ServerCallStreamObserver;
-import java.util.UUID;
-import java.util.concurrent.Executor;
-import java.util.concurrent.RejectedExecutionException;
+
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+
+import java.util.UUID;
+import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
 
 /// Handles one `WatchMetadata` gRPC stream, which sends metadata snapshots and deltas to a client.
 /// It sends only while the transport is ready, so a slow client costs no more than the watch's

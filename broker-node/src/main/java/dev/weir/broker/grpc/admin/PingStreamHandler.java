@@ -7,6 +7,7 @@ import dev.weir.broker.foundation.security.RequestContext;
 import dev.weir.broker.grpc.CallerInterceptor;
 import dev.weir.broker.grpc.UnaryCallExecutor;
 import dev.weir.broker.operations.diagnostics.status.ClusterStatusService;
+
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 

@@ -26,7 +26,9 @@ import dev.weir.broker.foundation.security.RequestedTopic;
 import dev.weir.broker.grpc.UnaryCallExecutor;
 import dev.weir.broker.operations.reassignment.DecommissionService;
 import dev.weir.broker.operations.reassignment.ReassignmentService;
+
 import io.grpc.stub.StreamObserver;
+
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;

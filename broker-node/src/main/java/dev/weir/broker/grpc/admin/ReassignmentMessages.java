@@ -13,6 +13,7 @@ import dev.weir.broker.operations.reassignment.ReassignmentService;
 import dev.weir.broker.operations.reassignment.core.DecommissionStatus;
 import dev.weir.broker.operations.reassignment.core.PlacementPlan;
 import dev.weir.broker.operations.reassignment.core.ReassignmentReport;
+
 import java.util.List;
 
 /// Converts reassignment plans and their progress to protobuf. Stateless.

@@ -40,6 +40,7 @@ import dev.weir.broker.service.admin.QuotaService;
 import dev.weir.broker.service.admin.UserBlockService;
 import dev.weir.broker.service.admin.UserService;
 import dev.weir.common.config.Secret;
+
 import io.grpc.Context;
 import io.grpc.Contexts;
 import io.grpc.Grpc;
@@ -50,6 +51,7 @@ import io.grpc.ServerInterceptor;
 import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.stub.StreamObserver;
+
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.List;

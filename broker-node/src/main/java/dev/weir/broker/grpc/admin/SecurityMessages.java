@@ -22,6 +22,7 @@ import dev.weir.common.security.AclResourceType;
 import dev.weir.common.security.QuotaChange;
 import dev.weir.common.security.QuotaEntity;
 import dev.weir.common.security.QuotaKey;
+
 import java.util.Arrays;
 import java.util.Locale;
 import java.util.Optional;

@@ -14,7 +14,9 @@ import dev.weir.broker.service.transaction.model.TransactionDetails;
 import dev.weir.broker.service.transaction.model.TransactionFilter;
 import dev.weir.broker.service.transaction.wire.TransactionDescriptionMessages;
 import dev.weir.replica.core.ProducerIdentity;
+
 import io.grpc.stub.StreamObserver;
+
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;

@@ -28,9 +28,11 @@ import dev.weir.broker.service.transaction.wire.TransactionMessageCodec;
 import dev.weir.broker.service.transaction.wire.TransactionProtos;
 import dev.weir.replica.core.ProducerIdentity;
 import dev.weir.replica.core.TransactionMessage;
+
 import io.grpc.ServerServiceDefinition;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
+
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.function.Consumer;

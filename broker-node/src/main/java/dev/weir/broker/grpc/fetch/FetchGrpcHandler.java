@@ -2,6 +2,7 @@
 package dev.weir.broker.grpc.fetch;
 
 import com.google.protobuf.MessageLite;
+
 import dev.weir.api.v1.FetchRequest;
 import dev.weir.api.v1.FetchServiceGrpc;
 import dev.weir.api.v1.ListOffsetsRequest;
@@ -24,8 +25,10 @@ import dev.weir.broker.service.fetch.FetchService;
 import dev.weir.broker.service.fetch.model.ReadTarget;
 import dev.weir.broker.service.fetch.wire.ReadCodec;
 import dev.weir.broker.service.fetch.wire.SearchCodec;
+
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
+
 import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;

@@ -3,17 +3,21 @@ package dev.weir.broker.grpc.fetch;
 
 import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.UnsafeByteOperations;
+
 import dev.weir.api.v1.FetchResponse;
 import dev.weir.broker.foundation.net.ZeroCopyAllocator;
 import dev.weir.log.segment.LogSlice;
+
 import io.grpc.Drainable;
 import io.grpc.MethodDescriptor.Marshaller;
 import io.grpc.Status;
+
+import org.jspecify.annotations.Nullable;
+
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
-import org.jspecify.annotations.Nullable;
 
 /// A gRPC marshaller that sends record batches from the memory-mapped log to the socket without
 /// copying them. On the wire, the messages are ordinary `FetchResponse`s.

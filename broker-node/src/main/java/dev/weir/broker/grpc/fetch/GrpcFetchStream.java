@@ -2,6 +2,7 @@
 package dev.weir.broker.grpc.fetch;
 
 import com.google.protobuf.UnsafeByteOperations;
+
 import dev.weir.api.v1.FetchRequest;
 import dev.weir.api.v1.FetchResponse;
 import dev.weir.api.v1.PreferredReadReplica;
@@ -23,14 +24,17 @@ import dev.weir.broker.service.fetch.model.ReadTarget;
 import dev.weir.broker.service.fetch.model.SubscriptionRequest;
 import dev.weir.log.segment.LogSlice;
 import dev.weir.metadata.record.BrokerRegistration;
+
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
-import java.nio.ByteBuffer;
-import java.util.OptionalInt;
+
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+
+import java.nio.ByteBuffer;
+import java.util.OptionalInt;
 
 /// Connects one gRPC `Fetch` call to a [FetchStream], which serves the records: decodes its
 /// requests and encodes its responses.

@@ -3,6 +3,7 @@ package dev.weir.broker.grpc.fetch;
 
 import dev.weir.api.v1.FetchResponse;
 import dev.weir.log.segment.LogSlice;
+
 import org.jspecify.annotations.Nullable;
 
 /// A fetch response whose record batches can be held as a slice of the log, so that they are sent

@@ -29,8 +29,10 @@ import dev.weir.broker.service.group.core.GroupSummary;
 import dev.weir.broker.service.group.wire.GroupDescriptionMessages;
 import dev.weir.broker.service.group.wire.GroupMembershipMessages;
 import dev.weir.broker.service.group.wire.GroupOffsetMessages;
+
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
+
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 

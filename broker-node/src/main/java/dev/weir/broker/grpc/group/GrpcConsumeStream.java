@@ -18,10 +18,13 @@ import dev.weir.broker.service.consume.ConsumeStream;
 import dev.weir.broker.service.fetch.wire.RecordProtos;
 import dev.weir.broker.service.group.wire.GroupMembershipMessages;
 import dev.weir.client.StartPosition;
+
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
-import java.util.function.LongConsumer;
+
 import org.jspecify.annotations.Nullable;
+
+import java.util.function.LongConsumer;
 
 /// Translates between a `Consume` call and its [ConsumeStream], which the call's first request
 /// opens. gRPC delivers the inbound events one at a time.

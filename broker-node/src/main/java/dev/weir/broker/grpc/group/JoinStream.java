@@ -15,8 +15,10 @@ import dev.weir.broker.service.group.GroupService;
 import dev.weir.broker.service.group.core.GroupEffect;
 import dev.weir.broker.service.group.model.MemberStream;
 import dev.weir.broker.service.group.wire.GroupMembershipMessages;
+
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
+
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 

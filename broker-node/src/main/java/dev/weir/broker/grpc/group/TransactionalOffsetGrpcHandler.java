@@ -7,6 +7,7 @@ import dev.weir.api.internal.v1.TransactionalOffsetServiceGrpc;
 import dev.weir.broker.grpc.UnaryCallExecutor;
 import dev.weir.broker.service.group.GroupOffsetService;
 import dev.weir.broker.service.group.wire.GroupOffsetMessages;
+
 import io.grpc.ServerServiceDefinition;
 import io.grpc.stub.StreamObserver;
 

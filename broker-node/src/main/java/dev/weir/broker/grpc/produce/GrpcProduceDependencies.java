@@ -10,6 +10,7 @@ import dev.weir.broker.foundation.metrics.RequestMeters;
 import dev.weir.broker.foundation.security.RequestContext;
 import dev.weir.broker.service.produce.ProduceSession;
 import dev.weir.time.Scheduler;
+
 import java.util.concurrent.Executor;
 
 /// The dependencies and limits shared by a node's gRPC produce streams and `Append` calls.

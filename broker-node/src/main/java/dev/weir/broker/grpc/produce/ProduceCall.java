@@ -9,10 +9,12 @@ import dev.weir.broker.foundation.metrics.RequestMeters;
 import dev.weir.broker.foundation.security.ResolvedTopic;
 import dev.weir.broker.service.produce.ProduceBatchListener;
 import dev.weir.replica.core.ProduceReceipt;
+
+import org.jspecify.annotations.Nullable;
+
 import java.util.List;
 import java.util.Objects;
 import java.util.UUID;
-import org.jspecify.annotations.Nullable;
 
 /// One gRPC produce request that was admitted to the memory budget, on a stream or in an `Append`
 /// call. It releases the memory and counts rejections; a subclass sends the response.

@@ -21,8 +21,10 @@ import dev.weir.broker.grpc.CallerInterceptor;
 import dev.weir.broker.service.produce.ProducerIdService;
 import dev.weir.common.security.QuotaKey;
 import dev.weir.time.Clock;
+
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
+
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;

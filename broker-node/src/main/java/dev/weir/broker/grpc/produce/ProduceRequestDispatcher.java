@@ -14,6 +14,7 @@ import dev.weir.broker.service.produce.ProduceService;
 import dev.weir.broker.service.produce.ProduceSession;
 import dev.weir.record.RecordBatchFormat;
 import dev.weir.replica.core.Acks;
+
 import java.util.OptionalInt;
 
 /// Converts gRPC produce requests to record batches, appends them through a [ProduceSession], and

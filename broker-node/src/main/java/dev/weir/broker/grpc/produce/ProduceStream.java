@@ -3,6 +3,7 @@ package dev.weir.broker.grpc.produce;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.rpc.Status;
+
 import dev.weir.api.v1.Acks;
 import dev.weir.api.v1.ProduceRequest;
 import dev.weir.api.v1.ProduceResponse;
@@ -28,8 +29,10 @@ import dev.weir.broker.service.produce.ProduceSession;
 import dev.weir.common.security.QuotaKey;
 import dev.weir.mailbox.SerialExecutor;
 import dev.weir.time.Clock;
+
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
+
 import java.util.List;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;

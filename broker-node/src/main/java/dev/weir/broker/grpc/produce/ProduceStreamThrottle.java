@@ -2,11 +2,14 @@
 package dev.weir.broker.grpc.produce;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+
 import dev.weir.broker.foundation.error.ApiError;
 import dev.weir.broker.foundation.limits.Throttle;
 import dev.weir.time.Scheduler;
-import java.util.function.IntConsumer;
+
 import org.jspecify.annotations.Nullable;
+
+import java.util.function.IntConsumer;
 
 /// Applies `producer_byte_rate` to a [ProduceStream]. While the client exceeds its quota, the
 /// stream is not read, so its requests take no memory from the node's budget and their flow-control

@@ -2,6 +2,7 @@
 package dev.weir.broker.grpc.produce;
 
 import com.google.protobuf.ByteString;
+
 import dev.weir.api.v1.Header;
 import dev.weir.api.v1.NewRecord;
 import dev.weir.api.v1.RecordSet;
@@ -16,13 +17,15 @@ import dev.weir.record.RecordBatchBuilder;
 import dev.weir.record.RecordBatchFormat;
 import dev.weir.record.RecordHeader;
 import dev.weir.time.Clock;
+
+import org.jspecify.annotations.Nullable;
+
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalInt;
 import java.util.TreeMap;
 import java.util.function.ToIntFunction;
-import org.jspecify.annotations.Nullable;
 
 /// Encodes the structured (protobuf) records of a produce request into Kafka record batches, one
 /// per partition. Keyed records are partitioned with murmur2, as in Kafka's Java producer.

@@ -7,13 +7,15 @@ import dev.weir.api.v1.RecordSet;
 import dev.weir.broker.foundation.error.ApiError;
 import dev.weir.broker.grpc.produce.ProtoRecordBatchEncoder.EncodedBatch;
 import dev.weir.broker.service.produce.ProduceBatchListener;
+
+import org.jspecify.annotations.Nullable;
+
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
 import java.util.TreeSet;
 import java.util.UUID;
-import org.jspecify.annotations.Nullable;
 
 /// Collects the per-partition results of one gRPC produce request whose records were split into
 /// several batches, and reports a single outcome once all batches have completed.

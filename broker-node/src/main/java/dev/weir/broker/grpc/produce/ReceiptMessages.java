@@ -6,6 +6,7 @@ import dev.weir.api.v1.Receipt;
 import dev.weir.broker.foundation.net.TopicRefs;
 import dev.weir.record.RecordBatch;
 import dev.weir.record.RecordBatchFormat;
+
 import java.nio.ByteBuffer;
 import java.util.UUID;
 

@@ -9,6 +9,7 @@ import dev.weir.api.v1.ListAuditEventsResponse;
 import dev.weir.broker.grpc.UnaryCallExecutor;
 import dev.weir.broker.service.audit.AuditEntry;
 import dev.weir.broker.service.audit.AuditService;
+
 import io.grpc.stub.StreamObserver;
 
 /// Implements the `weir.v1.AuditService` gRPC API with [AuditService].

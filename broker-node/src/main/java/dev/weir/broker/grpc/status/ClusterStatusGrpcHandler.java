@@ -27,6 +27,7 @@ import dev.weir.broker.operations.diagnostics.status.model.ChangeQuery;
 import dev.weir.broker.operations.diagnostics.status.model.ConnectionQuery;
 import dev.weir.broker.operations.diagnostics.status.wire.ListChangesCodec;
 import dev.weir.broker.operations.diagnostics.status.wire.ListConnectionsCodec;
+
 import io.grpc.stub.StreamObserver;
 
 /// Implements the `weir.v1.ClusterStatusService` gRPC API: node descriptions, topic and group

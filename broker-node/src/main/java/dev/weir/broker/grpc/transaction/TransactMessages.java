@@ -19,6 +19,7 @@ import dev.weir.broker.service.transaction.session.TransactionSession;
 import dev.weir.broker.service.transaction.session.wire.TransactionOffsetsProtos;
 import dev.weir.replica.core.ProducerIdentity;
 import dev.weir.replica.core.TransactionalProducerIds;
+
 import java.util.ArrayList;
 import java.util.Optional;
 import java.util.OptionalInt;

@@ -14,8 +14,10 @@ import dev.weir.broker.grpc.ExpiringStream;
 import dev.weir.broker.service.transaction.session.TransactService;
 import dev.weir.broker.service.transaction.session.TransactionSession;
 import dev.weir.replica.core.ProducerIdentity;
+
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
+
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 

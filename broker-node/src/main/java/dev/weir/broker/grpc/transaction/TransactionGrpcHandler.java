@@ -14,6 +14,7 @@ import dev.weir.broker.foundation.limits.OpenStreamRegistry;
 import dev.weir.broker.grpc.CallerInterceptor;
 import dev.weir.broker.grpc.admin.TransactionAdminGrpcHandler;
 import dev.weir.broker.service.transaction.session.TransactService;
+
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 

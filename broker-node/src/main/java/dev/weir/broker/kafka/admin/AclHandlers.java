@@ -6,12 +6,7 @@ import dev.weir.broker.kafka.KafkaHandlerRegistry;
 import dev.weir.broker.kafka.protocol.KafkaApi;
 import dev.weir.broker.service.admin.AclService;
 import dev.weir.common.security.Acl;
-import java.util.Collections;
-import java.util.LinkedHashMap;
-import java.util.List;
-import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionStage;
+
 import org.apache.kafka.common.message.CreateAclsRequestData;
 import org.apache.kafka.common.message.CreateAclsResponseData;
 import org.apache.kafka.common.message.CreateAclsResponseData.AclCreationResult;
@@ -21,6 +16,13 @@ import org.apache.kafka.common.message.DeleteAclsResponseData.DeleteAclsFilterRe
 import org.apache.kafka.common.message.DescribeAclsRequestData;
 import org.apache.kafka.common.message.DescribeAclsResponseData;
 import org.apache.kafka.common.message.DescribeAclsResponseData.DescribeAclsResource;
+
+import java.util.Collections;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 
 /// Handles `DescribeAcls`, `CreateAcls` and `DeleteAcls` (KIP-140). Each ACL or filter of a change
 /// succeeds or fails independently.

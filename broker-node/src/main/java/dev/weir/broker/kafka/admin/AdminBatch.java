@@ -6,6 +6,12 @@ import dev.weir.broker.foundation.security.RequestContext;
 import dev.weir.broker.kafka.AsyncResultCollector;
 import dev.weir.broker.kafka.KafkaCall;
 import dev.weir.time.Clock;
+
+import org.apache.kafka.common.protocol.ApiMessage;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -13,10 +19,6 @@ import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
-import org.apache.kafka.common.protocol.ApiMessage;
-import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /// Executes the parts of a Kafka admin request, such as the topics in CreateTopics, concurrently.
 /// Each part succeeds or fails independently, and their changes share metadata batches.

@@ -9,6 +9,7 @@ import dev.weir.broker.operations.reassignment.ReassignmentService;
 import dev.weir.broker.service.admin.AdminServices;
 import dev.weir.broker.service.catalog.QuorumProgressService;
 import dev.weir.broker.service.catalog.ReplicaDiskUsageService;
+
 import org.apache.kafka.common.message.AlterConfigsRequestData;
 import org.apache.kafka.common.message.AlterPartitionReassignmentsRequestData;
 import org.apache.kafka.common.message.CreatePartitionsRequestData;

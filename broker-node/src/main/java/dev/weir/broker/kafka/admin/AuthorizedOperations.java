@@ -4,6 +4,7 @@ package dev.weir.broker.kafka.admin;
 import dev.weir.broker.foundation.security.Authorizer.Operation;
 import dev.weir.broker.foundation.security.Authorizer.Resource;
 import dev.weir.broker.service.catalog.MetadataView;
+
 import java.util.Set;
 
 /// Computes the `authorized_operations` bit sets in Kafka responses, which list the ACL operations

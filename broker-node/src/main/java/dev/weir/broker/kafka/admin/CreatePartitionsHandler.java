@@ -13,18 +13,20 @@ import dev.weir.broker.kafka.MutationThrottle;
 import dev.weir.broker.kafka.protocol.KafkaApi;
 import dev.weir.broker.service.admin.TopicAdminService;
 import dev.weir.broker.service.admin.TopicAdminService.AlterRequest;
-import java.util.Comparator;
-import java.util.List;
-import java.util.Optional;
-import java.util.OptionalInt;
-import java.util.TreeMap;
-import java.util.concurrent.CompletionStage;
+
 import org.apache.kafka.common.message.CreatePartitionsRequestData;
 import org.apache.kafka.common.message.CreatePartitionsRequestData.CreatePartitionsAssignment;
 import org.apache.kafka.common.message.CreatePartitionsRequestData.CreatePartitionsTopic;
 import org.apache.kafka.common.message.CreatePartitionsResponseData;
 import org.apache.kafka.common.message.CreatePartitionsResponseData.CreatePartitionsTopicResult;
 import org.apache.kafka.common.protocol.Errors;
+
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.TreeMap;
+import java.util.concurrent.CompletionStage;
 
 /// Handles Kafka's CreatePartitions request, which increases the partition count of topics.
 record CreatePartitionsHandler(TopicAdminService topics, KafkaClusterView node)

@@ -11,16 +11,18 @@ import dev.weir.broker.kafka.KafkaCall;
 import dev.weir.broker.service.admin.DeleteRecordsOutcome;
 import dev.weir.broker.service.admin.DeleteRecordsService;
 import dev.weir.broker.service.admin.DeleteRecordsService.PartitionRequest;
-import java.util.ArrayList;
-import java.util.LinkedHashMap;
-import java.util.List;
-import java.util.Map;
-import java.util.concurrent.CompletionStage;
+
 import org.apache.kafka.common.message.DeleteRecordsRequestData;
 import org.apache.kafka.common.message.DeleteRecordsResponseData;
 import org.apache.kafka.common.message.DeleteRecordsResponseData.DeleteRecordsPartitionResult;
 import org.apache.kafka.common.message.DeleteRecordsResponseData.DeleteRecordsTopicResult;
 import org.apache.kafka.common.protocol.Errors;
+
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletionStage;
 
 /// Handles Kafka's DeleteRecords request, which deletes a partition's records below a given offset.
 record DeleteRecordsHandler(DeleteRecordsService records)

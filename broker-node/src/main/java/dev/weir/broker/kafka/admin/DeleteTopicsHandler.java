@@ -10,14 +10,16 @@ import dev.weir.broker.kafka.KafkaUuids;
 import dev.weir.broker.kafka.MutationThrottle;
 import dev.weir.broker.kafka.protocol.KafkaApi;
 import dev.weir.broker.service.admin.TopicAdminService;
-import java.util.Comparator;
-import java.util.List;
-import java.util.concurrent.CompletionStage;
+
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.DeleteTopicsRequestData;
 import org.apache.kafka.common.message.DeleteTopicsRequestData.DeleteTopicState;
 import org.apache.kafka.common.message.DeleteTopicsResponseData;
 import org.apache.kafka.common.message.DeleteTopicsResponseData.DeletableTopicResult;
+
+import java.util.Comparator;
+import java.util.List;
+import java.util.concurrent.CompletionStage;
 
 /// Handles Kafka's DeleteTopics request, by topic name or id.
 record DeleteTopicsHandler(TopicAdminService topics)

@@ -11,6 +11,7 @@ import dev.weir.common.config.ConfigKey;
 import dev.weir.common.config.ConfigKeys;
 import dev.weir.common.config.GroupConfigKeys;
 import dev.weir.metadata.config.ConfigResolver.Source;
+
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

@@ -8,7 +8,7 @@ import dev.weir.broker.kafka.KafkaUuids;
 import dev.weir.broker.service.catalog.QuorumProgressService;
 import dev.weir.broker.service.catalog.QuorumProgressService.Description;
 import dev.weir.metadata.quorum.QuorumStatus;
-import java.util.List;
+
 import org.apache.kafka.common.message.DescribeQuorumRequestData;
 import org.apache.kafka.common.message.DescribeQuorumResponseData;
 import org.apache.kafka.common.message.DescribeQuorumResponseData.Listener;
@@ -18,6 +18,8 @@ import org.apache.kafka.common.message.DescribeQuorumResponseData.PartitionData;
 import org.apache.kafka.common.message.DescribeQuorumResponseData.ReplicaState;
 import org.apache.kafka.common.message.DescribeQuorumResponseData.TopicData;
 import org.apache.kafka.common.protocol.Errors;
+
+import java.util.List;
 
 /// Handles `DescribeQuorum` (KIP-595, KIP-836): the voters and observers of the metadata quorum
 /// with their replication progress. Any node returns the leader's view.

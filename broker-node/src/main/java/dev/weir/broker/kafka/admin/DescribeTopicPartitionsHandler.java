@@ -12,10 +12,7 @@ import dev.weir.broker.kafka.KafkaUuids;
 import dev.weir.broker.service.catalog.MetadataView;
 import dev.weir.common.validation.TopicNameValidator;
 import dev.weir.metadata.record.PartitionState;
-import java.util.List;
-import java.util.Set;
-import java.util.SortedSet;
-import java.util.TreeSet;
+
 import org.apache.kafka.common.message.DescribeTopicPartitionsRequestData;
 import org.apache.kafka.common.message.DescribeTopicPartitionsRequestData.TopicRequest;
 import org.apache.kafka.common.message.DescribeTopicPartitionsResponseData;
@@ -23,6 +20,11 @@ import org.apache.kafka.common.message.DescribeTopicPartitionsResponseData.Curso
 import org.apache.kafka.common.message.DescribeTopicPartitionsResponseData.DescribeTopicPartitionsResponsePartition;
 import org.apache.kafka.common.message.DescribeTopicPartitionsResponseData.DescribeTopicPartitionsResponseTopic;
 import org.apache.kafka.common.protocol.Errors;
+
+import java.util.List;
+import java.util.Set;
+import java.util.SortedSet;
+import java.util.TreeSet;
 
 /// Handles `DescribeTopicPartitions` (KIP-966): returns topics and their partitions, sorted by
 /// topic name and paginated with a cursor.

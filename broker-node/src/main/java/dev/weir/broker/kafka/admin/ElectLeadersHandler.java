@@ -13,6 +13,13 @@ import dev.weir.broker.service.admin.ClusterAdminService.Elected;
 import dev.weir.broker.service.catalog.MetadataView;
 import dev.weir.metadata.controller.core.ControllerCommand.ElectionKind;
 import dev.weir.metadata.record.PartitionState;
+
+import org.apache.kafka.common.message.ElectLeadersRequestData;
+import org.apache.kafka.common.message.ElectLeadersResponseData;
+import org.apache.kafka.common.message.ElectLeadersResponseData.PartitionResult;
+import org.apache.kafka.common.message.ElectLeadersResponseData.ReplicaElectionResult;
+import org.apache.kafka.common.protocol.Errors;
+
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -20,11 +27,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BiFunction;
-import org.apache.kafka.common.message.ElectLeadersRequestData;
-import org.apache.kafka.common.message.ElectLeadersResponseData;
-import org.apache.kafka.common.message.ElectLeadersResponseData.PartitionResult;
-import org.apache.kafka.common.message.ElectLeadersResponseData.ReplicaElectionResult;
-import org.apache.kafka.common.protocol.Errors;
 
 /// Handles `ElectLeaders`: triggers preferred or unclean leader elections and reports the outcome
 /// for each partition.

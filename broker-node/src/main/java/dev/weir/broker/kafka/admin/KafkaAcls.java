@@ -7,8 +7,7 @@ import dev.weir.common.security.AclOperation;
 import dev.weir.common.security.AclPatternType;
 import dev.weir.common.security.AclPermission;
 import dev.weir.common.security.AclResourceType;
-import java.util.Optional;
-import java.util.stream.Stream;
+
 import org.apache.kafka.common.acl.AclPermissionType;
 import org.apache.kafka.common.message.CreateAclsRequestData.AclCreation;
 import org.apache.kafka.common.message.DeleteAclsRequestData.DeleteAclsFilter;
@@ -18,6 +17,9 @@ import org.apache.kafka.common.message.DescribeAclsResponseData.AclDescription;
 import org.apache.kafka.common.message.DescribeAclsResponseData.DescribeAclsResource;
 import org.apache.kafka.common.resource.PatternType;
 import org.apache.kafka.common.resource.ResourceType;
+
+import java.util.Optional;
+import java.util.stream.Stream;
 
 /// Converts ACLs and their filters from and to Kafka's messages. The constants of both sides have
 /// the same names. A conversion from Kafka throws `INVALID_REQUEST` for a code that is not allowed.

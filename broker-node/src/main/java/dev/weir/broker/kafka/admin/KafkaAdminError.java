@@ -6,6 +6,7 @@ import dev.weir.broker.foundation.error.ApiException;
 import dev.weir.broker.foundation.error.ErrorReason;
 import dev.weir.broker.foundation.error.Failures;
 import dev.weir.broker.kafka.KafkaErrors;
+
 import org.apache.kafka.common.protocol.Errors;
 
 /// The Kafka error code and message for one failed item of an admin request.

@@ -11,6 +11,7 @@ import dev.weir.broker.foundation.config.BrokerConfigKey;
 import dev.weir.broker.service.admin.EffectiveConfigValue;
 import dev.weir.common.config.ConfigKeys;
 import dev.weir.metadata.config.ConfigResolver.Source;
+
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;

@@ -4,6 +4,7 @@ package dev.weir.broker.kafka.admin;
 import dev.weir.common.config.ConfigKey;
 import dev.weir.common.config.ConfigKeys;
 import dev.weir.common.config.GroupConfigKeys;
+
 import java.math.BigDecimal;
 import java.util.List;
 import java.util.Locale;

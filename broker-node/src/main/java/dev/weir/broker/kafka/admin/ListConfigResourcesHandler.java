@@ -8,12 +8,14 @@ import dev.weir.broker.kafka.KafkaCall;
 import dev.weir.broker.kafka.KafkaClusterView;
 import dev.weir.broker.kafka.KafkaClusterView.Broker;
 import dev.weir.broker.service.catalog.MetadataView;
-import java.util.List;
-import java.util.stream.Stream;
+
 import org.apache.kafka.common.message.ListConfigResourcesRequestData;
 import org.apache.kafka.common.message.ListConfigResourcesResponseData;
 import org.apache.kafka.common.message.ListConfigResourcesResponseData.ConfigResource;
 import org.apache.kafka.common.protocol.Errors;
+
+import java.util.List;
+import java.util.stream.Stream;
 
 /// Handles `ListConfigResources` (KIP-1142): lists topics, brokers, and the groups that have
 /// configuration overrides. There are no logger or client metrics resources.

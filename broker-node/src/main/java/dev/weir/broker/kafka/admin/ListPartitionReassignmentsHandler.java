@@ -7,6 +7,12 @@ import dev.weir.broker.kafka.KafkaClusterView;
 import dev.weir.broker.operations.reassignment.ReassignmentService;
 import dev.weir.broker.operations.reassignment.ReassignmentService.Ongoing;
 import dev.weir.metadata.record.PartitionState;
+
+import org.apache.kafka.common.message.ListPartitionReassignmentsRequestData;
+import org.apache.kafka.common.message.ListPartitionReassignmentsResponseData;
+import org.apache.kafka.common.message.ListPartitionReassignmentsResponseData.OngoingPartitionReassignment;
+import org.apache.kafka.common.message.ListPartitionReassignmentsResponseData.OngoingTopicReassignment;
+
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -14,10 +20,6 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
-import org.apache.kafka.common.message.ListPartitionReassignmentsRequestData;
-import org.apache.kafka.common.message.ListPartitionReassignmentsResponseData;
-import org.apache.kafka.common.message.ListPartitionReassignmentsResponseData.OngoingPartitionReassignment;
-import org.apache.kafka.common.message.ListPartitionReassignmentsResponseData.OngoingTopicReassignment;
 
 /// Handles Kafka's ListPartitionReassignments request (KIP-455). A queued reassignment is reported
 /// like a running one. The replicas are node ids even in gateway mode.

@@ -3,6 +3,7 @@ package dev.weir.broker.kafka.admin;
 
 import dev.weir.broker.foundation.error.ApiException;
 import dev.weir.broker.service.admin.ItemOutcomes;
+
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;

@@ -7,13 +7,7 @@ import dev.weir.broker.foundation.security.RequestedTopic;
 import dev.weir.broker.kafka.KafkaCall;
 import dev.weir.broker.kafka.KafkaUuids;
 import dev.weir.broker.kafka.gateway.Relay.Reply;
-import java.util.ArrayList;
-import java.util.List;
-import java.util.Map;
-import java.util.Objects;
-import java.util.TreeMap;
-import java.util.concurrent.Future;
-import java.util.concurrent.TimeUnit;
+
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.message.FetchResponseData;
@@ -22,6 +16,14 @@ import org.apache.kafka.common.message.FetchResponseData.PartitionData;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.jspecify.annotations.Nullable;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
 
 /// Serves the Fetch requests of a Kafka client that reaches the cluster only through this node
 /// (gateway mode). It sends each request on to the partition leaders and merges their results.

@@ -5,10 +5,13 @@ import dev.weir.broker.foundation.limits.FetchMemoryLimiter;
 import dev.weir.broker.foundation.security.RequestContext;
 import dev.weir.broker.kafka.KafkaCall;
 import dev.weir.broker.kafka.gateway.Relay.Reply;
+
 import io.netty.channel.EventLoop;
+
+import org.apache.kafka.common.protocol.ApiMessage;
+
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
-import org.apache.kafka.common.protocol.ApiMessage;
 
 /// The part of a Kafka request that this node serves itself while it relays the other parts to
 /// other nodes (gateway mode). The regular handler sees an ordinary [KafkaCall], but its response

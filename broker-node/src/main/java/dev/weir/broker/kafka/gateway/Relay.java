@@ -10,11 +10,14 @@ import dev.weir.broker.kafka.protocol.KafkaApi;
 import dev.weir.broker.kafka.protocol.KafkaFrameCodec;
 import dev.weir.broker.service.gateway.GatewayService;
 import dev.weir.broker.service.gateway.GatewaySession;
+
 import io.netty.buffer.ByteBufAllocator;
+
+import org.apache.kafka.common.protocol.ApiMessage;
+
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
-import org.apache.kafka.common.protocol.ApiMessage;
 
 /// Delivers the parts of a Kafka request that has been split by leader or coordinator. The part for
 /// this node goes to the regular handler, and those for other nodes go through the connection's

@@ -7,6 +7,11 @@ import dev.weir.broker.foundation.security.RequestContext;
 import dev.weir.broker.foundation.security.RequestedTopic;
 import dev.weir.broker.kafka.KafkaCall;
 import dev.weir.broker.service.gateway.GatewayService;
+
+import org.apache.kafka.common.protocol.ApiMessage;
+import org.apache.kafka.common.protocol.Message;
+import org.jspecify.annotations.Nullable;
+
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.IdentityHashMap;
@@ -18,9 +23,6 @@ import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.function.ToIntFunction;
-import org.apache.kafka.common.protocol.ApiMessage;
-import org.apache.kafka.common.protocol.Message;
-import org.jspecify.annotations.Nullable;
 
 /// Splits a Kafka request into one part for each node that serves some of its entries, so that this
 /// node can relay the parts. Entries without a leader, including unknown and unauthorized ones, go

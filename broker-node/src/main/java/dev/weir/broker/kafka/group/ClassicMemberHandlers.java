@@ -6,11 +6,7 @@ import dev.weir.broker.service.group.GroupService;
 import dev.weir.broker.service.group.classic.core.ClassicRequest;
 import dev.weir.broker.service.group.classic.core.ClassicResponse;
 import dev.weir.broker.service.group.classic.core.OpaqueBytes;
-import java.util.ArrayList;
-import java.util.HashMap;
-import java.util.List;
-import java.util.function.Function;
-import java.util.function.LongFunction;
+
 import org.apache.kafka.common.message.HeartbeatRequestData;
 import org.apache.kafka.common.message.HeartbeatResponseData;
 import org.apache.kafka.common.message.LeaveGroupRequestData;
@@ -21,6 +17,12 @@ import org.apache.kafka.common.message.SyncGroupRequestData;
 import org.apache.kafka.common.message.SyncGroupResponseData;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
+
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.function.Function;
+import java.util.function.LongFunction;
 
 /// Handles the requests that the members of a classic group send after `JoinGroup`.
 record ClassicMemberHandlers(GroupService groups) {

@@ -7,12 +7,14 @@ import dev.weir.broker.kafka.KafkaClusterView;
 import dev.weir.broker.kafka.transaction.TransactionErrorMapper;
 import dev.weir.broker.service.group.GroupService;
 import dev.weir.broker.service.transaction.TransactionService;
-import java.util.List;
-import java.util.concurrent.CompletableFuture;
+
 import org.apache.kafka.common.message.FindCoordinatorRequestData;
 import org.apache.kafka.common.message.FindCoordinatorResponseData;
 import org.apache.kafka.common.message.FindCoordinatorResponseData.Coordinator;
 import org.apache.kafka.common.protocol.Errors;
+
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
 
 /// Handles `FindCoordinator`: returns the broker that coordinates a group or a transactional id.
 record FindCoordinatorHandler(

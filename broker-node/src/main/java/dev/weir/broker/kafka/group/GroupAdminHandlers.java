@@ -7,10 +7,7 @@ import dev.weir.broker.service.group.GroupService;
 import dev.weir.broker.service.group.classic.core.ClassicGroupState;
 import dev.weir.broker.service.group.classic.core.ClassicMember;
 import dev.weir.broker.service.group.core.GroupSnapshot;
-import java.util.LinkedHashSet;
-import java.util.List;
-import java.util.TreeSet;
-import java.util.function.Predicate;
+
 import org.apache.kafka.common.message.DeleteGroupsRequestData;
 import org.apache.kafka.common.message.DeleteGroupsResponseData;
 import org.apache.kafka.common.message.DeleteGroupsResponseData.DeletableGroupResult;
@@ -22,6 +19,11 @@ import org.apache.kafka.common.message.ListGroupsRequestData;
 import org.apache.kafka.common.message.ListGroupsResponseData;
 import org.apache.kafka.common.message.ListGroupsResponseData.ListedGroup;
 import org.apache.kafka.common.protocol.Errors;
+
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.TreeSet;
+import java.util.function.Predicate;
 
 /// Handles the requests that list, describe and delete the consumer groups that this node
 /// coordinates.

@@ -6,6 +6,7 @@ import dev.weir.broker.foundation.error.ErrorReason;
 import dev.weir.broker.foundation.error.Failures;
 import dev.weir.broker.kafka.KafkaErrors;
 import dev.weir.broker.service.group.classic.core.ClassicGroupError;
+
 import org.apache.kafka.common.protocol.Errors;
 
 /// Maps group coordinator errors to Kafka error codes. Stateless.

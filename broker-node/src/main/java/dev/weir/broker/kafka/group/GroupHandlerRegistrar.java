@@ -6,6 +6,7 @@ import dev.weir.broker.kafka.KafkaHandlerRegistry;
 import dev.weir.broker.kafka.protocol.KafkaApi;
 import dev.weir.broker.service.group.GroupService;
 import dev.weir.broker.service.transaction.TransactionService;
+
 import org.apache.kafka.common.message.ConsumerGroupDescribeRequestData;
 import org.apache.kafka.common.message.ConsumerGroupHeartbeatRequestData;
 import org.apache.kafka.common.message.DeleteGroupsRequestData;

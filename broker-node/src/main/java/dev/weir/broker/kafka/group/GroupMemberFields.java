@@ -3,8 +3,10 @@ package dev.weir.broker.kafka.group;
 
 import dev.weir.broker.kafka.KafkaCall;
 import dev.weir.broker.service.group.classic.core.ClassicRequest;
-import java.util.UUID;
+
 import org.jspecify.annotations.Nullable;
+
+import java.util.UUID;
 
 /// Helpers that convert a group member's identifying fields (member id, instance id, client id and
 /// host) between Kafka's and Weir's representations. Stateless.

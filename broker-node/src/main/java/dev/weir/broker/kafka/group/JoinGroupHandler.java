@@ -11,6 +11,7 @@ import dev.weir.broker.service.group.classic.core.ClassicProtocol;
 import dev.weir.broker.service.group.classic.core.ClassicRequest;
 import dev.weir.broker.service.group.classic.core.ClassicResponse;
 import dev.weir.broker.service.group.classic.core.OpaqueBytes;
+
 import org.apache.kafka.common.message.JoinGroupRequestData;
 import org.apache.kafka.common.message.JoinGroupResponseData;
 import org.apache.kafka.common.message.JoinGroupResponseData.JoinGroupResponseMember;

@@ -15,9 +15,7 @@ import dev.weir.broker.service.group.classic.core.ClassicGroupError;
 import dev.weir.broker.service.group.core.CommittedOffset;
 import dev.weir.broker.service.group.model.GroupApiErrors;
 import dev.weir.broker.service.group.model.OffsetToSet;
-import java.util.ArrayList;
-import java.util.OptionalInt;
-import java.util.function.BiFunction;
+
 import org.apache.kafka.common.message.OffsetCommitRequestData;
 import org.apache.kafka.common.message.OffsetCommitRequestData.OffsetCommitRequestPartition;
 import org.apache.kafka.common.message.OffsetCommitRequestData.OffsetCommitRequestTopic;
@@ -26,6 +24,10 @@ import org.apache.kafka.common.message.OffsetCommitResponseData.OffsetCommitResp
 import org.apache.kafka.common.message.OffsetCommitResponseData.OffsetCommitResponseTopic;
 import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
+
+import java.util.ArrayList;
+import java.util.OptionalInt;
+import java.util.function.BiFunction;
 
 /// Handles `OffsetCommit`: stores a group's offsets on behalf of a member, or of a client that is
 /// not a member, such as an admin tool.

@@ -9,8 +9,7 @@ import dev.weir.broker.kafka.KafkaApiHandler;
 import dev.weir.broker.kafka.KafkaCall;
 import dev.weir.broker.kafka.KafkaErrors;
 import dev.weir.broker.service.group.GroupService;
-import java.util.ArrayList;
-import java.util.Map;
+
 import org.apache.kafka.common.message.OffsetDeleteRequestData;
 import org.apache.kafka.common.message.OffsetDeleteRequestData.OffsetDeleteRequestPartition;
 import org.apache.kafka.common.message.OffsetDeleteRequestData.OffsetDeleteRequestTopic;
@@ -19,6 +18,9 @@ import org.apache.kafka.common.message.OffsetDeleteResponseData.OffsetDeleteResp
 import org.apache.kafka.common.message.OffsetDeleteResponseData.OffsetDeleteResponseTopic;
 import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
+
+import java.util.ArrayList;
+import java.util.Map;
 
 /// Handles `OffsetDelete` (KIP-496): deletes a group's committed offsets for topics to which no
 /// member is subscribed.

@@ -13,8 +13,7 @@ import dev.weir.broker.service.group.GroupService;
 import dev.weir.broker.service.group.model.OffsetToSet;
 import dev.weir.broker.service.group.model.TransactionalOffsetCommit;
 import dev.weir.replica.core.ProducerIdentity;
-import java.util.ArrayList;
-import java.util.function.BiFunction;
+
 import org.apache.kafka.common.message.TxnOffsetCommitRequestData;
 import org.apache.kafka.common.message.TxnOffsetCommitRequestData.TxnOffsetCommitRequestPartition;
 import org.apache.kafka.common.message.TxnOffsetCommitRequestData.TxnOffsetCommitRequestTopic;
@@ -23,6 +22,9 @@ import org.apache.kafka.common.message.TxnOffsetCommitResponseData.TxnOffsetComm
 import org.apache.kafka.common.message.TxnOffsetCommitResponseData.TxnOffsetCommitResponseTopic;
 import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
+
+import java.util.ArrayList;
+import java.util.function.BiFunction;
 
 /// Handles `TxnOffsetCommit`: adds a group's offsets to a transaction. Versions before 3 name no
 /// member, so only the producer can be fenced.

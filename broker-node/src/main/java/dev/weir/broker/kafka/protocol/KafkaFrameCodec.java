@@ -3,13 +3,15 @@ package dev.weir.broker.kafka.protocol;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
-import java.nio.ByteBuffer;
-import java.util.List;
+
 import org.apache.kafka.common.message.RequestHeaderData;
 import org.apache.kafka.common.message.ResponseHeaderData;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.ByteBufferAccessor;
 import org.apache.kafka.common.protocol.types.RawTaggedField;
+
+import java.nio.ByteBuffer;
+import java.util.List;
 
 /// Encodes Kafka requests and responses as length-prefixed frames, and decodes responses.
 /// Stateless.

@@ -12,6 +12,11 @@ import dev.weir.broker.service.admin.TopicAdminService.NewTopic;
 import dev.weir.broker.service.catalog.MetadataView;
 import dev.weir.common.validation.TopicNameValidator;
 import dev.weir.time.Clock;
+
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -20,9 +25,6 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
-import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /// Creates the missing topics that a `Metadata` request names, if automatic topic creation is
 /// enabled.

@@ -10,10 +10,7 @@ import dev.weir.replica.Partition;
 import dev.weir.replica.PartitionStatus;
 import dev.weir.replica.PendingFetch;
 import dev.weir.replica.core.IsolationLevel;
-import java.util.Comparator;
-import java.util.List;
-import java.util.OptionalInt;
-import java.util.OptionalLong;
+
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.FetchRequestData.FetchPartition;
 import org.apache.kafka.common.message.FetchResponseData;
@@ -21,6 +18,11 @@ import org.apache.kafka.common.message.FetchResponseData.PartitionData;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.jspecify.annotations.Nullable;
+
+import java.util.Comparator;
+import java.util.List;
+import java.util.OptionalInt;
+import java.util.OptionalLong;
 
 /// The state of one partition in a fetch session: the client's fetch offset and limits, the offsets
 /// last reported to it, and the data for the response being built.

@@ -9,15 +9,17 @@ import dev.weir.broker.kafka.KafkaCall;
 import dev.weir.broker.kafka.KafkaErrors;
 import dev.weir.broker.service.fetch.FetchService;
 import dev.weir.log.producer.ActiveProducer;
-import java.util.ArrayList;
-import java.util.List;
-import java.util.concurrent.CompletableFuture;
+
 import org.apache.kafka.common.message.DescribeProducersRequestData;
 import org.apache.kafka.common.message.DescribeProducersResponseData;
 import org.apache.kafka.common.message.DescribeProducersResponseData.PartitionResponse;
 import org.apache.kafka.common.message.DescribeProducersResponseData.ProducerState;
 import org.apache.kafka.common.message.DescribeProducersResponseData.TopicResponse;
 import org.apache.kafka.common.protocol.Errors;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
 
 /// Handles `DescribeProducers` (KIP-664): returns the state of the active producers of partitions
 /// that this node leads, with the first offset of each open transaction.

@@ -10,6 +10,7 @@ import dev.weir.broker.kafka.LeaderHintResolver;
 import dev.weir.broker.service.fetch.FetchService;
 import dev.weir.time.Clock;
 import dev.weir.time.Scheduler;
+
 import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.message.FetchResponseData;
 import org.apache.kafka.common.protocol.Errors;

@@ -10,12 +10,14 @@ import dev.weir.broker.kafka.KafkaUuids;
 import dev.weir.broker.kafka.LeaderHintResolver;
 import dev.weir.broker.service.fetch.FetchService;
 import dev.weir.replica.Partition;
-import java.util.List;
+
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.FetchResponseData;
 import org.apache.kafka.common.message.FetchResponseData.NodeEndpoint;
 import org.apache.kafka.common.message.FetchResponseData.PartitionData;
 import org.apache.kafka.common.protocol.Errors;
+
+import java.util.List;
 
 /// Finds the local replica that serves a partition of a `Fetch` request, after checking
 /// authorization and the leader epoch. It may instead redirect the client to a preferred read

@@ -10,15 +10,17 @@ import dev.weir.mailbox.SerialExecutor;
 import dev.weir.replica.FetchOutcome;
 import dev.weir.replica.core.IsolationLevel;
 import dev.weir.time.Scheduler;
+
+import org.apache.kafka.common.message.FetchRequestData;
+import org.apache.kafka.common.protocol.Errors;
+import org.jspecify.annotations.Nullable;
+
 import java.util.ArrayDeque;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.SequencedCollection;
-import org.apache.kafka.common.message.FetchRequestData;
-import org.apache.kafka.common.protocol.Errors;
-import org.jspecify.annotations.Nullable;
 
 /// Serves the `Fetch` requests of one fetch session (KIP-227), tracking the client's partitions and
 /// fetch offsets. A sessionless fetch uses a temporary instance.

@@ -2,17 +2,20 @@
 package dev.weir.broker.kafka.records;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+
 import dev.weir.broker.foundation.limits.MemoryBudget;
 import dev.weir.broker.foundation.security.Principal;
 import dev.weir.broker.foundation.security.RequestContext;
 import dev.weir.common.FairShare;
 import dev.weir.common.ResourceOwner;
 import dev.weir.time.Clock;
+
+import org.jspecify.annotations.Nullable;
+
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.ThreadLocalRandom;
-import org.jspecify.annotations.Nullable;
 
 /// A node's cache of incremental fetch sessions (KIP-227), limited by the number of sessions and
 /// the memory of their partitions. Both are divided among the sessions' owners. A client that gets

@@ -9,6 +9,11 @@ import dev.weir.broker.service.catalog.MetadataView;
 import dev.weir.metadata.record.PartitionState;
 import dev.weir.time.Clock;
 import dev.weir.time.Scheduler;
+
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.message.MetadataRequestData;
+import org.apache.kafka.common.message.MetadataRequestData.MetadataRequestTopic;
+
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -16,9 +21,6 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.function.IntPredicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.apache.kafka.common.Uuid;
-import org.apache.kafka.common.message.MetadataRequestData;
-import org.apache.kafka.common.message.MetadataRequestData.MetadataRequestTopic;
 
 /// Delays a `Metadata` response for up to one second while a requested partition is electing a new
 /// leader.

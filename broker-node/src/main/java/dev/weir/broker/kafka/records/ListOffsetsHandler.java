@@ -7,17 +7,19 @@ import dev.weir.broker.service.fetch.FetchService;
 import dev.weir.replica.ListOffsetsOutcome;
 import dev.weir.replica.core.IsolationLevel;
 import dev.weir.replica.core.OffsetQuery;
-import java.util.ArrayList;
-import java.util.LinkedHashMap;
-import java.util.List;
-import java.util.Map;
-import java.util.Optional;
+
 import org.apache.kafka.common.message.ListOffsetsRequestData;
 import org.apache.kafka.common.message.ListOffsetsRequestData.ListOffsetsPartition;
 import org.apache.kafka.common.message.ListOffsetsResponseData;
 import org.apache.kafka.common.message.ListOffsetsResponseData.ListOffsetsPartitionResponse;
 import org.apache.kafka.common.message.ListOffsetsResponseData.ListOffsetsTopicResponse;
 import org.apache.kafka.common.protocol.Errors;
+
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 
 /// Handles `ListOffsets`: returns the earliest or latest offset of each partition, or the offset
 /// for a timestamp.

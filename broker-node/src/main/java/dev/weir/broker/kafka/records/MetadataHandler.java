@@ -12,9 +12,7 @@ import dev.weir.broker.kafka.KafkaErrors;
 import dev.weir.broker.kafka.KafkaUuids;
 import dev.weir.broker.kafka.admin.AuthorizedOperations;
 import dev.weir.broker.service.catalog.MetadataView;
-import java.util.Comparator;
-import java.util.List;
-import java.util.Set;
+
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.MetadataRequestData;
 import org.apache.kafka.common.message.MetadataRequestData.MetadataRequestTopic;
@@ -23,6 +21,10 @@ import org.apache.kafka.common.message.MetadataResponseData.MetadataResponseBrok
 import org.apache.kafka.common.message.MetadataResponseData.MetadataResponsePartition;
 import org.apache.kafka.common.message.MetadataResponseData.MetadataResponseTopic;
 import org.apache.kafka.common.protocol.Errors;
+
+import java.util.Comparator;
+import java.util.List;
+import java.util.Set;
 
 /// Handles `Metadata`: returns the brokers, and the leader, replicas and ISR of each partition of
 /// the requested topics.

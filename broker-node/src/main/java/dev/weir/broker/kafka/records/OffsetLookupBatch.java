@@ -9,10 +9,12 @@ import dev.weir.broker.kafka.KafkaErrors;
 import dev.weir.broker.service.fetch.FetchService;
 import dev.weir.replica.ListOffsetsOutcome;
 import dev.weir.replica.core.OffsetQuery;
-import java.util.OptionalInt;
-import java.util.concurrent.atomic.AtomicInteger;
+
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
+
+import java.util.OptionalInt;
+import java.util.concurrent.atomic.AtomicInteger;
 
 /// Runs the per-partition offset lookups of one `ListOffsets` or `OffsetForLeaderEpoch` request and
 /// sends the response when the last one completes.

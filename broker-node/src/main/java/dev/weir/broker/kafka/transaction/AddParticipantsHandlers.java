@@ -9,9 +9,7 @@ import dev.weir.broker.kafka.KafkaErrors;
 import dev.weir.broker.service.transaction.LocalTransactionService;
 import dev.weir.broker.service.transaction.core.TransactionSettings;
 import dev.weir.replica.core.ProducerIdentity;
-import java.util.ArrayList;
-import java.util.Map;
-import java.util.function.Function;
+
 import org.apache.kafka.common.message.AddOffsetsToTxnRequestData;
 import org.apache.kafka.common.message.AddOffsetsToTxnResponseData;
 import org.apache.kafka.common.message.AddPartitionsToTxnRequestData;
@@ -20,6 +18,10 @@ import org.apache.kafka.common.message.AddPartitionsToTxnResponseData.AddPartiti
 import org.apache.kafka.common.message.AddPartitionsToTxnResponseData.AddPartitionsToTxnPartitionResultCollection;
 import org.apache.kafka.common.message.AddPartitionsToTxnResponseData.AddPartitionsToTxnTopicResult;
 import org.apache.kafka.common.protocol.Errors;
+
+import java.util.ArrayList;
+import java.util.Map;
+import java.util.function.Function;
 
 /// Handles `AddPartitionsToTxn` and `AddOffsetsToTxn`, with which a client without KIP-890 part 2
 /// opens a transaction and adds partitions and consumer groups to it.

@@ -6,12 +6,14 @@ import dev.weir.broker.kafka.KafkaApiHandler;
 import dev.weir.broker.kafka.KafkaCall;
 import dev.weir.broker.service.transaction.TransactionService;
 import dev.weir.broker.service.transaction.model.TransactionDetails;
-import java.util.LinkedHashMap;
-import java.util.concurrent.CompletableFuture;
+
 import org.apache.kafka.common.message.DescribeTransactionsRequestData;
 import org.apache.kafka.common.message.DescribeTransactionsResponseData;
 import org.apache.kafka.common.message.DescribeTransactionsResponseData.TopicData;
 import org.apache.kafka.common.message.DescribeTransactionsResponseData.TransactionState;
+
+import java.util.LinkedHashMap;
+import java.util.concurrent.CompletableFuture;
 
 /// Handles `DescribeTransactions` (KIP-664) on any node, by asking the coordinator of each id.
 record DescribeTransactionsHandler(TransactionService transactions)

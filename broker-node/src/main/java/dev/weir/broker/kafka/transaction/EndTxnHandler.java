@@ -6,10 +6,12 @@ import dev.weir.broker.kafka.KafkaCall;
 import dev.weir.broker.service.transaction.LocalTransactionService;
 import dev.weir.broker.service.transaction.core.TransactionResult;
 import dev.weir.replica.core.ProducerIdentity;
-import java.util.concurrent.CompletableFuture;
+
 import org.apache.kafka.common.message.EndTxnRequestData;
 import org.apache.kafka.common.message.EndTxnResponseData;
 import org.apache.kafka.common.protocol.Errors;
+
+import java.util.concurrent.CompletableFuture;
 
 /// Handles `EndTxn`: commits or aborts a transaction. The response is sent when the decision is
 /// durable, and from version 5 on contains the producer id and epoch for the next transaction

@@ -5,10 +5,12 @@ import dev.weir.broker.kafka.KafkaApiHandler;
 import dev.weir.broker.kafka.KafkaCall;
 import dev.weir.broker.service.transaction.LocalTransactionService;
 import dev.weir.replica.core.ProducerIdentity;
-import java.util.Optional;
+
 import org.apache.kafka.common.message.InitProducerIdRequestData;
 import org.apache.kafka.common.message.InitProducerIdResponseData;
 import org.apache.kafka.common.protocol.Errors;
+
+import java.util.Optional;
 
 /// Handles `InitProducerId` with a transactional id: aborts the id's open transaction, and returns
 /// the producer id and epoch for the next one.

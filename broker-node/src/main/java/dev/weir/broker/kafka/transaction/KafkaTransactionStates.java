@@ -2,6 +2,7 @@
 package dev.weir.broker.kafka.transaction;
 
 import dev.weir.broker.service.transaction.model.TransactionDetails;
+
 import java.util.Set;
 
 /// Translates the states of a transactional id to Kafka's names. Stateless.

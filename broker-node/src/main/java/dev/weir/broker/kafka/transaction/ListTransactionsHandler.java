@@ -9,14 +9,16 @@ import dev.weir.broker.service.transaction.TransactionService;
 import dev.weir.broker.service.transaction.model.TransactionDetails;
 import dev.weir.broker.service.transaction.model.TransactionFilter;
 import dev.weir.broker.service.transaction.model.TransactionListMemory;
-import java.util.HashSet;
-import java.util.List;
-import java.util.OptionalLong;
+
 import org.apache.kafka.common.message.ListTransactionsRequestData;
 import org.apache.kafka.common.message.ListTransactionsResponseData;
 import org.apache.kafka.common.message.ListTransactionsResponseData.TransactionState;
 import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
+
+import java.util.HashSet;
+import java.util.List;
+import java.util.OptionalLong;
 
 /// Handles `ListTransactions` (KIP-664). Clients ask every broker, so a node lists only the ids
 /// that it coordinates. In gateway mode, clients see only one broker, so it lists the ids of the

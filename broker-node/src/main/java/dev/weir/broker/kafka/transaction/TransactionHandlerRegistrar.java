@@ -5,6 +5,7 @@ import dev.weir.broker.kafka.KafkaClusterView;
 import dev.weir.broker.kafka.KafkaHandlerRegistry;
 import dev.weir.broker.kafka.protocol.KafkaApi;
 import dev.weir.broker.service.transaction.TransactionService;
+
 import org.apache.kafka.common.message.AddOffsetsToTxnRequestData;
 import org.apache.kafka.common.message.AddPartitionsToTxnRequestData;
 import org.apache.kafka.common.message.DescribeTransactionsRequestData;

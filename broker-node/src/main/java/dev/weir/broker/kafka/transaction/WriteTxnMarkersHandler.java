@@ -6,7 +6,7 @@ import dev.weir.broker.kafka.KafkaApiHandler;
 import dev.weir.broker.kafka.KafkaCall;
 import dev.weir.broker.service.transaction.TransactionService;
 import dev.weir.replica.core.ProducerIdentity;
-import java.util.concurrent.CompletableFuture;
+
 import org.apache.kafka.common.message.WriteTxnMarkersRequestData;
 import org.apache.kafka.common.message.WriteTxnMarkersRequestData.WritableTxnMarker;
 import org.apache.kafka.common.message.WriteTxnMarkersResponseData;
@@ -14,6 +14,8 @@ import org.apache.kafka.common.message.WriteTxnMarkersResponseData.WritableTxnMa
 import org.apache.kafka.common.message.WriteTxnMarkersResponseData.WritableTxnMarkerResult;
 import org.apache.kafka.common.message.WriteTxnMarkersResponseData.WritableTxnMarkerTopicResult;
 import org.apache.kafka.common.protocol.Errors;
+
+import java.util.concurrent.CompletableFuture;
 
 /// Handles `WriteTxnMarkers`, which `kafka-transactions.sh abort` sends to a partition's leader.
 ///

@@ -3,14 +3,17 @@ package dev.weir.broker.cluster.replication;
 
 import static dev.weir.broker.cluster.replication.TestReplicaMessages.PARTITION;
 import static dev.weir.broker.cluster.replication.TestReplicationPeer.await;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.rpc.ErrorInfo;
+
 import dev.weir.common.Endpoint;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.replica.core.ReplicaMessage;
 import dev.weir.replica.core.ReplicationLane;
 import dev.weir.testkit.Await;
+
 import io.grpc.CallOptions;
 import io.grpc.Server;
 import io.grpc.ServerServiceDefinition;
@@ -22,6 +25,10 @@ import io.grpc.protobuf.StatusProto;
 import io.grpc.stub.ClientCalls;
 import io.grpc.stub.ServerCalls;
 import io.grpc.stub.StreamObserver;
+
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
@@ -29,8 +36,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.function.Consumer;
-import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
 
 /// Tests how replication streams are opened, rejected, timed out and replaced, with peers on
 /// loopback.
@@ -361,9 +366,7 @@ class ReplicationLinkLifecycleTest {
             follower.connect(leader, ReplicationLane.IN_SYNC);
             // This socket accepts connections but never responds.
             addresses.put(
-                    3,
-                    new dev.weir.common.Endpoint(
-                            "127.0.0.1", unresponsive.getLocalPort()));
+                    3, new dev.weir.common.Endpoint("127.0.0.1", unresponsive.getLocalPort()));
 
             follower.open(3, ReplicationLane.IN_SYNC);
 

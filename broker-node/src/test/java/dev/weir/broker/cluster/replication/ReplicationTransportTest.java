@@ -3,10 +3,14 @@ package dev.weir.broker.cluster.replication;
 
 import static dev.weir.broker.cluster.replication.TestReplicaMessages.PARTITION;
 import static dev.weir.broker.cluster.replication.TestReplicationPeer.await;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.replica.core.ReplicaMessage;
 import dev.weir.replica.core.ReplicationLane;
+
+import org.junit.jupiter.api.Test;
+
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -15,7 +19,6 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
-import org.junit.jupiter.api.Test;
 
 /// Tests message order, backpressure and the release of buffers in [ReplicationTransport], with two
 /// peers on loopback.

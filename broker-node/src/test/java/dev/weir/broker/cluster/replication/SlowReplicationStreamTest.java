@@ -3,6 +3,7 @@ package dev.weir.broker.cluster.replication;
 
 import static dev.weir.broker.cluster.replication.TestReplicaMessages.PARTITION;
 import static dev.weir.broker.cluster.replication.TestReplicationPeer.await;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.common.Endpoint;
@@ -10,12 +11,14 @@ import dev.weir.mailbox.OutputCork;
 import dev.weir.replica.core.ReplicationLane;
 import dev.weir.testkit.Latency;
 import dev.weir.testkit.TcpProxy;
-import java.io.IOException;
-import java.util.List;
-import java.util.Map;
+
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+
+import java.io.IOException;
+import java.util.List;
+import java.util.Map;
 
 /// Tests a replication stream over a throttled connection, on which one frame takes longer to
 /// transfer than the stream's inactivity timeout.

@@ -14,6 +14,7 @@ import dev.weir.common.TopicIdPartition;
 import dev.weir.replica.core.ReplicaMessage;
 import dev.weir.replica.core.ReplicationLane;
 import dev.weir.testkit.Await;
+
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;

@@ -4,10 +4,12 @@ package dev.weir.broker.foundation.error;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.client.ErrorReasons;
+
+import org.junit.jupiter.api.Test;
+
 import java.lang.reflect.Field;
 import java.util.Set;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.Test;
 
 /// Checks the Java client's [ErrorReasons] against the server's [ErrorReason].
 class ClientErrorReasonsTest {

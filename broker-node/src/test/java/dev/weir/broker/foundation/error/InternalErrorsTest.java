@@ -28,14 +28,17 @@ import dev.weir.broker.grpc.produce.ProtoRecordBatchEncoder;
 import dev.weir.broker.service.produce.ProduceService;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.time.Clock;
+
 import io.grpc.inprocess.InProcessChannelBuilder;
 import io.grpc.inprocess.InProcessServerBuilder;
 import io.grpc.stub.StreamObserver;
+
+import org.junit.jupiter.api.Test;
+
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
-import org.junit.jupiter.api.Test;
 
 /// Tests that a JVM `Error` during request handling fails the request with `INTERNAL_ERROR`.
 class InternalErrorsTest {

@@ -4,6 +4,7 @@ package dev.weir.broker.grpc.admin;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
 import com.google.rpc.Status;
+
 import dev.weir.api.v1.CommitOffsetsRequest;
 import dev.weir.api.v1.CommitOffsetsResponse;
 import dev.weir.api.v1.DeleteGroupRequest;
@@ -72,11 +73,21 @@ import dev.weir.broker.service.group.wire.RemoteGroupClient;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.replica.core.IsolationLevel;
 import dev.weir.replica.core.OffsetQuery;
+
 import io.grpc.CallOptions;
 import io.grpc.Channel;
 import io.grpc.ClientCall;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
+
+import org.assertj.core.api.SoftAssertions;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.platform.commons.support.ReflectionSupport;
+
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -91,13 +102,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
-import org.assertj.core.api.SoftAssertions;
-import org.jspecify.annotations.Nullable;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
-import org.junit.platform.commons.support.ReflectionSupport;
 
 /// Tests that a node which forwards a request loses no field when it decodes a protobuf message to
 /// plain values and encodes it again. The messages are filled through their descriptors, so a field
@@ -245,7 +249,8 @@ class ForwardedMessagesTest {
 
         Object decoded =
                 invoke(
-                        Class.forName("dev.weir.broker.service.produce.wire.GrpcUpstreamProduceStream"),
+                        Class.forName(
+                                "dev.weir.broker.service.produce.wire.GrpcUpstreamProduceStream"),
                         "receipt",
                         receipt);
 

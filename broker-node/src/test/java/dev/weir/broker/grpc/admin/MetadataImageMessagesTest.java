@@ -21,11 +21,13 @@ import dev.weir.metadata.record.PartitionState;
 import dev.weir.metadata.record.ReplicasChanged;
 import dev.weir.metadata.record.TopicCreated;
 import dev.weir.metadata.watch.ImageWatchEvent;
+
+import org.junit.jupiter.api.Test;
+
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.UUID;
-import org.junit.jupiter.api.Test;
 
 /// Tests the changes that metadata watches send for reassignments and membership changes.
 class MetadataImageMessagesTest {

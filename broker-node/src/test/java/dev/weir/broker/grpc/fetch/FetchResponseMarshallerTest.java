@@ -4,20 +4,24 @@ package dev.weir.broker.grpc.fetch;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+
 import dev.weir.api.v1.FetchResponse;
 import dev.weir.api.v1.FetchServiceGrpc;
 import dev.weir.broker.foundation.net.EventLoops;
 import dev.weir.log.segment.LogSlice;
+
 import io.grpc.Drainable;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
+
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.util.Random;
-import org.jspecify.annotations.Nullable;
-import org.junit.jupiter.api.Test;
 
 /// Tests that zero-copy fetch responses are valid protobuf messages and retain their batches until
 /// they are sent.

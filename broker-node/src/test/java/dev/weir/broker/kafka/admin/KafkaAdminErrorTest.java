@@ -9,9 +9,11 @@ import dev.weir.broker.foundation.error.ControllerErrors;
 import dev.weir.broker.foundation.error.ErrorReason;
 import dev.weir.metadata.controller.core.CommandOutcome;
 import dev.weir.metadata.controller.core.CommandRejection;
-import java.util.concurrent.CompletionException;
+
 import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.Test;
+
+import java.util.concurrent.CompletionException;
 
 /// Tests how Weir's errors map to Kafka error codes in responses to admin requests.
 class KafkaAdminErrorTest {

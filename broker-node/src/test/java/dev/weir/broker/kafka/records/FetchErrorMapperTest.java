@@ -6,12 +6,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.weir.broker.foundation.error.ErrorReason;
 import dev.weir.broker.kafka.KafkaErrors;
 import dev.weir.replica.FetchOutcome;
-import java.util.EnumSet;
-import java.util.Set;
+
 import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
+
+import java.util.EnumSet;
+import java.util.Set;
 
 /// Tests that fetch errors map only to codes that Kafka's Java consumer can handle.
 class FetchErrorMapperTest {

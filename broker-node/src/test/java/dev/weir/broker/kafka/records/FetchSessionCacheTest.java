@@ -7,6 +7,7 @@ import dev.weir.broker.foundation.limits.MemoryBudget;
 import dev.weir.broker.foundation.security.Principal;
 import dev.weir.broker.foundation.security.RequestContext;
 import dev.weir.time.Clock;
+
 import org.junit.jupiter.api.Test;
 
 /// Tests the eviction policy and the size limits of [FetchSessionCache], with a manual clock.

@@ -6,9 +6,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.weir.broker.foundation.error.ApiError;
 import dev.weir.broker.foundation.error.ApiException;
 import dev.weir.broker.foundation.error.ErrorReason;
-import java.util.stream.Stream;
+
 import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.Test;
+
+import java.util.stream.Stream;
 
 /// Tests that clients can retry whatever the coordinator regards as retriable.
 class TransactionErrorMapperTest {

@@ -2,6 +2,7 @@
 package dev.weir.broker.cluster.controller;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+
 import dev.weir.api.internal.v1.BrokerHeartbeat;
 import dev.weir.api.internal.v1.ControllerServiceGrpc;
 import dev.weir.api.internal.v1.GcPressure;
@@ -14,9 +15,15 @@ import dev.weir.metadata.codec.MetadataProtoConverter;
 import dev.weir.metadata.controller.BrokerSession;
 import dev.weir.metadata.controller.ControllerGateway;
 import dev.weir.metadata.controller.core.Heartbeat;
+
 import io.grpc.Status;
 import io.grpc.stub.ClientCallStreamObserver;
 import io.grpc.stub.ClientResponseObserver;
+
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -26,9 +33,6 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
-import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /// Sends a broker's heartbeats to the active controller over a gRPC stream. It reconnects within
 /// milliseconds when the stream breaks, the quorum leader changes, or a new controller becomes

@@ -21,17 +21,20 @@ import dev.weir.metadata.controller.core.GcPressure;
 import dev.weir.metadata.controller.core.Heartbeat;
 import dev.weir.metadata.controller.wire.CommandCodec;
 import dev.weir.metadata.controller.wire.CommandOutcomeCodec;
+
 import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
+
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
 import java.time.Duration;
 import java.util.List;
 import java.util.OptionalInt;
 import java.util.UUID;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /// Implements `weir.internal.v1.ControllerService`, which receives commands and heartbeats from
 /// other nodes for this node's controller. If this node is not the quorum leader, it responds with

@@ -3,14 +3,17 @@ package dev.weir.broker.cluster.controller;
 
 import dev.weir.metadata.controller.ControllerGateway;
 import dev.weir.metadata.image.ClusterImage;
+
 import io.grpc.Channel;
+
+import org.jspecify.annotations.Nullable;
+
 import java.util.List;
 import java.util.OptionalInt;
 import java.util.concurrent.CompletionStage;
 import java.util.function.IntFunction;
 import java.util.function.LongFunction;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 
 /// Provides what a node needs to find and reach the active controller: the current quorum leader,
 /// the voters, and gRPC channels to them. All functions are thread-safe and do not block.

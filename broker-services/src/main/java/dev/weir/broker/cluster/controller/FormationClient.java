@@ -7,14 +7,17 @@ import dev.weir.api.internal.v1.FormationServiceGrpc;
 import dev.weir.broker.cluster.formation.core.FormationState;
 import dev.weir.common.Endpoint;
 import dev.weir.metadata.codec.MetadataProtoConverter;
+
 import io.grpc.ManagedChannel;
+
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /// A gRPC client for `weir.internal.v1.FormationService`, through which a starting node asks the
 /// others whether their cluster already exists. Each call has its own connection, so that it

@@ -6,7 +6,9 @@ import dev.weir.api.internal.v1.DescribeFormationResponse;
 import dev.weir.api.internal.v1.FormationServiceGrpc;
 import dev.weir.broker.cluster.formation.core.FormationState;
 import dev.weir.metadata.codec.MetadataProtoConverter;
+
 import io.grpc.stub.StreamObserver;
+
 import java.util.List;
 import java.util.function.Supplier;
 

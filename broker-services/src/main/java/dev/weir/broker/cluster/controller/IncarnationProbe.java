@@ -10,14 +10,17 @@ import dev.weir.metadata.codec.MetadataProtoConverter;
 import dev.weir.metadata.controller.IdentityProbe;
 import dev.weir.metadata.controller.TcpBrokerPortProbe;
 import dev.weir.metadata.controller.core.IdentityProbeResult;
+
 import io.grpc.ManagedChannel;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.StreamObserver;
+
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /// Lets the controller check which broker process (incarnation) is running at an address. It
 /// implements both the server and the client of `weir.internal.v1.IdentityService`. Thread-safe.

@@ -5,6 +5,10 @@ import dev.weir.common.Endpoint;
 import dev.weir.metadata.QuorumException;
 import dev.weir.metadata.identity.AtomicFile;
 import dev.weir.metadata.image.BrokersImage;
+
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -15,8 +19,6 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /// The internal addresses at which a node looks for the metadata quorum: those that other nodes
 /// last named as voters, those of `cluster.bootstrap`, and those of the brokers in its last

@@ -19,10 +19,16 @@ import dev.weir.metadata.codec.MetadataProtoConverter;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.ImageDelta;
 import dev.weir.metadata.image.RecoveryEpoch;
+
 import io.grpc.ManagedChannel;
 import io.grpc.Status;
 import io.grpc.stub.ClientCallStreamObserver;
 import io.grpc.stub.ClientResponseObserver;
+
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
@@ -35,9 +41,6 @@ import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /// Streams metadata updates from a quorum voter to an observer (a broker that does not vote). It
 /// switches to the next voter when the stream ends, stalls, or its voter has no leader, and always

@@ -3,6 +3,7 @@ package dev.weir.broker.cluster.controller;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
+
 import dev.weir.api.internal.v1.ImageChange;
 import dev.weir.api.internal.v1.ImagePart;
 import dev.weir.metadata.MalformedMetadataException;
@@ -14,6 +15,7 @@ import dev.weir.metadata.image.ImageDelta;
 import dev.weir.metadata.image.ImageSnapshotCodec;
 import dev.weir.metadata.quorum.RecentBatches;
 import dev.weir.metadata.record.MetadataBatch;
+
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;

@@ -15,9 +15,11 @@ import dev.weir.mailbox.NamedThreadFactory;
 import dev.weir.metadata.codec.MetadataProtoConverter;
 import dev.weir.metadata.history.ImageLookupResult;
 import dev.weir.metadata.quorum.MetadataQuorum;
+
 import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
+
 import java.util.ArrayDeque;
 import java.util.OptionalLong;
 import java.util.Set;

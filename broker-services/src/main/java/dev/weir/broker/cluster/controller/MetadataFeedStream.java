@@ -12,8 +12,14 @@ import dev.weir.metadata.quorum.MetadataQuorum;
 import dev.weir.metadata.quorum.QuorumStatus;
 import dev.weir.metadata.watch.ImageWatch;
 import dev.weir.metadata.watch.ImageWatchEvent;
+
 import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
+
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
 import java.util.Collections;
 import java.util.Iterator;
 import java.util.Optional;
@@ -23,9 +29,6 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
-import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /// Sends metadata updates from a voter to one observer. It sends only while the transport is ready,
 /// so a slow observer holds at most the watch's bounded queue and one part of an image.

@@ -18,9 +18,11 @@ import dev.weir.metadata.quorum.QuorumStatus;
 import dev.weir.metadata.watch.ImageListener;
 import dev.weir.metadata.watch.ImagePublisher;
 import dev.weir.metadata.watch.ImageSubscription;
+
 import io.grpc.ManagedChannel;
 import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
+
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;

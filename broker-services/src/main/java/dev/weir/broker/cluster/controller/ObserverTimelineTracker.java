@@ -2,10 +2,12 @@
 package dev.weir.broker.cluster.controller;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+
 import dev.weir.common.TimelinePosition;
 import dev.weir.common.TimelineRelation;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.RecoveryEpoch;
+
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;

@@ -2,6 +2,7 @@
 package dev.weir.broker.cluster.controller;
 
 import com.google.protobuf.ByteString;
+
 import dev.weir.api.internal.v1.DescribeRoleRequest;
 import dev.weir.api.internal.v1.PrepareVoterRequest;
 import dev.weir.api.internal.v1.QuorumRoleServiceGrpc;
@@ -12,9 +13,11 @@ import dev.weir.broker.foundation.metadata.QuorumRoleAdmin;
 import dev.weir.common.Endpoint;
 import dev.weir.metadata.codec.MetadataProtoConverter;
 import dev.weir.metadata.record.QuorumVoter;
+
 import io.grpc.ManagedChannel;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
+
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;

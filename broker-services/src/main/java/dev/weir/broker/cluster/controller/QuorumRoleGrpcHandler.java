@@ -2,6 +2,7 @@
 package dev.weir.broker.cluster.controller;
 
 import com.google.protobuf.ByteString;
+
 import dev.weir.api.internal.v1.DescribeRoleRequest;
 import dev.weir.api.internal.v1.DescribeRoleResponse;
 import dev.weir.api.internal.v1.PrepareVoterRequest;
@@ -11,9 +12,11 @@ import dev.weir.api.internal.v1.RefreshRoleRequest;
 import dev.weir.api.internal.v1.RefreshRoleResponse;
 import dev.weir.broker.foundation.metadata.QuorumRoleAdmin;
 import dev.weir.metadata.codec.MetadataProtoConverter;
+
 import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
+
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;

@@ -2,6 +2,7 @@
 package dev.weir.broker.cluster.controller;
 
 import com.google.protobuf.ByteString;
+
 import dev.weir.api.internal.v1.DescribeRoleResponse;
 import dev.weir.api.internal.v1.QuorumPeer;
 import dev.weir.broker.foundation.metadata.QuorumRole;
@@ -9,6 +10,7 @@ import dev.weir.common.Endpoint;
 import dev.weir.metadata.codec.MetadataProtoConverter;
 import dev.weir.metadata.controller.core.CommittedVoters;
 import dev.weir.metadata.record.QuorumVoter;
+
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;

@@ -8,6 +8,7 @@ import dev.weir.metadata.controller.ControllerGateway;
 import dev.weir.metadata.controller.core.CommandOutcome;
 import dev.weir.metadata.controller.core.CommandRejection;
 import dev.weir.metadata.controller.core.ControllerCommand;
+
 import java.time.Duration;
 import java.util.OptionalInt;
 import java.util.UUID;

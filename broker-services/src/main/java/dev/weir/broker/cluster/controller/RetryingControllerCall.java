@@ -9,6 +9,7 @@ import dev.weir.metadata.controller.core.CommandRejection;
 import dev.weir.metadata.controller.core.ControllerCommand;
 import dev.weir.metadata.controller.wire.CommandCodec;
 import dev.weir.metadata.controller.wire.CommandOutcomeCodec;
+
 import io.grpc.CallOptions;
 import io.grpc.Channel;
 import io.grpc.ClientCall;
@@ -17,6 +18,9 @@ import io.grpc.Metadata;
 import io.grpc.Status;
 import io.grpc.stub.ClientCalls;
 import io.grpc.stub.StreamObserver;
+
+import org.jspecify.annotations.Nullable;
+
 import java.time.Duration;
 import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
@@ -26,7 +30,6 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 
 /// Sends one command to the active controller, following redirects and retrying until it gets a
 /// response or the timeout expires.

@@ -14,7 +14,11 @@ import dev.weir.metadata.watch.ImageListener;
 import dev.weir.metadata.watch.ImagePublisher;
 import dev.weir.metadata.watch.ImageSubscription;
 import dev.weir.metadata.watch.ImageWatch;
+
 import io.grpc.Channel;
+
+import org.jspecify.annotations.Nullable;
+
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -22,7 +26,6 @@ import java.util.OptionalLong;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import java.util.function.IntFunction;
-import org.jspecify.annotations.Nullable;
 
 /// Gives a node continuous access to the cluster metadata while it changes between voter and
 /// observer. A voter reads its own Raft log, and an observer receives updates from a voter. This

@@ -5,6 +5,7 @@ import dev.weir.api.internal.v1.WrittenPartitions;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.codec.MetadataProtoConverter;
 import dev.weir.metadata.controller.core.Heartbeat;
+
 import java.util.List;
 import java.util.stream.IntStream;
 

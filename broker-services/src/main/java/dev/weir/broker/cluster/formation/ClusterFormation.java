@@ -14,6 +14,10 @@ import dev.weir.common.Endpoint;
 import dev.weir.metadata.QuorumException;
 import dev.weir.metadata.identity.MetadataDirectory;
 import dev.weir.metadata.record.QuorumVoter;
+
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -22,8 +26,6 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /// Finds out whether a node's cluster already exists or must be created, by polling the other nodes
 /// in `cluster.initial.nodes`. It holds the result as a [FormationState].

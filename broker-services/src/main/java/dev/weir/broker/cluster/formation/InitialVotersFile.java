@@ -5,6 +5,7 @@ import dev.weir.address.VoterConfig;
 import dev.weir.metadata.QuorumException;
 import dev.weir.metadata.identity.AtomicFile;
 import dev.weir.metadata.record.QuorumVoter;
+
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;

@@ -21,6 +21,11 @@ import dev.weir.replica.PartitionStatus;
 import dev.weir.replica.core.AlterIsrOutcome;
 import dev.weir.replica.shell.LocalPartition;
 import dev.weir.replica.storage.PartitionRegistry;
+
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
 import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
@@ -39,9 +44,6 @@ import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /// Registers this process with the controller as a broker, sends its heartbeats and reports, and
 /// runs the controlled shutdown. It executes the effects that the [BrokerLifecycle] state machine

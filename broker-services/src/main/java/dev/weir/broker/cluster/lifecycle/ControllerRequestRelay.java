@@ -2,10 +2,12 @@
 package dev.weir.broker.cluster.lifecycle;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+
 import dev.weir.broker.cluster.lifecycle.core.LifecycleEvent;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.replica.ReplicaControllerChannel;
 import dev.weir.replica.core.ReplicaEffect;
+
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;

@@ -5,9 +5,11 @@ import dev.weir.metadata.image.BrokerState;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.ImageDelta;
 import dev.weir.metadata.watch.ImageListener;
+
+import org.jspecify.annotations.Nullable;
+
 import java.util.List;
 import java.util.UUID;
-import org.jspecify.annotations.Nullable;
 
 /// Detects that this node started from an older copy of its data directory, such as a restored
 /// backup.

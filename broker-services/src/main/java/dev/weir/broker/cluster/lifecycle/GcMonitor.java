@@ -3,12 +3,14 @@ package dev.weir.broker.cluster.lifecycle;
 
 import dev.weir.broker.cluster.lifecycle.core.GcOverloadDetector;
 import dev.weir.metadata.controller.core.GcPressure;
+
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
 import java.lang.management.GarbageCollectorMXBean;
 import java.lang.management.ManagementFactory;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /// Monitors this JVM's garbage collection pauses with a [GcOverloadDetector], and logs when the
 /// node becomes overloaded or recovers.

@@ -2,7 +2,9 @@
 package dev.weir.broker.cluster.lifecycle;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+
 import dev.weir.time.Clock;
+
 import java.lang.management.ManagementFactory;
 import java.util.List;
 import java.util.concurrent.Executor;

@@ -4,9 +4,9 @@
 /// controlled shutdown, plus the stall and garbage collection monitors that feed the heartbeats.
 ///
 /// [dev.weir.broker.cluster.lifecycle.BrokerLifecycleManager] runs the state machine
-/// [dev.weir.broker.cluster.lifecycle.core.BrokerLifecycle], which makes all decisions, on one thread. This
-/// package uses partitions, metadata images and the controller gateway. It must not depend on gRPC,
-/// log file contents or Ratis.
+/// [dev.weir.broker.cluster.lifecycle.core.BrokerLifecycle], which makes all decisions, on one
+/// thread. This package uses partitions, metadata images and the controller gateway. It must not
+/// depend on gRPC, log file contents or Ratis.
 @NullMarked
 package dev.weir.broker.cluster.lifecycle;
 

@@ -3,6 +3,7 @@ package dev.weir.broker.cluster.peertls;
 
 import dev.weir.client.tls.ReloadingTls;
 import dev.weir.metadata.quorum.peer.QuorumTls;
+
 import java.io.IOException;
 import java.security.GeneralSecurityException;
 import java.security.KeyStore;
@@ -10,6 +11,7 @@ import java.security.SecureRandom;
 import java.security.cert.X509Certificate;
 import java.util.List;
 import java.util.function.IntPredicate;
+
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManager;

@@ -12,6 +12,7 @@ import dev.weir.broker.foundation.security.AuditLog;
 import dev.weir.broker.foundation.security.tls.NodeTls;
 import dev.weir.broker.foundation.security.tls.ServerTls;
 import dev.weir.metadata.quorum.peer.VoterConnections;
+
 import org.jspecify.annotations.Nullable;
 
 /// Groups the components that secure a node's connections to other nodes with TLS. Thread-safe.

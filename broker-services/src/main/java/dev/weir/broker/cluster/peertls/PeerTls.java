@@ -11,10 +11,13 @@ import dev.weir.broker.foundation.security.Principal;
 import dev.weir.broker.foundation.security.tls.OutboundTlsHandler;
 import dev.weir.broker.foundation.security.tls.ServerTls;
 import dev.weir.metadata.quorum.peer.QuorumTls;
+
 import io.netty.channel.ChannelHandler;
+
 import java.net.InetSocketAddress;
 import java.util.OptionalInt;
 import java.util.function.IntPredicate;
+
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLSession;

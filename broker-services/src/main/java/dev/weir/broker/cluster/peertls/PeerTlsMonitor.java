@@ -2,10 +2,16 @@
 package dev.weir.broker.cluster.peertls;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+
 import dev.weir.broker.foundation.problem.core.HealthCode;
 import dev.weir.broker.foundation.problem.core.NodeProblem;
 import dev.weir.broker.foundation.problem.core.Severity;
 import dev.weir.common.Endpoint;
+
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -20,9 +26,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
-import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /// Probes the other nodes, so that a node that cannot be reached because of TLS is reported with
 /// that cause in the log, in the errors of a starting node and in the cluster's health.

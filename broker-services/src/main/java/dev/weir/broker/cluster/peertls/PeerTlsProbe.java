@@ -3,6 +3,9 @@ package dev.weir.broker.cluster.peertls;
 
 import dev.weir.common.Endpoint;
 import dev.weir.metadata.quorum.peer.QuorumTls;
+
+import org.jspecify.annotations.Nullable;
+
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.Socket;
@@ -15,8 +18,8 @@ import java.time.Instant;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.Stream;
+
 import javax.net.ssl.SSLSocket;
-import org.jspecify.annotations.Nullable;
 
 /// Finds out whether TLS is the reason that this node cannot connect to an internal or quorum port.
 /// It opens a connection as this node would, and waits for the peer's first HTTP/2 frame.

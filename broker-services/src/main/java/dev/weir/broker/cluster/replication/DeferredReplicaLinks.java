@@ -6,6 +6,7 @@ import dev.weir.replica.ReplicaLinks;
 import dev.weir.replica.core.IsolationLevel;
 import dev.weir.replica.core.ReplicaMessage;
 import dev.weir.replica.core.ReplicationLane;
+
 import java.nio.ByteBuffer;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;

@@ -2,17 +2,20 @@
 package dev.weir.broker.cluster.replication;
 
 import com.google.protobuf.InvalidProtocolBufferException;
+
 import io.grpc.Drainable;
 import io.grpc.KnownLength;
 import io.grpc.MethodDescriptor.Marshaller;
 import io.grpc.Status;
+
+import org.jspecify.annotations.Nullable;
+
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
-import org.jspecify.annotations.Nullable;
 
 /// The gRPC marshaller that serializes and parses replication frames.
 ///

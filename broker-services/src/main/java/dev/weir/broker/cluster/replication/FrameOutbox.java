@@ -5,14 +5,17 @@ import dev.weir.broker.foundation.limits.HeapScale;
 import dev.weir.broker.foundation.metrics.ReplicationLinkMeters;
 import dev.weir.mailbox.OutputCork;
 import dev.weir.replica.core.ReplicaMessage;
+
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.CallStreamObserver;
-import java.util.ArrayDeque;
-import java.util.ArrayList;
-import java.util.List;
+
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
 
 /// The send queue of one replication stream. It sends messages in order, batched into frames, and
 /// only while the transport is ready.

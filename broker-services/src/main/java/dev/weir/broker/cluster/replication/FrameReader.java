@@ -4,6 +4,7 @@ package dev.weir.broker.cluster.replication;
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.WireFormat;
+
 import dev.weir.api.internal.v1.Ack;
 import dev.weir.api.internal.v1.Diverged;
 import dev.weir.api.internal.v1.FollowerHello;
@@ -20,12 +21,14 @@ import dev.weir.replica.core.PushedBatches;
 import dev.weir.replica.core.ReplicaMessage;
 import dev.weir.replica.core.ReplicationLane;
 import dev.weir.replica.core.ReplicationSessionId;
+
+import org.jspecify.annotations.Nullable;
+
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
-import org.jspecify.annotations.Nullable;
 
 /// Parses a replication frame from the protobuf bytes of one gRPC message. Pushed batches are not
 /// copied; they are slices of those bytes.

@@ -2,6 +2,7 @@
 package dev.weir.broker.cluster.replication;
 
 import com.google.protobuf.CodedOutputStream;
+
 import dev.weir.api.internal.v1.Ack;
 import dev.weir.api.internal.v1.Diverged;
 import dev.weir.api.internal.v1.FollowerHello;
@@ -15,6 +16,7 @@ import dev.weir.api.internal.v1.ToFollower;
 import dev.weir.api.internal.v1.ToLeader;
 import dev.weir.replica.core.ReplicaMessage;
 import dev.weir.replica.core.ReplicationLane;
+
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;

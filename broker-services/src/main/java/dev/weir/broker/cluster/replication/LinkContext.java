@@ -4,6 +4,7 @@ package dev.weir.broker.cluster.replication;
 import dev.weir.broker.foundation.limits.MemoryBudget;
 import dev.weir.broker.foundation.metrics.ReplicationLinkMeters;
 import dev.weir.replica.core.ReplicationLane;
+
 import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;

@@ -2,6 +2,7 @@
 package dev.weir.broker.cluster.replication;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+
 import dev.weir.broker.foundation.limits.HeapScale;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.mailbox.OutputCork;
@@ -12,6 +13,7 @@ import dev.weir.replica.core.ReplicationLane;
 import dev.weir.replica.shell.LocalPartition;
 import dev.weir.replica.shell.PartitionExecutors;
 import dev.weir.replica.storage.PartitionRegistry;
+
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

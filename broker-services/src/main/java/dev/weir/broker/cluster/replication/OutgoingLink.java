@@ -2,16 +2,23 @@
 package dev.weir.broker.cluster.replication;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+
 import dev.weir.broker.foundation.net.NodeChannels;
 import dev.weir.client.net.ActivityInterceptor;
 import dev.weir.client.net.ConnectionActivity;
 import dev.weir.common.Endpoint;
+
 import io.grpc.CallOptions;
 import io.grpc.ManagedChannel;
 import io.grpc.Status;
 import io.grpc.stub.ClientCallStreamObserver;
 import io.grpc.stub.ClientCalls;
 import io.grpc.stub.ClientResponseObserver;
+
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -19,9 +26,6 @@ import java.util.UUID;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
-import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /// A follower's replication connection to one leader node on one lane (in-sync or catch-up
 /// traffic). The stream is opened when the first message is sent. If it breaks, the next message

@@ -2,9 +2,11 @@
 package dev.weir.broker.cluster.replication;
 
 import dev.weir.replica.core.PushedBatches;
+
+import org.jspecify.annotations.Nullable;
+
 import java.nio.ByteBuffer;
 import java.util.concurrent.atomic.AtomicReference;
-import org.jspecify.annotations.Nullable;
 
 /// Record batches received from a leader, backed by the buffer of the network frame that carried
 /// them.

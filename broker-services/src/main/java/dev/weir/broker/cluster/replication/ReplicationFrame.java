@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.cluster.replication;
 
-import java.util.List;
 import org.jspecify.annotations.Nullable;
+
+import java.util.List;
 
 /// One gRPC message on a replication stream, which bundles the messages of several partitions. An
 /// empty frame is a heartbeat.

@@ -2,6 +2,7 @@
 package dev.weir.broker.cluster.replication;
 
 import dev.weir.replica.core.ReplicationLane;
+
 import java.util.UUID;
 
 /// The first message in each direction of a replication stream, which identifies the sending node.

@@ -3,6 +3,7 @@ package dev.weir.broker.cluster.replication;
 
 import dev.weir.api.internal.v1.ReplicationServiceGrpc;
 import dev.weir.broker.foundation.net.NodeChannels;
+
 import io.grpc.MethodDescriptor;
 
 /// Defines the `Replicate` gRPC method with custom marshallers, so that it carries

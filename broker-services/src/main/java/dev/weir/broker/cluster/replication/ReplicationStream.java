@@ -8,15 +8,18 @@ import dev.weir.mailbox.OutputCork;
 import dev.weir.mailbox.TurnBatch;
 import dev.weir.replica.core.ReplicaMessage;
 import dev.weir.replica.core.ReplicationLane;
+
 import io.grpc.stub.CallStreamObserver;
+
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
-import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /// One end of a bidirectional replication stream between two nodes, used on both the leader and the
 /// follower. It sends and receives frames, applies backpressure, and detects an unresponsive peer.

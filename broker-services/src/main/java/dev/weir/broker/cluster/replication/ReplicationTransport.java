@@ -9,7 +9,9 @@ import dev.weir.mailbox.IdleAwarePeriodicTask;
 import dev.weir.replica.ReplicaLinks;
 import dev.weir.replica.core.ReplicaMessage;
 import dev.weir.replica.core.ReplicationLane;
+
 import io.grpc.ServerServiceDefinition;
+
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;

@@ -3,6 +3,7 @@ package dev.weir.broker.cluster.replication;
 
 import dev.weir.common.TopicIdPartition;
 import dev.weir.replica.core.ReplicationSessionId;
+
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;

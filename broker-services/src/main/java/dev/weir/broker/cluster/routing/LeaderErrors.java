@@ -3,6 +3,7 @@ package dev.weir.broker.cluster.routing;
 
 import dev.weir.broker.foundation.error.ApiError;
 import dev.weir.broker.foundation.error.ErrorReason;
+
 import java.util.EnumSet;
 import java.util.Set;
 import java.util.regex.Pattern;

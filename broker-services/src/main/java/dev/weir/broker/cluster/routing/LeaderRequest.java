@@ -2,6 +2,7 @@
 package dev.weir.broker.cluster.routing;
 
 import dev.weir.broker.foundation.security.RequestContext;
+
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
 import java.util.function.Supplier;

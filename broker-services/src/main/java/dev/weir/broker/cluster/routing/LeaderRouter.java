@@ -10,6 +10,7 @@ import dev.weir.common.TopicIdPartition;
 import dev.weir.mailbox.SerialExecutor;
 import dev.weir.time.Clock;
 import dev.weir.time.Scheduler;
+
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;

@@ -14,6 +14,7 @@ import dev.weir.replica.core.IsolationLevel;
 import dev.weir.replica.core.LogBounds;
 import dev.weir.replica.core.OffsetQuery;
 import dev.weir.time.Scheduler;
+
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Map;

@@ -2,12 +2,17 @@
 package dev.weir.broker.cluster.routing;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+
 import dev.weir.broker.cluster.routing.model.PartitionCount;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.ImageDelta;
 import dev.weir.metadata.image.TopicImage;
 import dev.weir.metadata.record.PartitionCreated;
 import dev.weir.metadata.watch.ImageListener;
+
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.Map;
@@ -18,8 +23,6 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /// Notifies producers and consumers, on their open streams, when the partition count of a topic
 /// that they use changes. With a stale count, a producer would route keys differently from other

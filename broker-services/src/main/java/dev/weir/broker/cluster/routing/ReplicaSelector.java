@@ -5,6 +5,7 @@ import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.image.BrokerState;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.record.PartitionState;
+
 import java.util.Optional;
 import java.util.OptionalInt;
 

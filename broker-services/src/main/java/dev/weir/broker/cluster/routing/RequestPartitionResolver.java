@@ -18,6 +18,7 @@ import dev.weir.replica.Partition;
 import dev.weir.replica.core.NotLeaderHint;
 import dev.weir.replica.core.PartitionAssignment;
 import dev.weir.replica.storage.PartitionRegistry;
+
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;

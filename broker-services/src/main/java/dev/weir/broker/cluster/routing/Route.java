@@ -8,8 +8,10 @@ import dev.weir.broker.cluster.routing.model.RouteTarget;
 import dev.weir.broker.foundation.error.ApiError;
 import dev.weir.broker.foundation.error.TopicErrors;
 import dev.weir.broker.foundation.security.RequestContext;
-import java.util.concurrent.Executor;
+
 import org.jspecify.annotations.Nullable;
+
+import java.util.concurrent.Executor;
 
 /// Finds the partition leader for one request or stream, and follows it across any number of leader
 /// changes. It makes one [Attempt] at a time, until it is closed or fails.

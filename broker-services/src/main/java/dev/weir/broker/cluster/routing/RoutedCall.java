@@ -9,9 +9,11 @@ import dev.weir.broker.foundation.error.ErrorReason;
 import dev.weir.broker.foundation.error.Failures;
 import dev.weir.broker.foundation.net.PeerUnavailableException;
 import dev.weir.broker.foundation.security.RequestContext;
+
+import org.jspecify.annotations.Nullable;
+
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
-import org.jspecify.annotations.Nullable;
 
 /// Sends one [LeaderRequest] to its partition's leader, using a [Route] to find that leader and to
 /// retry.

@@ -9,6 +9,9 @@ import dev.weir.common.config.ConfigUnit;
 import dev.weir.common.config.NameSuggester;
 import dev.weir.common.config.Secret;
 import dev.weir.common.text.TextEscaper;
+
+import org.jspecify.annotations.Nullable;
+
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -21,7 +24,6 @@ import java.util.TreeMap;
 import java.util.UUID;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /// A node's static configuration, parsed from its file, environment and command line, and
 /// validated. Immutable.

@@ -6,6 +6,9 @@ import dev.weir.address.VoterConfig;
 import dev.weir.common.config.ConfigKeys;
 import dev.weir.common.config.Secret;
 import dev.weir.metadata.controller.core.ControllerSettings;
+
+import org.jspecify.annotations.Nullable;
+
 import java.net.URI;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -15,7 +18,6 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
-import org.jspecify.annotations.Nullable;
 
 /// Declares one static key of a node's configuration file, with its type, default and
 /// documentation. The constants of this class are all such keys. Changing one requires a restart.

@@ -3,6 +3,7 @@ package dev.weir.broker.foundation.config;
 
 import dev.weir.common.config.NameSuggester;
 import dev.weir.common.text.TextEscaper;
+
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -2,6 +2,7 @@
 package dev.weir.broker.foundation.config;
 
 import dev.weir.common.text.TextEscaper;
+
 import java.io.IOException;
 import java.nio.charset.CharacterCodingException;
 import java.nio.file.Files;

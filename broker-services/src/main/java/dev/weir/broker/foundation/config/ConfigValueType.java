@@ -4,6 +4,9 @@ package dev.weir.broker.foundation.config;
 import dev.weir.address.HostPort;
 import dev.weir.address.VoterConfig;
 import dev.weir.common.config.Secret;
+
+import org.apache.kafka.common.security.ssl.SslPrincipalMapper;
+
 import java.net.URI;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -18,7 +21,6 @@ import java.util.UUID;
 import java.util.function.Function;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
-import org.apache.kafka.common.security.ssl.SslPrincipalMapper;
 
 /// The type of a configuration value: a parser that validates the text, and a description of the
 /// valid values.

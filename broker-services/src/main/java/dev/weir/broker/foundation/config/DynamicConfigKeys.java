@@ -3,6 +3,7 @@ package dev.weir.broker.foundation.config;
 
 import dev.weir.common.config.ConfigKey;
 import dev.weir.common.config.ConfigKeys;
+
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;

@@ -2,6 +2,7 @@
 package dev.weir.broker.foundation.config;
 
 import dev.weir.address.HostPort;
+
 import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;

@@ -3,6 +3,7 @@ package dev.weir.broker.foundation.config;
 
 import dev.weir.address.HostPort;
 import dev.weir.common.text.TextEscaper;
+
 import java.util.List;
 import java.util.Map;
 import java.util.function.Supplier;

@@ -3,6 +3,7 @@ package dev.weir.broker.foundation.config;
 
 import dev.weir.address.HostPort;
 import dev.weir.common.StableConstants;
+
 import java.util.Locale;
 
 /// The network listeners of a node, as `insecure.listeners` names them.

@@ -3,14 +3,16 @@ package dev.weir.broker.foundation.config;
 
 import dev.weir.address.HostPort;
 import dev.weir.address.VoterConfig;
+
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
 import java.net.InetAddress;
 import java.net.NetworkInterface;
 import java.net.SocketException;
 import java.net.UnknownHostException;
 import java.util.Optional;
 import java.util.stream.Stream;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /// A startup check that detects when a node listens on or advertises a loopback address although
 /// its peers run on other machines and could not reach it.

@@ -7,6 +7,7 @@ import dev.weir.replica.ListOffsetsOutcome;
 import dev.weir.replica.core.NotLeaderHint;
 import dev.weir.replica.core.PartitionAssignment;
 import dev.weir.replica.core.ProduceOutcome;
+
 import java.time.Instant;
 import java.util.OptionalInt;
 import java.util.OptionalLong;

@@ -2,6 +2,7 @@
 package dev.weir.broker.foundation.error;
 
 import dev.weir.common.validation.TopicNameValidator;
+
 import java.util.UUID;
 
 /// Creates the [ApiError]s for invalid, unknown, deleted and internal topics.

@@ -2,6 +2,7 @@
 package dev.weir.broker.foundation.limits;
 
 import dev.weir.common.ResourceOwner;
+
 import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Queue;

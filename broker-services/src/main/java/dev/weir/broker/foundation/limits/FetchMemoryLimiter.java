@@ -2,15 +2,18 @@
 package dev.weir.broker.foundation.limits;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+
 import dev.weir.common.ResourceOwner;
 import dev.weir.time.Clock;
+
+import org.jspecify.annotations.Nullable;
+
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.LongAdder;
-import org.jspecify.annotations.Nullable;
 
 /// Bounds the memory of records that were read for consumers and have not been sent yet.
 ///

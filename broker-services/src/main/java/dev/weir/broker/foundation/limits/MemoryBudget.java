@@ -5,8 +5,10 @@ import dev.weir.broker.foundation.limits.MemoryPool.Demand;
 import dev.weir.common.FairShare;
 import dev.weir.common.ResourceOwner;
 import dev.weir.common.ResourceUsage;
-import java.util.Set;
+
 import org.jspecify.annotations.Nullable;
+
+import java.util.Set;
 
 /// Limits the bytes that a node holds for one purpose, across all connections and protocols, and
 /// divides them among their owners. An instance charges one owner: a new budget charges

@@ -3,6 +3,7 @@ package dev.weir.broker.foundation.limits;
 
 import dev.weir.common.FairShare;
 import dev.weir.common.ResourceOwner;
+
 import java.util.HashMap;
 import java.util.Map;
 

@@ -2,10 +2,16 @@
 package dev.weir.broker.foundation.limits;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+
 import dev.weir.broker.foundation.limits.MemoryBudget.Admission;
 import dev.weir.broker.foundation.limits.MemoryBudget.PartialRequest;
 import dev.weir.common.FairShare;
 import dev.weir.common.ResourceOwner;
+
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
 import java.util.ArrayDeque;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -16,9 +22,6 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /// The shared state behind a [MemoryBudget]: the bytes that each user or client holds, and the
 /// requests that wait for memory. It implements the admission rules that [MemoryBudget] describes.

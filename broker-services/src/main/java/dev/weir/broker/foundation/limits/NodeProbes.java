@@ -4,6 +4,9 @@ package dev.weir.broker.foundation.limits;
 import dev.weir.common.StableConstants;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.image.ClusterImage;
+
+import org.jspecify.annotations.Nullable;
+
 import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
@@ -11,7 +14,6 @@ import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 
 /// Answers the health checks of supervisors and load balancers from this node's own state.
 ///

@@ -3,6 +3,7 @@ package dev.weir.broker.foundation.limits;
 
 import dev.weir.broker.foundation.error.ApiError;
 import dev.weir.broker.foundation.error.ErrorReason;
+
 import java.util.Optional;
 import java.util.function.Supplier;
 

@@ -2,6 +2,7 @@
 package dev.weir.broker.foundation.limits;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+
 import dev.weir.common.FairShare;
 import dev.weir.common.ResourceOwner;
 import dev.weir.common.ResourceUsage;

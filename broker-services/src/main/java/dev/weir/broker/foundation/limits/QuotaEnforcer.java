@@ -2,6 +2,7 @@
 package dev.weir.broker.foundation.limits;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+
 import dev.weir.broker.foundation.error.ApiException;
 import dev.weir.broker.foundation.error.MessageSanitizer;
 import dev.weir.broker.foundation.error.StreamErrors;
@@ -16,6 +17,10 @@ import dev.weir.metadata.image.ImageDelta;
 import dev.weir.metadata.watch.ImageListener;
 import dev.weir.time.Clock;
 import dev.weir.time.Scheduler;
+
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
 import java.math.BigDecimal;
 import java.net.InetAddress;
 import java.util.HashSet;
@@ -24,8 +29,6 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Future;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /// Enforces client quotas (KIP-13, KIP-55, KIP-124, KIP-599, KIP-612) on one node, for all of its
 /// protocols, connections and threads together. Streams and connections use a [Throttle], and

@@ -4,6 +4,7 @@ package dev.weir.broker.foundation.limits;
 import dev.weir.common.FairShare;
 import dev.weir.common.LimitUsage;
 import dev.weir.common.ResourceUsage;
+
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Supplier;

@@ -2,12 +2,15 @@
 package dev.weir.broker.foundation.limits;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+
 import dev.weir.common.ResourceOwner;
 import dev.weir.time.Clock;
+
+import org.jspecify.annotations.Nullable;
+
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
 
 /// Bounds the memory of responses that carry no records, such as metadata, from when they are built
 /// until they are sent. A small request can ask for a large response, for example by naming one

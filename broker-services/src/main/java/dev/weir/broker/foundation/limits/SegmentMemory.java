@@ -7,6 +7,7 @@ import dev.weir.common.ResourceUsage;
 import dev.weir.metadata.image.TopicImage;
 import dev.weir.metadata.image.TopicsImage;
 import dev.weir.replica.Partition;
+
 import java.util.Collection;
 
 /// Reports the heap that a node's log segments use, broken down by the user that owns each topic.

@@ -3,6 +3,7 @@ package dev.weir.broker.foundation.limits;
 
 import dev.weir.time.Clock;
 import dev.weir.time.Scheduler;
+
 import java.util.function.BooleanSupplier;
 
 /// Runs a callback that closes a stream once the stream has been inactive for a given time.

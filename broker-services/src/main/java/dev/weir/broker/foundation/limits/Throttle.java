@@ -9,12 +9,14 @@ import dev.weir.broker.foundation.limits.core.TokenBucket;
 import dev.weir.broker.foundation.security.Principal;
 import dev.weir.broker.foundation.security.RequestContext;
 import dev.weir.common.security.QuotaKey;
+
+import org.jspecify.annotations.Nullable;
+
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.Future;
-import org.jspecify.annotations.Nullable;
 
 /// Enforces one kind of client quota, such as `producer_byte_rate`, on one stream or connection.
 /// The stream calls [#tryAdmit] before it reads a request or sends records, and then reports the

@@ -7,6 +7,7 @@ import dev.weir.common.ResourceOwner;
 import dev.weir.common.ResourceUsage;
 import dev.weir.metadata.image.TopicLimits;
 import dev.weir.metadata.image.TopicsImage;
+
 import java.util.List;
 
 /// Converts between the number of a node's partition replicas and their heap usage, and reports the

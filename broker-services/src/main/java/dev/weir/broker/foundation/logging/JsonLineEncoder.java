@@ -5,8 +5,11 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.encoder.EncoderBase;
+
 import com.google.gson.stream.JsonWriter;
+
 import dev.weir.common.text.TextEscaper;
+
 import java.io.IOException;
 import java.io.StringWriter;
 import java.io.UncheckedIOException;

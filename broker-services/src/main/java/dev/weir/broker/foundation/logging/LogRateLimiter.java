@@ -3,8 +3,11 @@ package dev.weir.broker.foundation.logging;
 
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.spi.ILoggingEvent;
+
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+
 import dev.weir.time.Clock;
+
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;

@@ -11,11 +11,17 @@ import ch.qos.logback.classic.spi.ThrowableProxy;
 import ch.qos.logback.core.encoder.EncoderBase;
 import ch.qos.logback.core.filter.Filter;
 import ch.qos.logback.core.spi.FilterReply;
+
 import dev.weir.broker.foundation.config.BrokerConfig;
 import dev.weir.broker.foundation.config.BrokerConfigKey;
 import dev.weir.broker.foundation.config.LoggingFormat;
 import dev.weir.broker.foundation.config.LoggingLevel;
 import dev.weir.time.Clock;
+
+import org.jspecify.annotations.Nullable;
+import org.slf4j.LoggerFactory;
+import org.slf4j.bridge.SLF4JBridgeHandler;
+
 import java.io.ByteArrayOutputStream;
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;
@@ -28,9 +34,6 @@ import java.nio.file.NoSuchFileException;
 import java.util.List;
 import java.util.Map;
 import java.util.logging.LogManager;
-import org.jspecify.annotations.Nullable;
-import org.slf4j.LoggerFactory;
-import org.slf4j.bridge.SLF4JBridgeHandler;
 
 /// Configures the process's log output. It must be called once at startup, before anything logs.
 ///

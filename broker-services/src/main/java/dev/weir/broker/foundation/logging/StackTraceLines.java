@@ -2,9 +2,11 @@
 package dev.weir.broker.foundation.logging;
 
 import ch.qos.logback.classic.spi.IThrowableProxy;
+
+import org.jspecify.annotations.Nullable;
+
 import java.util.ArrayList;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
 
 /// Formats an exception and its causes as a bounded list of stack trace lines for the log encoders.
 final class StackTraceLines {

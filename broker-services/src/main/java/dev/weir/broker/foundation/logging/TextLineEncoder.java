@@ -5,7 +5,9 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.encoder.EncoderBase;
+
 import dev.weir.common.text.TextEscaper;
+
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
 

@@ -5,6 +5,7 @@ import dev.weir.common.TopicIdPartition;
 import dev.weir.common.config.ConfigScope;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.ImageDelta;
+
 import java.util.LinkedHashSet;
 import java.util.Set;
 import java.util.UUID;

@@ -10,6 +10,7 @@ import dev.weir.metadata.controller.core.CommandResult;
 import dev.weir.metadata.controller.core.ControllerCommand;
 import dev.weir.metadata.controller.wire.CommandCodec;
 import dev.weir.metadata.record.MetadataBatch;
+
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;

@@ -2,10 +2,14 @@
 package dev.weir.broker.foundation.metadata;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+
 import dev.weir.metadata.controller.core.CombinableKind;
 import dev.weir.metadata.controller.core.CommandOutcome;
 import dev.weir.metadata.controller.core.ControllerCommand;
 import dev.weir.metadata.record.MetadataChangeAuthor;
+
+import org.jspecify.annotations.Nullable;
+
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -16,7 +20,6 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 
 /// Batches the commands that this node sends to the controller, because a call and a metadata batch
 /// cost far more than one more record. Commands of the same kind from the same caller are sent as

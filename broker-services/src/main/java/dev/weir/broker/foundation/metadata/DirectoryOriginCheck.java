@@ -5,6 +5,7 @@ import dev.weir.common.TimelinePosition;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.RecoveryEpoch;
 import dev.weir.replica.storage.DirectoryOrigin;
+
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;

@@ -2,11 +2,14 @@
 package dev.weir.broker.foundation.metadata;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.ImageDelta;
 import dev.weir.metadata.watch.ImageListener;
-import java.util.function.BiConsumer;
+
 import org.jspecify.annotations.Nullable;
+
+import java.util.function.BiConsumer;
 
 /// Delivers metadata images to a callback on a dedicated thread, so that a slow callback never
 /// blocks the thread that applies metadata. If the callback falls behind, it receives only the

@@ -7,13 +7,15 @@ import dev.weir.metadata.history.MetadataHistory;
 import dev.weir.metadata.quorum.QuorumStatus;
 import dev.weir.metadata.watch.ImageListener;
 import dev.weir.metadata.watch.ImageSubscription;
+
+import org.jspecify.annotations.Nullable;
+
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
-import org.jspecify.annotations.Nullable;
 
 /// A node's copy of the cluster metadata. A voter keeps it in its Raft log, and an observer
 /// receives it from a voter. The node reads it through a [MetadataSource], which documents the

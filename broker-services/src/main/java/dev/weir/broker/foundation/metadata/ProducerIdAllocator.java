@@ -6,6 +6,7 @@ import dev.weir.metadata.controller.ControllerGateway;
 import dev.weir.metadata.controller.core.CommandOutcome;
 import dev.weir.metadata.controller.core.CommandResult;
 import dev.weir.metadata.controller.core.ControllerCommand;
+
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;

@@ -3,6 +3,7 @@ package dev.weir.broker.foundation.metadata;
 
 import dev.weir.common.Endpoint;
 import dev.weir.metadata.controller.core.CommittedVoters;
+
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;

@@ -2,6 +2,7 @@
 package dev.weir.broker.foundation.metadata;
 
 import dev.weir.metadata.record.QuorumVoter;
+
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;

@@ -15,6 +15,11 @@ import dev.weir.replica.core.AssignedReplica;
 import dev.weir.replica.core.PartitionAssignment;
 import dev.weir.replica.storage.PartitionRegistry;
 import dev.weir.replica.storage.ReplicaAssignmentChange;
+
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -24,9 +29,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.function.Consumer;
-import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /// Applies metadata images to this node's replicas: creates, updates and removes them to match each
 /// image.

@@ -5,6 +5,7 @@ import dev.weir.common.FeatureLevels;
 import dev.weir.metadata.controller.ControllerGateway;
 import dev.weir.metadata.controller.core.ControllerCommand.ReportReplicaLimit;
 import dev.weir.metadata.image.ClusterImage;
+
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -14,9 +15,9 @@ import java.util.concurrent.atomic.AtomicBoolean;
 /// Reports to the controller how many replicas this node can host, once an upgrade is finalized
 /// (ADR 0049).
 ///
-/// A node that started below [dev.weir.common.FeatureLevels#GROWTH_LEVEL] has registered without its limit, so
-/// the other nodes do not know its heap. The report is repeated until the metadata contains the
-/// limit.
+/// A node that started below [dev.weir.common.FeatureLevels#GROWTH_LEVEL] has registered without
+/// its limit, so the other nodes do not know its heap. The report is repeated until the metadata
+/// contains the limit.
 ///
 /// Thread-safe; never blocks.
 public final class ReplicaLimitReporter implements AutoCloseable {

@@ -6,6 +6,11 @@ import dev.weir.metadata.controller.ControllerGateway;
 import dev.weir.metadata.controller.core.CommandOutcome;
 import dev.weir.metadata.controller.core.ControllerCommand;
 import dev.weir.metadata.image.ClusterImage;
+
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -14,9 +19,6 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
-import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /// Reports the topic defaults in this node's configuration file to the controller, which uses them
 /// to initialize the cluster-wide defaults (ADR 0029). A controller of an older version rejects the

@@ -4,6 +4,7 @@ package dev.weir.broker.foundation.metadata;
 import dev.weir.common.validation.TopicNameValidator;
 import dev.weir.metadata.image.TopicImage;
 import dev.weir.metadata.record.PartitionState;
+
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;

@@ -14,6 +14,7 @@ import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.TopicImage;
 import dev.weir.replica.core.Durability;
 import dev.weir.replica.core.PartitionConfig;
+
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;

@@ -8,6 +8,7 @@ import dev.weir.metadata.quorum.MetadataQuorum;
 import dev.weir.metadata.quorum.QuorumStatus;
 import dev.weir.metadata.watch.ImageListener;
 import dev.weir.metadata.watch.ImageSubscription;
+
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;

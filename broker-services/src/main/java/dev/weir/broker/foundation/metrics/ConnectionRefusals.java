@@ -2,15 +2,17 @@
 package dev.weir.broker.foundation.metrics;
 
 import io.micrometer.core.instrument.Counter;
+
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
-import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /// Counts and logs the connections that one listener refuses or closes. Each cause is logged at
 /// most once in ten seconds, with the total so far.

@@ -8,13 +8,16 @@ import com.google.rpc.ErrorInfo;
 import com.google.rpc.QuotaFailure;
 import com.google.rpc.RetryInfo;
 import com.google.rpc.Status;
+
 import dev.weir.broker.foundation.error.ApiError;
 import dev.weir.broker.foundation.error.ErrorReason;
 import dev.weir.broker.foundation.error.PartitionErrors;
 import dev.weir.client.ClientException;
+
 import io.grpc.Metadata;
 import io.grpc.StatusRuntimeException;
 import io.grpc.protobuf.StatusProto;
+
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;

@@ -7,15 +7,18 @@ import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.ImageDelta;
 import dev.weir.metadata.watch.ImageListener;
 import dev.weir.time.Clock;
+
 import io.netty.channel.Channel;
 import io.netty.util.AttributeKey;
+
+import org.jspecify.annotations.Nullable;
+
 import java.net.InetSocketAddress;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /// Tracks the open connections of a node's client listener, and closes those of blocked users. The
 /// protocol adapters report who uses each one.

@@ -3,6 +3,7 @@ package dev.weir.broker.foundation.net;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
+
 import dev.weir.api.internal.v1.CallerContext;
 import dev.weir.broker.foundation.config.Listener;
 import dev.weir.broker.foundation.error.ApiError;
@@ -10,6 +11,7 @@ import dev.weir.broker.foundation.error.ApiException;
 import dev.weir.broker.foundation.security.Principal;
 import dev.weir.broker.foundation.security.RequestContext;
 import dev.weir.time.Clock;
+
 import io.grpc.CallOptions;
 import io.grpc.Channel;
 import io.grpc.ClientCall;
@@ -17,6 +19,7 @@ import io.grpc.ClientInterceptor;
 import io.grpc.ForwardingClientCall;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
+
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.UnknownHostException;

@@ -10,6 +10,7 @@ import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerAdapter;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.util.AsciiString;
+
 import java.util.OptionalInt;
 
 /// Runs a gRPC channel's connections over a [PeerEncryption]. gRPC's own TLS support cannot share

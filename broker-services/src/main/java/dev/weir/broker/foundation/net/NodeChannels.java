@@ -5,19 +5,22 @@ import dev.weir.client.net.LargeHttp2Frames;
 import dev.weir.client.net.NodeAddress;
 import dev.weir.client.net.UnreachableHostDetector;
 import dev.weir.common.Endpoint;
+
 import io.grpc.ConnectivityState;
 import io.grpc.InsecureChannelCredentials;
 import io.grpc.ManagedChannel;
 import io.grpc.netty.NettyChannelBuilder;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoopGroup;
+
+import org.jspecify.annotations.Nullable;
+
 import java.net.InetSocketAddress;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.function.IntFunction;
-import org.jspecify.annotations.Nullable;
 
 /// Caches the gRPC channels to the internal listeners of other nodes, one per node and purpose,
 /// each created on first use.

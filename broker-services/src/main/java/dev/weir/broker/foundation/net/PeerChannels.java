@@ -2,8 +2,10 @@
 package dev.weir.broker.foundation.net;
 
 import io.grpc.Channel;
-import java.util.Optional;
+
 import org.jspecify.annotations.Nullable;
+
+import java.util.Optional;
 
 /// Provides the gRPC channels over which this node forwards client requests to other nodes.
 ///

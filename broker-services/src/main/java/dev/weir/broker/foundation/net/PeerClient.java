@@ -4,6 +4,7 @@ package dev.weir.broker.foundation.net;
 import dev.weir.broker.foundation.error.ApiException;
 import dev.weir.broker.foundation.security.RequestContext;
 import dev.weir.time.Clock;
+
 import io.grpc.CallOptions;
 import io.grpc.Channel;
 import io.grpc.ClientCall;
@@ -16,6 +17,7 @@ import io.grpc.Status;
 import io.grpc.protobuf.StatusProto;
 import io.grpc.stub.ClientCalls;
 import io.grpc.stub.StreamObserver;
+
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;

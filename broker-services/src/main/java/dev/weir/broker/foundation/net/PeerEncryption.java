@@ -2,6 +2,7 @@
 package dev.weir.broker.foundation.net;
 
 import io.netty.channel.ChannelHandler;
+
 import java.util.OptionalInt;
 
 /// Encrypts and authenticates the connections that this node opens to the internal listeners of

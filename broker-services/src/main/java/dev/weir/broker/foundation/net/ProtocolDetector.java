@@ -14,8 +14,10 @@ import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.codec.ByteToMessageDecoder;
 import io.netty.util.AsciiString;
-import java.util.List;
+
 import org.jspecify.annotations.Nullable;
+
+import java.util.List;
 
 /// Lets gRPC and other protocols, such as Kafka's, share one port by inspecting the first four
 /// bytes of each connection. With TLS, these are the first decrypted bytes.

@@ -5,6 +5,7 @@ import dev.weir.broker.foundation.error.ApiException;
 import dev.weir.broker.foundation.security.CertificateIdentity;
 import dev.weir.broker.foundation.security.Principal;
 import dev.weir.broker.foundation.security.RequestContext;
+
 import io.grpc.Context;
 import io.grpc.Contexts;
 import io.grpc.Grpc;
@@ -13,11 +14,13 @@ import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 import io.grpc.Status;
+
+import org.jspecify.annotations.Nullable;
+
 import java.net.SocketAddress;
 import java.util.Optional;
 import java.util.function.BiConsumer;
 import java.util.function.IntFunction;
-import org.jspecify.annotations.Nullable;
 
 /// Compares the node that a call on the internal listener claims to come from with the certificate
 /// of its connection. A node therefore cannot register, send heartbeats or acknowledge records as

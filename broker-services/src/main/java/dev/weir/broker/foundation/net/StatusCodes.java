@@ -2,6 +2,7 @@
 package dev.weir.broker.foundation.net;
 
 import dev.weir.broker.foundation.error.ErrorReason;
+
 import io.grpc.Status;
 
 /// Maps each API error reason to its gRPC status code. A released mapping never changes, because

@@ -2,10 +2,12 @@
 package dev.weir.broker.foundation.net;
 
 import com.google.protobuf.ByteString;
+
 import dev.weir.api.v1.TopicRef;
 import dev.weir.broker.foundation.error.ApiError;
 import dev.weir.broker.foundation.error.ApiException;
 import dev.weir.broker.foundation.security.RequestedTopic;
+
 import java.nio.ByteBuffer;
 import java.util.UUID;
 

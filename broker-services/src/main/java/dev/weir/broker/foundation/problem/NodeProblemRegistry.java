@@ -3,6 +3,7 @@ package dev.weir.broker.foundation.problem;
 
 import dev.weir.broker.foundation.problem.core.HealthCode;
 import dev.weir.broker.foundation.problem.core.NodeProblem;
+
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;

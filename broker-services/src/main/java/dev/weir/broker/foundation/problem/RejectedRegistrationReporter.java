@@ -7,6 +7,7 @@ import dev.weir.broker.foundation.problem.core.Severity;
 import dev.weir.metadata.controller.RejectedRegistration;
 import dev.weir.metadata.controller.core.CommandRejection;
 import dev.weir.metadata.image.ClusterImage;
+
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 

@@ -14,6 +14,7 @@ import dev.weir.broker.foundation.security.core.Visibility;
 import dev.weir.common.validation.TopicNameValidator;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.TopicImage;
+
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Optional;

@@ -9,6 +9,7 @@ import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.ImageDelta;
 import dev.weir.metadata.record.SecurityRecord;
 import dev.weir.metadata.watch.ImageListener;
+
 import java.util.NavigableSet;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;

@@ -5,10 +5,12 @@ import dev.weir.broker.foundation.security.core.AclEvaluator;
 import dev.weir.common.security.Acl;
 import dev.weir.common.security.AclOperation;
 import dev.weir.common.security.AclResourceType;
+
+import org.jspecify.annotations.Nullable;
+
 import java.util.Map;
 import java.util.NavigableSet;
 import java.util.concurrent.ConcurrentHashMap;
-import org.jspecify.annotations.Nullable;
 
 /// Remembers the decisions of [AclEvaluator], because clients repeat the same requests. Any change
 /// of the ACLs discards them, and so does reaching [#MAX_ENTRIES]. Thread-safe; never blocks.

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.foundation.security;
 
-import java.net.SocketAddress;
 import org.jspecify.annotations.Nullable;
+
+import java.net.SocketAddress;
 
 /// Chooses the principal of a client that connects without credentials to a listener that allows
 /// this. It checks no credentials: that is the task of

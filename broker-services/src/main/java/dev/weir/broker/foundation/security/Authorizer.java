@@ -2,6 +2,7 @@
 package dev.weir.broker.foundation.security;
 
 import dev.weir.common.security.Acl;
+
 import java.util.EnumSet;
 import java.util.Set;
 import java.util.stream.Stream;

@@ -4,12 +4,15 @@ package dev.weir.broker.foundation.security;
 import dev.weir.broker.foundation.config.BrokerConfig;
 import dev.weir.broker.foundation.config.BrokerConfigKey;
 import dev.weir.common.security.SecurityValidator;
+
+import org.apache.kafka.common.security.ssl.SslPrincipalMapper;
+import org.jspecify.annotations.Nullable;
+
 import java.io.IOException;
 import java.security.cert.X509Certificate;
 import java.util.Optional;
+
 import javax.security.auth.x500.X500Principal;
-import org.apache.kafka.common.security.ssl.SslPrincipalMapper;
-import org.jspecify.annotations.Nullable;
 
 /// Determines the principal of a client's certificate by `ssl.principal.mapping.rules` (KIP-371).
 /// The rules name users only: they neither apply to nor yield a super user or a node. Thread-safe.

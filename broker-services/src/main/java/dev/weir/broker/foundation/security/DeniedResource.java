@@ -4,6 +4,7 @@ package dev.weir.broker.foundation.security;
 import dev.weir.broker.foundation.error.ApiError;
 import dev.weir.broker.foundation.security.Authorizer.Resource;
 import dev.weir.common.StableConstants;
+
 import java.util.Arrays;
 import java.util.Locale;
 import java.util.Optional;

@@ -2,9 +2,11 @@
 package dev.weir.broker.foundation.security;
 
 import dev.weir.common.ResourceOwner;
+
+import org.jspecify.annotations.Nullable;
+
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
-import org.jspecify.annotations.Nullable;
 
 /// The identity, address, protocol and deadline of the caller of a request. A protocol adapter
 /// creates one for each call or stream and passes it to the services. It accompanies the request to

@@ -7,6 +7,7 @@ import dev.weir.broker.foundation.error.ErrorReason;
 import dev.weir.broker.foundation.error.MessageSanitizer;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.image.TopicImage;
+
 import java.util.UUID;
 
 /// An existing topic on which the caller of a request is authorized to perform the requested

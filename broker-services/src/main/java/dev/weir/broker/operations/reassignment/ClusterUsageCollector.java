@@ -10,6 +10,7 @@ import dev.weir.broker.operations.reassignment.core.NodeUsage;
 import dev.weir.broker.operations.reassignment.wire.NodeUsageCodec;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.time.Clock;
+
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;

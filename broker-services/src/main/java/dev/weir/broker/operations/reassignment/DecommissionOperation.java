@@ -21,6 +21,7 @@ import dev.weir.metadata.controller.core.ControllerCommand.MembershipChange;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.record.BrokerMembership;
 import dev.weir.metadata.record.BrokerMembershipChanged;
+
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;

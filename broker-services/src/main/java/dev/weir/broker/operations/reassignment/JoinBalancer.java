@@ -16,15 +16,17 @@ import dev.weir.metadata.image.ImageDelta;
 import dev.weir.metadata.watch.ImageListener;
 import dev.weir.time.Clock;
 import dev.weir.time.Scheduler;
+
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
-import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /// Balances the cluster when new nodes have joined it, as [JoinBalancePolicy] decides.
 ///

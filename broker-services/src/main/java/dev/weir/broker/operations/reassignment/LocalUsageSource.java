@@ -8,6 +8,7 @@ import dev.weir.broker.operations.reassignment.core.NodeUsage.Replica;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.replica.Partition;
 import dev.weir.replica.storage.PartitionRegistry;
+
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;

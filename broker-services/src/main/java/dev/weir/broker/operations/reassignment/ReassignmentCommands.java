@@ -19,6 +19,7 @@ import dev.weir.metadata.controller.core.ControllerCommand.ElectionKind;
 import dev.weir.metadata.controller.core.ControllerCommand.MembershipChange;
 import dev.weir.metadata.controller.core.FeatureGate;
 import dev.weir.metadata.image.ClusterImage;
+
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;

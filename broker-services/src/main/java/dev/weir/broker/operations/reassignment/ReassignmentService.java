@@ -24,6 +24,7 @@ import dev.weir.metadata.controller.core.ReassignmentValidator;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.record.BrokerMembership;
 import dev.weir.metadata.record.PartitionState;
+
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;

@@ -14,6 +14,11 @@ import dev.weir.replica.Partition;
 import dev.weir.replica.storage.DataDirectories;
 import dev.weir.time.Clock;
 import dev.weir.time.Scheduler;
+
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashSet;
@@ -27,9 +32,6 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /// Checks a local replica for corruption before a reassignment makes it the only replica of its
 /// partition, and reports to the controller if it is intact.

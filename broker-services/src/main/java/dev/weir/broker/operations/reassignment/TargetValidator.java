@@ -15,6 +15,7 @@ import dev.weir.common.TopicIdPartition;
 import dev.weir.common.validation.TopicNameValidator;
 import dev.weir.metadata.controller.core.ReassignmentValidator;
 import dev.weir.metadata.image.ClusterImage;
+
 import java.util.List;
 
 /// Validates the target replicas of a reassignment request against one metadata image. Stateless.

@@ -20,9 +20,11 @@ import dev.weir.common.security.AclFilter;
 import dev.weir.common.security.AclFilterIndex;
 import dev.weir.common.security.AclPatternType;
 import dev.weir.metadata.controller.core.ControllerCommand.SecurityCommand;
+
+import org.jspecify.annotations.Nullable;
+
 import java.util.List;
 import java.util.NavigableSet;
-import org.jspecify.annotations.Nullable;
 
 /// Decides which ACLs the caller of one request may list or change. A caller with the required
 /// permission on the cluster has access to all ACLs. A delegated administrator has access only to

@@ -14,6 +14,7 @@ import dev.weir.common.security.AclPermission;
 import dev.weir.common.security.SecurityValidator;
 import dev.weir.metadata.controller.core.CommandResult;
 import dev.weir.metadata.controller.core.ControllerCommand.SecurityCommand;
+
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;

@@ -19,6 +19,7 @@ import dev.weir.metadata.controller.core.ControllerCommand;
 import dev.weir.metadata.controller.core.ControllerCommand.ElectionKind;
 import dev.weir.metadata.controller.core.FeatureGate;
 import dev.weir.metadata.record.QuorumVoter;
+
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;

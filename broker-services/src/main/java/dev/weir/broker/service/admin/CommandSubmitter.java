@@ -16,13 +16,15 @@ import dev.weir.metadata.controller.core.CommandResult;
 import dev.weir.metadata.controller.core.ControllerCommand;
 import dev.weir.metadata.record.MetadataChangeAuthor;
 import dev.weir.time.Clock;
+
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
-import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /// Submits an admin command to the controller and waits until this node has applied the resulting
 /// metadata change, so that the caller's next request to this node sees it.

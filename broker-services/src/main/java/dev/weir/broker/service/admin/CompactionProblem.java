@@ -8,6 +8,7 @@ import dev.weir.common.config.ConfigUnit;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.TopicImage;
 import dev.weir.replica.storage.CompactionStatus;
+
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;

@@ -17,6 +17,7 @@ import dev.weir.metadata.config.GroupConfigPolicy;
 import dev.weir.metadata.controller.core.CommandResult.Done;
 import dev.weir.metadata.controller.core.ControllerCommand;
 import dev.weir.metadata.image.ClusterImage;
+
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;

@@ -18,14 +18,16 @@ import dev.weir.replica.ListOffsetsOutcome;
 import dev.weir.replica.core.IsolationLevel;
 import dev.weir.replica.core.OffsetQuery;
 import dev.weir.time.Clock;
+
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
 import java.time.Instant;
 import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
-import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /// Tracks one partition of a DeleteRecords request: resolves the target offset with the partition's
 /// leader, waits for the leader to apply the committed deletion, and holds the outcome.

@@ -19,6 +19,7 @@ import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.controller.core.CommandResult;
 import dev.weir.metadata.controller.core.ControllerCommand;
 import dev.weir.time.Clock;
+
 import java.util.HashSet;
 import java.util.List;
 import java.util.TreeMap;

@@ -16,6 +16,9 @@ import dev.weir.metadata.config.TopicReplicationConfig;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.ConfigsImage;
 import dev.weir.metadata.image.TopicImage;
+
+import org.pcollections.TreePMap;
+
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -23,7 +26,6 @@ import java.util.Objects;
 import java.util.OptionalInt;
 import java.util.UUID;
 import java.util.function.Function;
-import org.pcollections.TreePMap;
 
 /// Computes the effective configuration of topics, groups, brokers and the cluster from the dynamic
 /// settings in the metadata and this node's configuration file.

@@ -17,6 +17,7 @@ import dev.weir.metadata.image.ClusterImage;
 import dev.weir.replica.Partition;
 import dev.weir.replica.core.LogTail;
 import dev.weir.time.Clock;
+
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;

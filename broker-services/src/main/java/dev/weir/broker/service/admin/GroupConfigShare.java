@@ -13,11 +13,13 @@ import dev.weir.common.ResourceOwner;
 import dev.weir.metadata.config.GroupConfigPolicy;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.ConfigsImage;
+
+import org.jspecify.annotations.Nullable;
+
 import java.util.Map;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 
 /// Keeps one user from using up the limit on consumer groups that have their own configuration
 /// ([GroupConfigPolicy#maxGroups]). Each user gets a [FairShare] of that limit. The metadata does

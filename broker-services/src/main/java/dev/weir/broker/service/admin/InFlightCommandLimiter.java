@@ -2,7 +2,11 @@
 package dev.weir.broker.service.admin;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+
 import dev.weir.common.ResourceOwner;
+
+import org.jspecify.annotations.Nullable;
+
 import java.util.ArrayDeque;
 import java.util.HashMap;
 import java.util.Map;
@@ -10,7 +14,6 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 
 /// Limits the number of admin commands that this node has in flight to the controller for one user
 /// or client.

@@ -3,6 +3,7 @@ package dev.weir.broker.service.admin;
 
 import dev.weir.broker.foundation.error.ApiError;
 import dev.weir.broker.foundation.error.ApiException;
+
 import java.util.List;
 import java.util.Optional;
 

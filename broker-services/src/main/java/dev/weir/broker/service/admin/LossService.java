@@ -18,6 +18,7 @@ import dev.weir.metadata.controller.core.FeatureGate;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.TopicImage;
 import dev.weir.metadata.record.LossAcknowledged;
+
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;

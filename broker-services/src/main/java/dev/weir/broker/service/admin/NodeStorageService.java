@@ -13,6 +13,7 @@ import dev.weir.replica.ListOffsetsOutcome;
 import dev.weir.replica.core.IsolationLevel;
 import dev.weir.replica.core.OffsetQuery;
 import dev.weir.replica.storage.DataDirectories;
+
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;

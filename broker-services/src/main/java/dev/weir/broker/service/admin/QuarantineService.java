@@ -21,6 +21,10 @@ import dev.weir.metadata.image.BrokerState;
 import dev.weir.metadata.image.TopicImage;
 import dev.weir.replica.storage.NodeQuarantine;
 import dev.weir.time.Clock;
+
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -34,8 +38,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /// Lists, reads and discards quarantined records on any node. These are records that were removed
 /// from a replica, but kept on disk because they may be the last copy (ADR 0044).

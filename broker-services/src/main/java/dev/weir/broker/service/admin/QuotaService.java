@@ -14,6 +14,7 @@ import dev.weir.common.security.QuotaKey;
 import dev.weir.common.security.SecurityValidator;
 import dev.weir.metadata.controller.core.ControllerCommand.SecurityCommand;
 import dev.weir.metadata.controller.core.FeatureGate;
+
 import java.util.List;
 import java.util.Optional;
 import java.util.SortedMap;

@@ -13,6 +13,7 @@ import dev.weir.common.config.ConfigKeys;
 import dev.weir.common.config.ConfigScope;
 import dev.weir.metadata.controller.core.CommandResult;
 import dev.weir.time.Clock;
+
 import java.util.Collections;
 import java.util.Map;
 import java.util.Optional;

@@ -13,6 +13,7 @@ import dev.weir.log.LogConfig;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.ConfigsImage;
 import dev.weir.time.Clock;
+
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

@@ -2,6 +2,7 @@
 package dev.weir.broker.service.admin;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+
 import dev.weir.broker.foundation.config.BrokerConfig;
 import dev.weir.broker.foundation.config.BrokerConfigKey;
 import dev.weir.broker.foundation.problem.NodeProblemRegistry;
@@ -18,13 +19,15 @@ import dev.weir.metadata.record.PartitionState;
 import dev.weir.replica.storage.DataDirectories;
 import dev.weir.replica.storage.NodeQuarantine;
 import dev.weir.replica.storage.OrphanedPartition;
+
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /// Warns the operator when this node keeps or deletes records differently than they may expect (ADR
 /// 0029). It reports four conditions in the log and as health problems: quarantined records,

@@ -26,6 +26,10 @@ import dev.weir.metadata.image.TopicImage;
 import dev.weir.metadata.record.PartitionState;
 import dev.weir.replica.ReplicaSalvage;
 import dev.weir.time.Clock;
+
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -41,8 +45,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.IntFunction;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /// Recovers a partition whose replicas have all lost files (ADR 0026). It scans the replicas,
 /// records the possible loss in the metadata, has one replica rebuild its log from all intact

@@ -3,10 +3,12 @@ package dev.weir.broker.service.admin;
 
 import dev.weir.common.security.ScramAlgorithm;
 import dev.weir.common.security.ScramVerifier;
-import java.security.GeneralSecurityException;
-import java.security.MessageDigest;
+
 import org.apache.kafka.common.security.scram.internals.ScramFormatter;
 import org.apache.kafka.common.security.scram.internals.ScramMechanism;
+
+import java.security.GeneralSecurityException;
+import java.security.MessageDigest;
 
 /// Computes password verifiers with Kafka's implementation of SCRAM (RFC 5802). Thread-safe.
 final class ScramVerifiers {

@@ -13,6 +13,7 @@ import dev.weir.metadata.controller.core.CommandResult;
 import dev.weir.metadata.controller.core.ControllerCommand.SecurityCommand;
 import dev.weir.metadata.controller.core.FeatureGate;
 import dev.weir.metadata.image.ClusterImage;
+
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;

@@ -18,6 +18,7 @@ import dev.weir.metadata.controller.core.CommandResult.TopicCreatedOrAltered;
 import dev.weir.metadata.controller.core.CommandResult.TopicRemoved;
 import dev.weir.metadata.controller.core.ControllerCommand;
 import dev.weir.metadata.image.TopicImage;
+
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;

@@ -12,6 +12,7 @@ import dev.weir.broker.service.admin.SecurityCommandSubmitter.ItemType;
 import dev.weir.common.security.SecurityValidator;
 import dev.weir.metadata.controller.core.ControllerCommand.SecurityCommand;
 import dev.weir.metadata.controller.core.FeatureGate;
+
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 import java.util.stream.Stream;

@@ -21,6 +21,7 @@ import dev.weir.common.security.UserChange;
 import dev.weir.metadata.controller.core.ControllerCommand.SecurityCommand;
 import dev.weir.metadata.controller.core.FeatureGate;
 import dev.weir.time.Clock;
+
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -124,9 +125,7 @@ public final class UserService {
         }
         var tooLow =
                 FeatureGate.require(
-                        image,
-                        FeatureLevels.CLIENT_ISOLATION_LEVEL,
-                        "changing one's own password");
+                        image, FeatureLevels.CLIENT_ISOLATION_LEVEL, "changing one's own password");
         if (tooLow.isPresent()) {
             throw new ApiException(ControllerErrors.of(tooLow.get()));
         }

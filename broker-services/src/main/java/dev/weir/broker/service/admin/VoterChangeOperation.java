@@ -19,6 +19,7 @@ import dev.weir.metadata.controller.core.FeatureGate;
 import dev.weir.metadata.record.BrokerMembership;
 import dev.weir.metadata.record.QuorumVoter;
 import dev.weir.time.Clock;
+
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;

@@ -3,6 +3,7 @@ package dev.weir.broker.service.admin;
 
 import dev.weir.broker.service.admin.core.VoterStepPlanner;
 import dev.weir.metadata.record.QuorumVoter;
+
 import java.util.List;
 
 /// The outcome of changing the voters of the metadata quorum.

@@ -7,6 +7,7 @@ import dev.weir.broker.foundation.error.ErrorReason;
 import dev.weir.broker.foundation.metadata.MetadataSource;
 import dev.weir.broker.foundation.security.AccessControl;
 import dev.weir.broker.foundation.security.RequestContext;
+
 import java.util.Collection;
 import java.util.List;
 import java.util.TreeSet;

@@ -2,6 +2,7 @@
 package dev.weir.broker.service.audit;
 
 import dev.weir.broker.foundation.security.AuditEvent;
+
 import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.LinkedHashMap;

@@ -6,7 +6,9 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParseException;
 import com.google.gson.JsonParser;
+
 import dev.weir.broker.foundation.security.AuditEvent;
+
 import java.nio.ByteBuffer;
 import java.time.DateTimeException;
 import java.time.Instant;

@@ -10,6 +10,11 @@ import dev.weir.broker.foundation.security.AuditEvent;
 import dev.weir.broker.foundation.security.AuditLog;
 import dev.weir.time.Clock;
 import dev.weir.time.Scheduler;
+
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Optional;
@@ -18,9 +23,6 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Function;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /// A node's [AuditLog]. It collects events for [#DELAY_MS], and then writes them with one append at
 /// a time. A failed append is repeated until it succeeds, so an entry can be stored twice. Events

@@ -11,6 +11,7 @@ import dev.weir.broker.service.fetch.FetchService;
 import dev.weir.broker.service.fetch.model.ReadTarget;
 import dev.weir.broker.service.fetch.model.SearchQuery;
 import dev.weir.replica.core.IsolationLevel;
+
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;

@@ -20,6 +20,7 @@ import dev.weir.record.RecordBatchBuilder;
 import dev.weir.replica.core.Acks;
 import dev.weir.replica.core.ProduceReceipt;
 import dev.weir.time.Clock;
+
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;

@@ -10,6 +10,10 @@ import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.controller.core.CommandOutcome;
 import dev.weir.metadata.controller.core.ControllerCommand;
 import dev.weir.metadata.quorum.QuorumStatus;
+
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -20,8 +24,6 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /// Confirms that a partition had no newer leader when a request arrived. A leader that was cut off
 /// or paused cannot tell that from its own state.

@@ -24,6 +24,7 @@ import dev.weir.metadata.watch.ImageWatchEvent;
 import dev.weir.replica.core.LogBounds;
 import dev.weir.replica.storage.PartitionRegistry;
 import dev.weir.time.Clock;
+
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.OptionalLong;

@@ -25,6 +25,7 @@ import dev.weir.metadata.record.ControllerActivated;
 import dev.weir.metadata.record.FeatureLevelSet;
 import dev.weir.metadata.record.ProducerIdsAllocated;
 import dev.weir.metadata.record.SecurityRecord;
+
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

@@ -4,6 +4,7 @@ package dev.weir.broker.service.catalog;
 import dev.weir.broker.foundation.security.RequestContext;
 import dev.weir.time.Clock;
 import dev.weir.time.Scheduler;
+
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;

@@ -8,6 +8,7 @@ import dev.weir.broker.foundation.security.RequestContext;
 import dev.weir.metadata.image.BrokerState;
 import dev.weir.metadata.quorum.QuorumStatus;
 import dev.weir.metadata.quorum.QuorumStatus.Progress;
+
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -67,7 +68,8 @@ public record QuorumProgressService(MetadataSource metadata, AccessControl acces
 
     /// Describes the quorum. A request forwarded by another node is served from local state only.
     ///
-    /// @throws dev.weir.broker.foundation.error.ApiException if the caller may not describe the cluster
+    /// @throws dev.weir.broker.foundation.error.ApiException if the caller may not describe the
+    ///   cluster
     public CompletionStage<Description> describe(RequestContext caller) {
         access.requireCluster(caller, Operation.DESCRIBE);
         var status = metadata.status();

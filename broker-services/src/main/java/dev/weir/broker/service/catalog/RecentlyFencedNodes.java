@@ -2,10 +2,12 @@
 package dev.weir.broker.service.catalog;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.ImageDelta;
 import dev.weir.metadata.watch.ImageListener;
 import dev.weir.time.Clock;
+
 import java.util.HashMap;
 import java.util.Map;
 

@@ -10,6 +10,7 @@ import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.image.TopicImage;
 import dev.weir.replica.Partition;
 import dev.weir.replica.storage.PartitionRegistry;
+
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;

@@ -3,6 +3,7 @@ package dev.weir.broker.service.catalog;
 
 import dev.weir.replica.clock.ClockMonitor;
 import dev.weir.replica.clock.core.ClockAnomaly;
+
 import java.util.UUID;
 
 /// The node's identity, build version and clock state.

@@ -5,6 +5,7 @@ import dev.weir.client.ClientException;
 import dev.weir.client.ConsumerConfig;
 import dev.weir.client.ConsumerRebalanceListener;
 import dev.weir.client.TopicPartition;
+
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;

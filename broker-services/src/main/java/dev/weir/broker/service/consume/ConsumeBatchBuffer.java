@@ -8,6 +8,9 @@ import dev.weir.client.TopicPartition;
 import dev.weir.record.Record;
 import dev.weir.record.RecordFormatException;
 import dev.weir.record.RecordReader;
+
+import org.jspecify.annotations.Nullable;
+
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -15,7 +18,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
 import java.util.Set;
-import org.jspecify.annotations.Nullable;
 
 /// Buffers the record batches that a `Consume` stream has fetched but not yet delivered, in arrival
 /// order, and splits them into deliveries.

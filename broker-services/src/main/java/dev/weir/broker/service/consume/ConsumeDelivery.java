@@ -3,6 +3,7 @@ package dev.weir.broker.service.consume;
 
 import dev.weir.client.TopicPartition;
 import dev.weir.record.Record;
+
 import java.util.List;
 
 /// Records of one partition that a [ConsumeStream] sends to its client in one message.

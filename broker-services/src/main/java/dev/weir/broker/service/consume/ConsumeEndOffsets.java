@@ -2,6 +2,7 @@
 package dev.weir.broker.service.consume;
 
 import com.google.re2j.Pattern;
+
 import dev.weir.client.ClientException;
 import dev.weir.client.ConsumerConfig;
 import dev.weir.client.ErrorReasons;
@@ -9,6 +10,7 @@ import dev.weir.client.FetchedBatch;
 import dev.weir.client.StartPosition;
 import dev.weir.client.TopicPartition;
 import dev.weir.time.Clock;
+
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.HashSet;

@@ -7,6 +7,7 @@ import dev.weir.client.Consumer;
 import dev.weir.client.FetchedBatch;
 import dev.weir.client.StartPosition;
 import dev.weir.client.TopicPartition;
+
 import java.time.Duration;
 import java.util.Collection;
 import java.util.Map;

@@ -11,6 +11,7 @@ import dev.weir.client.ConsumerConfig;
 import dev.weir.client.ReaderConfig;
 import dev.weir.client.StartPosition;
 import dev.weir.replica.core.IsolationLevel;
+
 import java.time.Duration;
 
 /// The validated options of a [ConsumeStream]. Immutable.

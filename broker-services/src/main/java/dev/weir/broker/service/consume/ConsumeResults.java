@@ -2,6 +2,7 @@
 package dev.weir.broker.service.consume;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+
 import dev.weir.broker.foundation.error.ApiError;
 import dev.weir.broker.foundation.error.ApiException;
 import dev.weir.broker.foundation.error.ErrorReason;
@@ -9,13 +10,15 @@ import dev.weir.broker.service.transaction.session.ResultCommitter;
 import dev.weir.broker.service.transaction.session.SessionRequest;
 import dev.weir.client.ClientException;
 import dev.weir.client.TopicPartition;
+
+import org.jspecify.annotations.Nullable;
+
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 
 /// Passes the `result` requests of a [ConsumeStream] to a [ResultCommitter], which is created for
 /// the first of them, and fails it when the member's partitions change in a way that could count a

@@ -10,6 +10,7 @@ import dev.weir.broker.foundation.security.RequestContext;
 import dev.weir.broker.service.transaction.session.ResultCommitter;
 import dev.weir.broker.service.transaction.session.TransactService;
 import dev.weir.time.Clock;
+
 import java.util.function.Function;
 
 /// Opens [ConsumeStream]s and runs each on its own virtual thread. Every stream reserves the memory

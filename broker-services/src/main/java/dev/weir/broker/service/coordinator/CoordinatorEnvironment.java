@@ -6,6 +6,7 @@ import dev.weir.common.ResourceOwner;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.replica.Partition;
+
 import java.util.Optional;
 import java.util.concurrent.Executor;
 

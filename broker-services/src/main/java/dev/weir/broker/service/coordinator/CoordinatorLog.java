@@ -16,14 +16,16 @@ import dev.weir.replica.core.Acks;
 import dev.weir.replica.core.IsolationLevel;
 import dev.weir.replica.core.OffsetQuery;
 import dev.weir.replica.core.ProduceOutcome;
+
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalInt;
-import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /// Reads and writes one partition of a coordinator's internal topic, such as `__consumer_offsets`,
 /// during one leader epoch. It first replays the whole log and then appends records to it.

@@ -7,6 +7,7 @@ import dev.weir.mailbox.NamedThreadFactory;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.ImageDelta;
 import dev.weir.metadata.watch.ImageListener;
+
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

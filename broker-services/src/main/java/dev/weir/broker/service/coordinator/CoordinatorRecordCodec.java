@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.service.coordinator;
 
+import org.jspecify.annotations.Nullable;
+
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import org.jspecify.annotations.Nullable;
 
 /// Converts a coordinator's records to and from the keys and values of its topic. Stateless.
 public interface CoordinatorRecordCodec<R> {

@@ -18,6 +18,7 @@ import dev.weir.metadata.controller.core.CommandRejection;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.TopicImage;
 import dev.weir.metadata.record.PartitionState;
+
 import java.time.Duration;
 import java.util.Optional;
 import java.util.OptionalInt;

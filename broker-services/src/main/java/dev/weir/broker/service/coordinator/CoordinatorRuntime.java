@@ -8,6 +8,7 @@ import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.ImageDelta;
 import dev.weir.metadata.image.TopicImage;
 import dev.weir.metadata.watch.ImageListener;
+
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;

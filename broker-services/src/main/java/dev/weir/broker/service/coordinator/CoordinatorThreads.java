@@ -3,6 +3,7 @@ package dev.weir.broker.service.coordinator;
 
 import dev.weir.broker.foundation.metadata.MetadataSource;
 import dev.weir.replica.storage.PartitionRegistry;
+
 import java.util.concurrent.ThreadFactory;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;

@@ -9,6 +9,7 @@ import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.TopicImage;
 import dev.weir.metadata.record.PartitionState;
 import dev.weir.record.Murmur2;
+
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;

@@ -3,6 +3,7 @@ package dev.weir.broker.service.coordinator;
 
 import dev.weir.broker.service.coordinator.core.DiskReserveShare;
 import dev.weir.log.DiskHeadroom;
+
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;

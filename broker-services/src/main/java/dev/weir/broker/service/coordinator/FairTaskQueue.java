@@ -2,11 +2,13 @@
 package dev.weir.broker.service.coordinator;
 
 import dev.weir.common.ResourceOwner;
+
+import org.jspecify.annotations.Nullable;
+
 import java.util.ArrayDeque;
 import java.util.LinkedHashMap;
 import java.util.Queue;
 import java.util.SequencedMap;
-import org.jspecify.annotations.Nullable;
 
 /// A task queue that serves users round-robin, and the tasks of each user in order. Without
 /// authentication, each IP address counts as one user, whose turns are shared by its client ids.

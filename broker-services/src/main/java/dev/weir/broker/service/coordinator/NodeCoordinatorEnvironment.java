@@ -2,6 +2,7 @@
 package dev.weir.broker.service.coordinator;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+
 import dev.weir.broker.foundation.metadata.MetadataSource;
 import dev.weir.broker.service.coordinator.core.CoordinatorTimestamp;
 import dev.weir.common.ResourceOwner;
@@ -10,14 +11,16 @@ import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.timing.PauseDetector;
 import dev.weir.replica.Partition;
 import dev.weir.replica.storage.PartitionRegistry;
+
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
 import java.util.Optional;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /// The production [CoordinatorEnvironment]. It runs a coordinator's tasks on one dedicated thread,
 /// which starts with the first task.

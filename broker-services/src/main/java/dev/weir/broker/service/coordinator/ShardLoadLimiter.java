@@ -2,11 +2,13 @@
 package dev.weir.broker.service.coordinator;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+
 import dev.weir.broker.foundation.problem.NodeProblemRegistry;
 import dev.weir.broker.foundation.problem.core.HealthCode;
 import dev.weir.broker.foundation.problem.core.NodeProblem;
 import dev.weir.broker.foundation.problem.core.Severity;
 import dev.weir.common.TopicIdPartition;
+
 import java.util.HashMap;
 import java.util.Map;
 import java.util.TreeSet;

@@ -6,13 +6,15 @@ import dev.weir.broker.service.coordinator.core.CoordinatorTimestamp;
 import dev.weir.broker.service.coordinator.core.DiskReserveShare;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.replica.Partition;
+
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
 import java.util.function.Consumer;
-import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /// Runs the state machine ([CoordinatorShard]) of one partition of a coordinator's topic for one
 /// leader epoch. It replays the log, then processes events, appends the resulting records and

@@ -3,6 +3,7 @@ package dev.weir.broker.service.coordinator;
 
 import dev.weir.common.FairShare;
 import dev.weir.common.ResourceOwner;
+
 import java.util.ArrayDeque;
 import java.util.function.BooleanSupplier;
 

@@ -36,6 +36,7 @@ import dev.weir.replica.Partition;
 import dev.weir.replica.core.OffsetQuery;
 import dev.weir.time.Clock;
 import dev.weir.time.Scheduler;
+
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;

@@ -23,13 +23,15 @@ import dev.weir.log.segment.LogSlice;
 import dev.weir.mailbox.SerialExecutor;
 import dev.weir.metadata.record.BrokerRegistration;
 import dev.weir.replica.FetchOutcome;
+
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.HashMap;
 import java.util.Map;
-import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /// Serves the subscriptions of one consumer's fetch stream. Pushes their record batches in
 /// round-robin order, one response at a time, under credit-based flow control.

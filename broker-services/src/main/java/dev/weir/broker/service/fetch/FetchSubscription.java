@@ -20,10 +20,12 @@ import dev.weir.replica.Partition;
 import dev.weir.replica.PendingFetch;
 import dev.weir.replica.core.IsolationLevel;
 import dev.weir.replica.core.OffsetQuery;
+
+import org.jspecify.annotations.Nullable;
+
 import java.nio.ByteBuffer;
 import java.util.Objects;
 import java.util.OptionalInt;
-import org.jspecify.annotations.Nullable;
 
 /// One partition's subscription in a [FetchStream]: its read position, and its [Route] to the
 /// replica that serves it.

@@ -12,6 +12,7 @@ import dev.weir.record.RecordBatches;
 import dev.weir.record.RecordFormatException;
 import dev.weir.record.RecordReader;
 import dev.weir.replica.FetchOutcome;
+
 import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalLong;

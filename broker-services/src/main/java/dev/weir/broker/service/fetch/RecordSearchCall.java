@@ -20,6 +20,7 @@ import dev.weir.record.RecordReader;
 import dev.weir.replica.FetchOutcome;
 import dev.weir.replica.FetchParams;
 import dev.weir.replica.Partition;
+
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;

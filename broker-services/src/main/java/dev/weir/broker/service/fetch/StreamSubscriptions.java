@@ -5,6 +5,7 @@ import dev.weir.broker.foundation.error.ApiError;
 import dev.weir.broker.foundation.error.ApiException;
 import dev.weir.broker.foundation.error.ErrorReason;
 import dev.weir.broker.foundation.limits.MemoryBudget;
+
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

@@ -19,6 +19,7 @@ import dev.weir.replica.ListOffsetsOutcome;
 import dev.weir.replica.Partition;
 import dev.weir.replica.PendingFetch;
 import dev.weir.time.Clock;
+
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicInteger;

@@ -20,17 +20,20 @@ import dev.weir.broker.service.transaction.TransactionCoordinator;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.TopicImage;
 import dev.weir.time.Clock;
+
 import io.netty.bootstrap.Bootstrap;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
 import io.netty.channel.EventLoop;
+
+import org.jspecify.annotations.Nullable;
+
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
-import org.jspecify.annotations.Nullable;
 
 /// Supports gateway mode, in which clients reach the cluster through one node that relays their
 /// requests. It finds the partition whose leader must serve a request, and opens a [GatewaySession]

@@ -8,8 +8,12 @@ import dev.weir.broker.cluster.routing.model.RouteTarget;
 import dev.weir.broker.foundation.limits.FetchMemoryLimiter;
 import dev.weir.broker.foundation.net.PeerUnavailableException;
 import dev.weir.broker.foundation.security.RequestContext;
+
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.EventLoop;
+
+import org.jspecify.annotations.Nullable;
+
 import java.nio.ByteBuffer;
 import java.util.HashMap;
 import java.util.List;
@@ -19,7 +23,6 @@ import java.util.function.BiFunction;
 import java.util.function.IntFunction;
 import java.util.function.IntPredicate;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 
 /// Relays the requests of one client connection to leaders and coordinators on other nodes. Each
 /// session has its own connections to those nodes, and sends the client's identity when it opens

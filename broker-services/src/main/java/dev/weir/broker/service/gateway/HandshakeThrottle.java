@@ -2,12 +2,17 @@
 package dev.weir.broker.service.gateway;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+
 import dev.weir.broker.foundation.net.PeerEncryption;
+
 import io.netty.channel.ChannelDuplexHandler;
 import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelPromise;
 import io.netty.handler.ssl.SslHandshakeCompletionEvent;
+
+import org.jspecify.annotations.Nullable;
+
 import java.net.SocketAddress;
 import java.nio.channels.ClosedChannelException;
 import java.util.HashMap;
@@ -18,7 +23,6 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
-import org.jspecify.annotations.Nullable;
 
 /// Limits the TLS handshakes that a gateway, a node that relays client requests, has in progress
 /// with each other node. Further connections wait for their turn before they connect.

@@ -7,6 +7,7 @@ import dev.weir.broker.foundation.net.NonBlockingResolverGroup;
 import dev.weir.broker.foundation.net.PeerUnavailableException;
 import dev.weir.broker.service.gateway.GatewaySession.Exchange;
 import dev.weir.common.Endpoint;
+
 import io.netty.bootstrap.Bootstrap;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
@@ -17,13 +18,15 @@ import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.ChannelInitializer;
 import io.netty.channel.ChannelOption;
 import io.netty.handler.ssl.SslHandshakeCompletionEvent;
+
+import org.jspecify.annotations.Nullable;
+
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import org.jspecify.annotations.Nullable;
 
 /// A TCP connection to another node's internal listener that carries the length-prefixed requests
 /// of one client. Responses arrive in request order. A large response is read only after memory has

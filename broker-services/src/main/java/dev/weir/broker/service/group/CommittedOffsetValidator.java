@@ -6,6 +6,10 @@ import dev.weir.broker.service.group.core.CommittedOffset;
 import dev.weir.broker.service.group.core.GroupEffect;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.replica.core.LogTail;
+
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -16,8 +20,6 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /// Validates committed offsets against the leader's log before a consumer resumes at them, like a
 /// Kafka consumer does (KIP-320).

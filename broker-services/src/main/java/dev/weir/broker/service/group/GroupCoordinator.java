@@ -25,6 +25,7 @@ import dev.weir.common.validation.TopicNameValidator;
 import dev.weir.metadata.watch.ImageSubscription;
 import dev.weir.replica.TransactionChannel;
 import dev.weir.replica.core.TransactionMessage;
+
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;

@@ -28,6 +28,9 @@ import dev.weir.broker.service.group.model.TransactionalOffsetCommit;
 import dev.weir.broker.service.group.wire.RemoteGroupClient;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.image.TopicImage;
+
+import org.jspecify.annotations.Nullable;
+
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.Collection;
@@ -50,7 +53,6 @@ import java.util.function.BiFunction;
 import java.util.function.LongFunction;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /// Reads, commits and deletes the offsets of consumer groups, for all protocols. As in Kafka,
 /// reading an offset requires DESCRIBE on its topic, and changing one requires READ. gRPC callers

@@ -22,6 +22,7 @@ import dev.weir.broker.service.group.core.GroupEvent;
 import dev.weir.broker.service.group.core.GroupSnapshot;
 import dev.weir.broker.service.group.model.GroupApiErrors;
 import dev.weir.common.FeatureLevels;
+
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;

@@ -22,6 +22,7 @@ import dev.weir.broker.service.group.model.GroupApiErrors;
 import dev.weir.broker.service.group.model.GroupDetails;
 import dev.weir.broker.service.group.model.MemberStream;
 import dev.weir.broker.service.group.wire.RemoteGroupClient;
+
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;

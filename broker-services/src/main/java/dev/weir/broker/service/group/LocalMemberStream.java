@@ -15,6 +15,7 @@ import dev.weir.broker.service.group.model.MemberStream;
 import dev.weir.common.ResourceOwner;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.image.TopicImage;
+
 import java.util.List;
 import java.util.Optional;
 import java.util.StringJoiner;

@@ -20,10 +20,12 @@ import dev.weir.broker.service.group.model.MemberStream;
 import dev.weir.broker.service.group.wire.RemoteGroupClient;
 import dev.weir.mailbox.SerialExecutor;
 import dev.weir.metadata.image.BrokerState;
+
+import org.jspecify.annotations.Nullable;
+
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.BiConsumer;
-import org.jspecify.annotations.Nullable;
 
 /// Authorizes a member's stream and connects it to the group's coordinator, on this node or
 /// another.

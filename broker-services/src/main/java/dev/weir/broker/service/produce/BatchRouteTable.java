@@ -3,6 +3,7 @@ package dev.weir.broker.service.produce;
 
 import dev.weir.broker.service.produce.core.LocalOrForwardRouter;
 import dev.weir.common.TopicIdPartition;
+
 import java.util.HashMap;
 import java.util.Map;
 

@@ -6,8 +6,10 @@ import dev.weir.broker.foundation.error.ErrorReason;
 import dev.weir.broker.service.produce.core.ForwardedBatch;
 import dev.weir.record.RecordBatch;
 import dev.weir.record.RecordBatchFormat;
-import java.nio.ByteBuffer;
+
 import org.jspecify.annotations.Nullable;
+
+import java.nio.ByteBuffer;
 
 /// A submitted batch that is being forwarded to its partition's leader.
 ///

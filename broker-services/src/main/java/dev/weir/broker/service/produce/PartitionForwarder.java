@@ -11,6 +11,7 @@ import dev.weir.broker.service.produce.core.ForwardQueue;
 import dev.weir.broker.service.produce.core.ForwardQueue.Rejection;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.replica.core.ProduceReceipt;
+
 import org.jspecify.annotations.Nullable;
 
 /// Forwards the batches that one client produces to one partition, when the leader is on another

@@ -3,6 +3,7 @@ package dev.weir.broker.service.produce;
 
 import dev.weir.broker.foundation.error.ApiError;
 import dev.weir.replica.core.ProduceReceipt;
+
 import java.util.List;
 
 /// Receives the outcome of one produced record batch.

@@ -13,6 +13,11 @@ import dev.weir.replica.Partition;
 import dev.weir.replica.core.ProduceOutcome;
 import dev.weir.replica.core.ProduceReceipt;
 import dev.weir.replica.storage.PartitionRegistry;
+
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
 import java.nio.ByteBuffer;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -22,9 +27,6 @@ import java.util.Map;
 import java.util.OptionalInt;
 import java.util.Set;
 import java.util.function.Predicate;
-import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /// Forwards one produce session's batches to the leaders of partitions that this node does not
 /// lead.

@@ -8,6 +8,7 @@ import dev.weir.broker.foundation.metrics.RequestMeters;
 import dev.weir.broker.foundation.security.RequestContext;
 import dev.weir.broker.foundation.security.ResolvedTopic;
 import dev.weir.broker.service.produce.wire.UpstreamProduceStream;
+
 import java.util.concurrent.atomic.AtomicInteger;
 
 /// The protocol-independent entry point for producing records. It creates a [ProduceSession] for

@@ -16,9 +16,11 @@ import dev.weir.log.producer.ProducerOwner;
 import dev.weir.record.RecordBatch;
 import dev.weir.record.RecordBatchFormat;
 import dev.weir.replica.core.Acks;
+
+import org.jspecify.annotations.Nullable;
+
 import java.nio.ByteBuffer;
 import java.util.OptionalInt;
-import org.jspecify.annotations.Nullable;
 
 /// Handles the record batches of one producer connection or call. Each batch is appended to the
 /// local leader or forwarded to a leader on another node, and batches for the same partition are

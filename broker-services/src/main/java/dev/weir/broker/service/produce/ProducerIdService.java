@@ -11,6 +11,7 @@ import dev.weir.broker.foundation.security.AccessControl;
 import dev.weir.broker.foundation.security.RequestContext;
 import dev.weir.log.producer.ProducerOwner;
 import dev.weir.metadata.image.ClusterImage;
+
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Supplier;

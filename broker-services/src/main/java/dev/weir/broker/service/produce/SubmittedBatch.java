@@ -11,10 +11,12 @@ import dev.weir.replica.ProduceListener;
 import dev.weir.replica.ProduceParams;
 import dev.weir.replica.core.ProduceOutcome;
 import dev.weir.replica.core.ProduceReceipt;
+
+import org.jspecify.annotations.Nullable;
+
 import java.nio.ByteBuffer;
 import java.util.OptionalInt;
 import java.util.concurrent.atomic.AtomicBoolean;
-import org.jspecify.annotations.Nullable;
 
 /// Tracks one produced batch from its submission to a [ProduceSession] until it is acknowledged or
 /// fails. If the local replica turns out not to be the leader, the batch is forwarded to the

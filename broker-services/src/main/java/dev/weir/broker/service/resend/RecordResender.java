@@ -19,6 +19,9 @@ import dev.weir.record.Record;
 import dev.weir.record.RecordFormatException;
 import dev.weir.record.RecordReader;
 import dev.weir.time.Clock;
+
+import org.jspecify.annotations.Nullable;
+
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -26,7 +29,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
-import org.jspecify.annotations.Nullable;
 
 /// Sends the records of a partition that match a filter to another topic. Records of aborted
 /// transactions are left out, and an open transaction is waited for. Thread-safe.

@@ -25,6 +25,7 @@ import dev.weir.common.validation.GroupIdValidator;
 import dev.weir.metadata.controller.core.FeatureGate;
 import dev.weir.replica.core.ProducerIdentity;
 import dev.weir.replica.core.TransactionalProducerIds;
+
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashMap;

@@ -2,6 +2,7 @@
 package dev.weir.broker.service.transaction;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+
 import dev.weir.broker.service.coordinator.CoordinatorEnvironment;
 import dev.weir.broker.service.coordinator.CoordinatorListener;
 import dev.weir.broker.service.coordinator.CoordinatorPool;
@@ -28,6 +29,11 @@ import dev.weir.metadata.image.ImageDelta;
 import dev.weir.metadata.watch.ImageListener;
 import dev.weir.replica.core.TransactionMessage;
 import dev.weir.replica.core.TransactionalProducerIds;
+
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -40,9 +46,6 @@ import java.util.function.Function;
 import java.util.function.LongFunction;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /// Coordinates the transactional ids whose `__transaction_state` partition this node leads, on a
 /// [CoordinatorPool]. The pool is created when the topic first exists.

@@ -14,6 +14,7 @@ import dev.weir.replica.TransactionChannel;
 import dev.weir.replica.core.TransactionMessage;
 import dev.weir.replica.core.TransactionalProducerIds;
 import dev.weir.replica.storage.PartitionRegistry;
+
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;

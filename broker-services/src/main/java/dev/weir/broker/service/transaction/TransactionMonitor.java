@@ -10,9 +10,11 @@ import dev.weir.broker.foundation.problem.core.NodeProblem;
 import dev.weir.broker.foundation.problem.core.Severity;
 import dev.weir.broker.service.transaction.core.TransactionEffect;
 import dev.weir.broker.service.transaction.core.TransactionStatistics;
-import java.util.concurrent.atomic.AtomicLong;
+
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+
+import java.util.concurrent.atomic.AtomicLong;
 
 /// Reports the state of this node's transaction coordinators in its metrics, its log and the
 /// cluster's health. Thread-safe.

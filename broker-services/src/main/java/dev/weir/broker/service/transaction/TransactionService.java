@@ -20,6 +20,7 @@ import dev.weir.broker.service.transaction.model.TransactionListMemory;
 import dev.weir.broker.service.transaction.wire.RemoteTransactionClient;
 import dev.weir.replica.core.ProducerIdentity;
 import dev.weir.replica.core.TransactionalProducerIds;
+
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;

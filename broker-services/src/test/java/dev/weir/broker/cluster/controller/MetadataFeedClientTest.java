@@ -2,6 +2,7 @@
 package dev.weir.broker.cluster.controller;
 
 import static dev.weir.testkit.Await.await;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.api.internal.v1.FeedMetadataRequest;
@@ -21,11 +22,17 @@ import dev.weir.metadata.image.RecoveryEpoch;
 import dev.weir.metadata.record.ConfigSet;
 import dev.weir.metadata.record.FeatureLevelSet;
 import dev.weir.metadata.record.MetadataBatch;
+
 import io.grpc.ManagedChannel;
 import io.grpc.Server;
 import io.grpc.inprocess.InProcessChannelBuilder;
 import io.grpc.inprocess.InProcessServerBuilder;
 import io.grpc.stub.StreamObserver;
+
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
@@ -38,9 +45,6 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Test;
 
 /// Tests how [MetadataFeedClient] recovers from failures, using a single fake voter over an
 /// in-process transport.

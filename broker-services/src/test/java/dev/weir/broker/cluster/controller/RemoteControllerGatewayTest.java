@@ -2,10 +2,12 @@
 package dev.weir.broker.cluster.controller;
 
 import static dev.weir.testkit.Await.await;
+
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
+
 import dev.weir.api.internal.v1.ControllerServiceGrpc;
 import dev.weir.api.internal.v1.SubmitRequest;
 import dev.weir.common.TopicIdPartition;
@@ -16,10 +18,16 @@ import dev.weir.metadata.controller.core.ControllerCommand;
 import dev.weir.metadata.controller.core.GcPressure;
 import dev.weir.metadata.controller.core.Heartbeat;
 import dev.weir.metadata.image.ClusterImage;
+
 import io.grpc.ManagedChannel;
 import io.grpc.Server;
 import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.netty.NettyServerBuilder;
+
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -31,9 +39,6 @@ import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Test;
 
 /// Tests how [RemoteControllerGateway] on node 1 finds the active controller and retries commands.
 /// Each node has a [ScriptedController]; nodes 2 and 3 are reached over gRPC.

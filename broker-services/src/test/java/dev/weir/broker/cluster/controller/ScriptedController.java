@@ -7,6 +7,7 @@ import dev.weir.metadata.controller.core.CommandOutcome;
 import dev.weir.metadata.controller.core.CommandResult;
 import dev.weir.metadata.controller.core.ControllerCommand;
 import dev.weir.metadata.controller.core.Heartbeat;
+
 import java.time.Duration;
 import java.util.List;
 import java.util.OptionalInt;

@@ -13,12 +13,14 @@ import dev.weir.metadata.record.MetadataBatch;
 import dev.weir.metadata.watch.ImageListener;
 import dev.weir.metadata.watch.ImagePublisher;
 import dev.weir.metadata.watch.ImageSubscription;
+
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
 import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalInt;
 import java.util.concurrent.CompletionStage;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Test;
 
 /// Tests what the subscribers to a node's metadata see when the node switches to another copy of
 /// it, as it does when it becomes a voter or an observer.

@@ -13,13 +13,15 @@ import dev.weir.metadata.controller.ControllerGateway;
 import dev.weir.metadata.controller.core.CommandOutcome;
 import dev.weir.metadata.controller.core.ControllerCommand;
 import dev.weir.metadata.controller.core.GcPressure;
+
+import org.junit.jupiter.api.Test;
+
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
-import org.junit.jupiter.api.Test;
 
 /// Tests that a JVM error during a controller request fails the broker's registration.
 class BrokerLifecycleManagerTest {

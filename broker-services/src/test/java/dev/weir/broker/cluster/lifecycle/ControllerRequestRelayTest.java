@@ -4,9 +4,11 @@ package dev.weir.broker.cluster.lifecycle;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.broker.cluster.lifecycle.core.LifecycleEvent;
+
+import org.junit.jupiter.api.Test;
+
 import java.util.ArrayList;
 import java.util.UUID;
-import org.junit.jupiter.api.Test;
 
 /// Tests that [ControllerRequestRelay] buffers events until it is connected to the broker
 /// lifecycle.

@@ -4,6 +4,9 @@ package dev.weir.broker.cluster.peertls;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.common.Endpoint;
+
+import org.junit.jupiter.api.Test;
+
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -11,7 +14,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
-import org.junit.jupiter.api.Test;
 
 class PeerTlsMonitorTest {
     private static final Endpoint WORKING = new Endpoint("a", 1);

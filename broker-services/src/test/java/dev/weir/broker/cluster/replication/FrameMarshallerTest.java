@@ -3,10 +3,12 @@ package dev.weir.broker.cluster.replication;
 
 import static dev.weir.broker.cluster.replication.TestReplicaMessages.PARTITION;
 import static dev.weir.broker.cluster.replication.TestReplicaMessages.SESSION;
+
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
+
 import dev.weir.api.internal.v1.FollowerHello;
 import dev.weir.api.internal.v1.ReplicateRequest;
 import dev.weir.api.internal.v1.ReplicateResponse;
@@ -14,9 +16,15 @@ import dev.weir.replica.core.LogFingerprint;
 import dev.weir.replica.core.PushedBatches;
 import dev.weir.replica.core.ReplicaMessage;
 import dev.weir.replica.core.ReplicationLane;
+
 import io.grpc.Drainable;
 import io.grpc.KnownLength;
 import io.grpc.StatusRuntimeException;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -24,9 +32,6 @@ import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Random;
 import java.util.UUID;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /// Tests the hand-written encoding of replication frames against the generated protobuf classes,
 /// and with malformed input.

@@ -3,8 +3,9 @@ package dev.weir.broker.cluster.replication;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
+
+import java.util.stream.IntStream;
 
 /// Tests how many keepalives the ends of a replication stream send, and that each tolerates the
 /// other's.

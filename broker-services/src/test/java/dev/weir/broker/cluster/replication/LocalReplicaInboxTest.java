@@ -2,6 +2,7 @@
 package dev.weir.broker.cluster.replication;
 
 import static dev.weir.broker.cluster.replication.TestReplicaMessages.SESSION;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.common.TopicIdPartition;
@@ -12,12 +13,14 @@ import dev.weir.replica.core.ReplicaMessage;
 import dev.weir.replica.core.ReplicationLane;
 import dev.weir.replica.storage.PartitionRegistry;
 import dev.weir.replica.storage.ReplicaAssignmentChange;
+
+import org.junit.jupiter.api.Test;
+
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
-import org.junit.jupiter.api.Test;
 
 /// Tests how [LocalReplicaInbox] responds to requests for partitions that this node does not have.
 class LocalReplicaInboxTest {

@@ -2,15 +2,18 @@
 package dev.weir.broker.cluster.replication;
 
 import static dev.weir.broker.cluster.replication.TestReplicaMessages.SESSION;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.common.TopicIdPartition;
 import dev.weir.replica.core.ReplicationSessionId;
+
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
 import java.util.List;
 import java.util.UUID;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Test;
 
 /// Tests which retries [SessionRetryLimiter] lets followers send while a thousand requests to start
 /// replication are unanswered.

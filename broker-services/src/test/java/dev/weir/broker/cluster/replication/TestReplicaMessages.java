@@ -6,6 +6,7 @@ import dev.weir.replica.core.PushedBatches;
 import dev.weir.replica.core.ReplicaMessage;
 import dev.weir.replica.core.ReplicationLane;
 import dev.weir.replica.core.ReplicationSessionId;
+
 import java.nio.ByteBuffer;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicInteger;

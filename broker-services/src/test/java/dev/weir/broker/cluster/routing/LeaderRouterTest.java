@@ -15,15 +15,17 @@ import dev.weir.broker.foundation.net.PeerUnavailableException;
 import dev.weir.broker.foundation.security.RequestContext;
 import dev.weir.broker.foundation.security.TestCallers;
 import dev.weir.common.TopicIdPartition;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
 import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalInt;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
 
 /// Tests how [LeaderRouter] sends a request to a partition's leader and retries it. The test
 /// supplies the leaders' responses.

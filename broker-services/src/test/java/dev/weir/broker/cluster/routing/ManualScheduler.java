@@ -3,6 +3,7 @@ package dev.weir.broker.cluster.routing;
 
 import dev.weir.time.Clock;
 import dev.weir.time.Scheduler;
+
 import java.util.Comparator;
 import java.util.PriorityQueue;
 import java.util.concurrent.CompletableFuture;

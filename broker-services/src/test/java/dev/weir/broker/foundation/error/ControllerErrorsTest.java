@@ -4,6 +4,7 @@ package dev.weir.broker.foundation.error;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.metadata.controller.core.CommandOutcome;
+
 import org.junit.jupiter.api.Test;
 
 /// Tests how [ControllerErrors] maps the outcomes of controller commands to API errors.

@@ -6,8 +6,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.weir.replica.FetchOutcome;
 import dev.weir.replica.ListOffsetsOutcome;
 import dev.weir.replica.core.ProduceOutcome;
-import java.util.OptionalInt;
+
 import org.junit.jupiter.api.Test;
+
+import java.util.OptionalInt;
 
 /// Tests how [PartitionErrors] maps the outcomes of partition requests to API errors.
 class PartitionErrorsTest {

@@ -2,13 +2,16 @@
 package dev.weir.broker.foundation.limits;
 
 import static dev.weir.common.ResourceOwner.SYSTEM;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.common.ResourceOwner;
 import dev.weir.time.Clock;
+
+import org.junit.jupiter.api.Test;
+
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
-import org.junit.jupiter.api.Test;
 
 /// Tests the reservation and revocation of [FetchMemoryLimiter] leases.
 class FetchMemoryLimiterTest {

@@ -2,18 +2,21 @@
 package dev.weir.broker.foundation.limits;
 
 import static dev.weir.testkit.Await.await;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.broker.foundation.limits.MemoryBudget.Admission;
 import dev.weir.common.FairShare.Holding;
 import dev.weir.common.ResourceOwner;
+
+import org.junit.jupiter.api.Test;
+
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.CopyOnWriteArrayList;
-import org.junit.jupiter.api.Test;
 
 /// Tests how a [MemoryBudget] and its parent divide memory among users and clients.
 class MemoryBudgetOwnersTest {

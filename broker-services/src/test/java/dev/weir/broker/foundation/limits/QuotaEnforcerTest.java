@@ -5,6 +5,7 @@ import static dev.weir.common.security.QuotaEntity.ABSENT;
 import static dev.weir.common.security.QuotaEntity.DEFAULT;
 import static dev.weir.common.security.QuotaKey.CONSUMER_BYTE_RATE;
 import static dev.weir.common.security.QuotaKey.PRODUCER_BYTE_RATE;
+
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -17,6 +18,9 @@ import dev.weir.broker.foundation.security.RequestContext;
 import dev.weir.common.security.QuotaEntity;
 import dev.weir.common.security.QuotaKey;
 import dev.weir.time.Clock;
+
+import org.junit.jupiter.api.Test;
+
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -29,7 +33,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.Test;
 
 /// Tests the rules of client quotas on a simulated clock.
 class QuotaEnforcerTest {

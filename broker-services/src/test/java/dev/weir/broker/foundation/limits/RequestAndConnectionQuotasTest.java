@@ -12,12 +12,14 @@ import dev.weir.broker.foundation.security.RequestContext;
 import dev.weir.common.security.QuotaEntity;
 import dev.weir.common.security.QuotaKey;
 import dev.weir.time.Clock;
+
+import org.junit.jupiter.api.Test;
+
 import java.net.InetAddress;
 import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.Test;
 
 /// Tests the quotas for request time, partition changes and connections on a virtual clock.
 class RequestAndConnectionQuotasTest {

@@ -2,13 +2,16 @@
 package dev.weir.broker.foundation.limits;
 
 import static dev.weir.common.ResourceOwner.SYSTEM;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.common.ResourceOwner;
 import dev.weir.time.Clock;
+
+import org.junit.jupiter.api.Test;
+
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
-import org.junit.jupiter.api.Test;
 
 /// Tests how [ResponseMemoryLimiter] limits and revokes the memory of responses.
 class ResponseMemoryLimiterTest {

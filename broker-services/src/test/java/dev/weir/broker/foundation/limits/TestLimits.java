@@ -5,6 +5,7 @@ import dev.weir.broker.foundation.limits.core.QuotaRules;
 import dev.weir.common.security.QuotaEntity;
 import dev.weir.common.security.QuotaKey;
 import dev.weir.time.Clock;
+
 import java.util.Map;
 
 /// Triggers the limits of this package for the tests of services.

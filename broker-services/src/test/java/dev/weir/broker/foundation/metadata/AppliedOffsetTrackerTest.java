@@ -3,8 +3,9 @@ package dev.weir.broker.foundation.metadata;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
+
+import java.util.concurrent.TimeUnit;
 
 /// Tests waiting for a metadata offset with [AppliedOffsetTracker].
 class AppliedOffsetTrackerTest {

@@ -12,6 +12,10 @@ import dev.weir.metadata.controller.core.CommandResult;
 import dev.weir.metadata.controller.core.CommandResult.PartResults;
 import dev.weir.metadata.controller.core.ControllerCommand;
 import dev.weir.metadata.record.MetadataChangeAuthor;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -21,8 +25,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /// Tests [CommandCombiner] against a controller whose responses the test supplies.
 @Timeout(60)

@@ -4,9 +4,11 @@ package dev.weir.broker.foundation.metadata;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.metadata.image.ClusterImage;
+
+import org.junit.jupiter.api.Test;
+
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import org.junit.jupiter.api.Test;
 
 /// Tests that [LatestImageDispatcher] reports errors that its consumer throws.
 class LatestImageDispatcherTest {

@@ -2,6 +2,7 @@
 package dev.weir.broker.foundation.metadata;
 
 import static dev.weir.log.producer.ProducerOwner.UNKNOWN;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.broker.foundation.metadata.ProducerIdAllocator.Result;
@@ -12,6 +13,9 @@ import dev.weir.metadata.controller.ControllerGateway;
 import dev.weir.metadata.controller.core.CommandOutcome;
 import dev.weir.metadata.controller.core.CommandResult;
 import dev.weir.metadata.controller.core.ControllerCommand;
+
+import org.junit.jupiter.api.Test;
+
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -20,7 +24,6 @@ import java.util.OptionalInt;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import org.junit.jupiter.api.Test;
 
 /// Tests how [ProducerIdAllocator] obtains blocks of IDs from a fake controller and bumps producer
 /// epochs.

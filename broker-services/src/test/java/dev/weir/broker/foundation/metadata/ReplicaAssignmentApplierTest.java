@@ -25,6 +25,9 @@ import dev.weir.replica.Partition;
 import dev.weir.replica.core.Durability;
 import dev.weir.replica.storage.PartitionRegistry;
 import dev.weir.replica.storage.ReplicaAssignmentChange;
+
+import org.junit.jupiter.api.Test;
+
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -33,7 +36,6 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.UUID;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.Test;
 
 /// Tests which replica changes [ReplicaAssignmentApplier] derives from successive metadata images.
 class ReplicaAssignmentApplierTest {

@@ -14,6 +14,9 @@ import dev.weir.metadata.record.BrokerRegistration;
 import dev.weir.metadata.record.FeatureLevelSet;
 import dev.weir.metadata.record.MetadataRecord;
 import dev.weir.metadata.record.ReplicaLimitReported;
+
+import org.junit.jupiter.api.Test;
+
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.List;
@@ -21,7 +24,6 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import org.junit.jupiter.api.Test;
 
 /// Tests when a running node reports to the controller how many replicas it can host.
 class ReplicaLimitReporterTest {

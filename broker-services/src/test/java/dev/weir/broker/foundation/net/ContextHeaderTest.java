@@ -5,18 +5,21 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
+
 import dev.weir.api.internal.v1.CallerContext;
 import dev.weir.broker.foundation.error.ApiException;
 import dev.weir.broker.foundation.security.Principal;
 import dev.weir.broker.foundation.security.RequestContext;
 import dev.weir.broker.foundation.security.RequestContext.Source;
 import dev.weir.common.ResourceOwner;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
-import java.util.List;
+
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.util.List;
 
 /// Tests the header that carries a request's context between nodes.
 class ContextHeaderTest {

@@ -4,15 +4,21 @@ package dev.weir.broker.foundation.net;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+
 import dev.weir.api.v1.AppendRequest;
 import dev.weir.api.v1.ProduceServiceGrpc;
 import dev.weir.broker.foundation.net.NodeChannels.Purpose;
 import dev.weir.common.Endpoint;
 import dev.weir.testkit.Await;
 import dev.weir.testkit.FreePorts;
+
 import io.grpc.ConnectivityState;
 import io.grpc.ManagedChannel;
 import io.grpc.netty.NettyServerBuilder;
+
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
@@ -21,8 +27,6 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Future;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Test;
 
 /// Tests when [NodeChannels] reuses and replaces its gRPC channels to other nodes.
 class NodeChannelsTest {

@@ -1,12 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.foundation.net;
 
-import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import static java.util.concurrent.TimeUnit.SECONDS;
+
 import dev.weir.broker.TestHostResolverProvider;
-import java.net.InetSocketAddress;
+
 import org.junit.jupiter.api.Test;
+
+import java.net.InetSocketAddress;
 
 /// Tests that a slow DNS lookup does not block the event loop that started it.
 class NonBlockingResolverGroupTest {

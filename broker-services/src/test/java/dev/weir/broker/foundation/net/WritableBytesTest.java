@@ -4,12 +4,16 @@ package dev.weir.broker.foundation.net;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+
 import dev.weir.api.v1.ProduceRequest;
 import dev.weir.api.v1.ProduceServiceGrpc;
 import dev.weir.client.net.SingleCopyMarshaller;
+
 import io.grpc.KnownLength;
-import java.io.ByteArrayInputStream;
+
 import org.junit.jupiter.api.Test;
+
+import java.io.ByteArrayInputStream;
 
 /// Tests that a record batch received over gRPC can be modified without copying it.
 class WritableBytesTest {

@@ -6,8 +6,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.weir.metadata.controller.RejectedRegistration;
 import dev.weir.metadata.controller.core.CommandRejection;
 import dev.weir.metadata.image.ClusterImage;
-import java.util.concurrent.TimeUnit;
+
 import org.junit.jupiter.api.Test;
+
+import java.util.concurrent.TimeUnit;
 
 /// Tests how long a rejected broker registration is reported as a problem.
 class RejectedRegistrationReporterTest {

@@ -14,10 +14,12 @@ import dev.weir.broker.foundation.security.Authorizer.Operation;
 import dev.weir.broker.foundation.security.Authorizer.Resource;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.record.TopicCreated;
+
+import org.junit.jupiter.api.Test;
+
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
-import org.junit.jupiter.api.Test;
 
 /// Tests that [AccessControl] rejects unauthorized operations without revealing whether a topic
 /// exists.

@@ -7,6 +7,7 @@ import static dev.weir.broker.foundation.security.Authorizer.Operation.DESCRIBE;
 import static dev.weir.broker.foundation.security.Authorizer.Operation.DESCRIBE_CONFIGS;
 import static dev.weir.broker.foundation.security.Authorizer.Operation.READ;
 import static dev.weir.broker.foundation.security.Authorizer.Operation.WRITE;
+
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -16,6 +17,9 @@ import dev.weir.broker.foundation.security.Authorizer.Resource;
 import dev.weir.common.security.Acl;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.record.TopicCreated;
+
+import org.junit.jupiter.api.Test;
+
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
@@ -26,7 +30,6 @@ import java.util.UUID;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.Test;
 
 /// Tests the decisions of [AclAuthorizer], and what [AccessControl] records about them.
 /// `AclOracleTest` compares the decisions with Kafka's.

@@ -8,13 +8,15 @@ import dev.weir.broker.foundation.security.core.AclEvaluator;
 import dev.weir.common.security.Acl;
 import dev.weir.common.security.AclOperation;
 import dev.weir.common.security.AclResourceType;
+
+import org.junit.jupiter.api.Test;
+
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Random;
 import java.util.Set;
 import java.util.TreeSet;
-import org.junit.jupiter.api.Test;
 
 /// Tests that a user who manages ACLs through the `GRANT` permission can give others only the
 /// permissions that it has itself.

@@ -5,10 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.broker.TestCertificates;
 import dev.weir.client.tls.TlsMaterial;
-import java.nio.file.Path;
-import java.security.cert.X509Certificate;
+
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+
+import java.nio.file.Path;
+import java.security.cert.X509Certificate;
 
 /// Tests `ssl.principal.mapping.rules`.
 class CertificateUserMapperTest {

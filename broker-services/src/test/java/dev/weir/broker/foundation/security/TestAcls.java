@@ -6,15 +6,17 @@ import dev.weir.common.security.AclOperation;
 import dev.weir.common.security.AclPatternType;
 import dev.weir.common.security.AclPermission;
 import dev.weir.common.security.AclResourceType;
-import java.util.TreeSet;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
+
 import org.apache.kafka.common.acl.AccessControlEntry;
 import org.apache.kafka.common.acl.AclBinding;
 import org.apache.kafka.common.acl.AclPermissionType;
 import org.apache.kafka.common.resource.PatternType;
 import org.apache.kafka.common.resource.ResourcePattern;
 import org.apache.kafka.common.resource.ResourceType;
+
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /// Creates ACLs from text, for tests.
 public final class TestAcls {

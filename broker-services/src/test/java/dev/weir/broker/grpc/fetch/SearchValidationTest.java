@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.weir.api.v1.SearchRequest;
 import dev.weir.broker.foundation.error.ApiException;
 import dev.weir.broker.service.fetch.wire.SearchCodec;
+
 import org.junit.jupiter.api.Test;
 
 /// Tests the validation of `Search` requests.

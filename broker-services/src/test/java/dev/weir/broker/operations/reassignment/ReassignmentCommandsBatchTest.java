@@ -16,6 +16,9 @@ import dev.weir.metadata.controller.core.ControllerCommand;
 import dev.weir.metadata.controller.core.ControllerCommand.AlterReassignments;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.record.TopicCreated;
+
+import org.junit.jupiter.api.Test;
+
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -25,7 +28,6 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.Test;
 
 /// Tests how a reassignment plan is stored if it is too large for one controller command.
 class ReassignmentCommandsBatchTest {

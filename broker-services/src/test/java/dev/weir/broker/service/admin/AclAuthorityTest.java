@@ -13,10 +13,12 @@ import dev.weir.common.security.AclOperation;
 import dev.weir.common.security.AclPatternType;
 import dev.weir.common.security.AclPermission;
 import dev.weir.common.security.AclResourceType;
+
+import org.junit.jupiter.api.Test;
+
 import java.util.List;
 import java.util.NavigableSet;
 import java.util.TreeSet;
-import org.junit.jupiter.api.Test;
 
 /// Tests the limit on ACLs that applies to users who manage them through the `GRANT` permission.
 class AclAuthorityTest {

@@ -13,9 +13,11 @@ import dev.weir.common.config.GroupConfigKeys;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.record.ConfigSet;
 import dev.weir.metadata.record.MetadataRecord;
+
+import org.junit.jupiter.api.Test;
+
 import java.util.ArrayList;
 import java.util.concurrent.CompletableFuture;
-import org.junit.jupiter.api.Test;
 
 /// Tests that the limit on consumer groups with their own configuration is divided among users.
 class GroupConfigShareTest {

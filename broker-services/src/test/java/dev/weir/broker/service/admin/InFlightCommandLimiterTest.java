@@ -2,12 +2,15 @@
 package dev.weir.broker.service.admin;
 
 import static dev.weir.broker.service.admin.InFlightCommandLimiter.MAX_PER_OWNER;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.common.ResourceOwner;
+
+import org.junit.jupiter.api.Test;
+
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
-import org.junit.jupiter.api.Test;
 
 class InFlightCommandLimiterTest {
 

@@ -3,8 +3,9 @@ package dev.weir.broker.service.admin;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.util.List;
 import org.junit.jupiter.api.Test;
+
+import java.util.List;
 
 /// Tests the remedy that [RetentionWarningMonitor] reports while retention is suspended.
 class RetentionMonitorTest {

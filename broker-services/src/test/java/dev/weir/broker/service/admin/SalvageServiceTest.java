@@ -34,6 +34,9 @@ import dev.weir.metadata.record.PartitionCreated;
 import dev.weir.metadata.record.PartitionState;
 import dev.weir.metadata.record.TopicCreated;
 import dev.weir.replica.ReplicaSalvage;
+
+import org.junit.jupiter.api.Test;
+
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -45,7 +48,6 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.IntFunction;
-import org.junit.jupiter.api.Test;
 
 /// Tests the order of the steps that rebuild a partition from damaged replicas (a salvage) on node
 /// 1, including the case that the partition gets a leader before the salvage has elected one.
@@ -70,8 +72,7 @@ class SalvageServiceTest {
 
     @Test
     void lossIsRecordedBeforeTheLogIsRebuilt() {
-        var level =
-                new FeatureLevelSet(FeatureLevelSet.WEIR_VERSION, FeatureLevels.RECOVERY_LEVEL);
+        var level = new FeatureLevelSet(FeatureLevelSet.WEIR_VERSION, FeatureLevels.RECOVERY_LEVEL);
         var cluster =
                 new StubMetadataSource(imageLedBy(OptionalInt.empty()).with(List.of(level))) {
                     @Override

@@ -11,6 +11,7 @@ import dev.weir.metadata.quorum.QuorumStatus;
 import dev.weir.metadata.watch.ImageListener;
 import dev.weir.metadata.watch.ImageSubscription;
 import dev.weir.metadata.watch.ImageWatch;
+
 import java.util.OptionalLong;
 import java.util.UUID;
 import java.util.concurrent.CompletionStage;

@@ -9,11 +9,13 @@ import dev.weir.broker.foundation.error.ApiError;
 import dev.weir.broker.foundation.error.ApiException;
 import dev.weir.broker.foundation.error.ErrorReason;
 import dev.weir.broker.foundation.security.AuditEvent;
+
+import org.junit.jupiter.api.Test;
+
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import org.junit.jupiter.api.Test;
 
 class AuditRecorderTest {
     private final ManualScheduler scheduler = new ManualScheduler();

@@ -9,8 +9,10 @@ import dev.weir.common.security.AclOperation;
 import dev.weir.common.security.AclPatternType;
 import dev.weir.common.security.AclPermission;
 import dev.weir.common.security.AclResourceType;
-import java.util.TreeSet;
+
 import org.junit.jupiter.api.Test;
+
+import java.util.TreeSet;
 
 class AuditTopicAccessTest {
     private final TreeSet<Acl> acls = new TreeSet<>();

@@ -2,12 +2,15 @@
 package dev.weir.broker.service.catalog;
 
 import static dev.weir.broker.service.catalog.LeadershipQueries.CONTROLLER;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.broker.service.catalog.LeadershipQueries.Verdict;
+
+import org.junit.jupiter.api.Test;
+
 import java.util.List;
 import java.util.OptionalLong;
-import org.junit.jupiter.api.Test;
 
 /// Tests which responses from other nodes confirm that a partition leader has not been replaced,
 /// and that concurrent requests share the queries for them.

@@ -2,6 +2,7 @@
 package dev.weir.broker.service.catalog;
 
 import static dev.weir.broker.foundation.security.TestCallers.ANONYMOUS;
+
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
@@ -25,13 +26,15 @@ import dev.weir.metadata.record.PartitionState;
 import dev.weir.metadata.record.TopicCreated;
 import dev.weir.metadata.record.TopicDeleted;
 import dev.weir.metadata.watch.ImageWatchEvent;
+
+import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
+import org.junit.jupiter.api.Test;
+
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.UUID;
 import java.util.stream.Stream;
-import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
-import org.junit.jupiter.api.Test;
 
 /// Tests that metadata reads show only what the caller may describe.
 class MetadataReadServiceTest {

@@ -17,9 +17,13 @@ import dev.weir.metadata.record.BrokerRegistration;
 import dev.weir.metadata.record.BrokerUnfenced;
 import dev.weir.replica.clock.ClockMonitor;
 import dev.weir.time.Clock;
+
 import io.grpc.inprocess.InProcessChannelBuilder;
 import io.grpc.inprocess.InProcessServerBuilder;
 import io.grpc.stub.StreamObserver;
+
+import org.junit.jupiter.api.Test;
+
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -27,7 +31,6 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
-import org.junit.jupiter.api.Test;
 
 /// Tests that [NodeInfoService] reports the clocks of other nodes to the clock monitor.
 class NodeInfoServiceTest {

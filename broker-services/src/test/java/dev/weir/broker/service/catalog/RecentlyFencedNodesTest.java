@@ -10,8 +10,10 @@ import dev.weir.metadata.record.BrokerShutdownStarted;
 import dev.weir.metadata.record.BrokerUnfenced;
 import dev.weir.metadata.record.MetadataRecord;
 import dev.weir.time.Clock;
-import java.util.List;
+
 import org.junit.jupiter.api.Test;
+
+import java.util.List;
 
 /// Tests which fenced nodes stay in the metadata of Kafka clients.
 class RecentlyFencedNodesTest {

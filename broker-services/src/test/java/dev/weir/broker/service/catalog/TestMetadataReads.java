@@ -10,6 +10,7 @@ import dev.weir.metadata.history.ImageLookupResult;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.watch.ImageWatch;
 import dev.weir.metadata.watch.ImageWatchEvent;
+
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.List;

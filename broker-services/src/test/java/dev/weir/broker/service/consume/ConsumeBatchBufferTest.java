@@ -12,12 +12,14 @@ import dev.weir.record.Compression;
 import dev.weir.record.RecordBatch;
 import dev.weir.record.RecordBatchBuilder;
 import dev.weir.record.RecordBatchFormat;
+
+import org.junit.jupiter.api.Test;
+
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
 import java.util.Set;
-import org.junit.jupiter.api.Test;
 
 /// Tests how [ConsumeBatchBuffer] buffers fetched batches and turns them into the deliveries of a
 /// `Consume` stream.

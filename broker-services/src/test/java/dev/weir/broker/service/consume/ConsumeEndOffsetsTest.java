@@ -6,14 +6,17 @@ import static dev.weir.broker.service.consume.ConsumeFixture.P1;
 import static dev.weir.broker.service.consume.ConsumeFixture.options;
 import static dev.weir.broker.service.consume.ConsumeFixture.subscription;
 import static dev.weir.broker.service.consume.InMemoryConsumeBackend.rejection;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.broker.foundation.error.ErrorReason;
 import dev.weir.client.StartPosition;
 import dev.weir.client.TopicPartition;
-import java.util.Map;
+
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
+
+import java.util.Map;
 
 /// Tests when a stream with `until_end` ends.
 class ConsumeEndOffsetsTest {

@@ -2,6 +2,7 @@
 package dev.weir.broker.service.consume;
 
 import static dev.weir.testkit.Await.await;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.broker.foundation.error.ApiError;
@@ -17,6 +18,9 @@ import dev.weir.broker.service.group.core.GroupSubscription;
 import dev.weir.broker.service.transaction.session.ScriptedTransactions;
 import dev.weir.client.TopicPartition;
 import dev.weir.record.Record;
+
+import org.jspecify.annotations.Nullable;
+
 import java.util.List;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
@@ -24,7 +28,6 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongConsumer;
-import org.jspecify.annotations.Nullable;
 
 /// Runs one stream of a real [ConsumeService] without a node, and acts as its client.
 ///

@@ -6,14 +6,17 @@ import static dev.weir.broker.service.consume.ConsumeFixture.P0;
 import static dev.weir.broker.service.consume.ConsumeFixture.P1;
 import static dev.weir.broker.service.consume.ConsumeFixture.options;
 import static dev.weir.broker.service.consume.InMemoryConsumeBackend.batch;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.broker.foundation.limits.TestLimits;
 import dev.weir.broker.foundation.security.TestCallers;
 import dev.weir.common.security.QuotaKey;
-import java.util.Map;
+
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
+
+import java.util.Map;
 
 /// Tests how a slow client, its quota and the memory budgets limit a stream.
 class ConsumeFlowControlTest {

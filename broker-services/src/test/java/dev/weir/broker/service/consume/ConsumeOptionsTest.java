@@ -3,6 +3,7 @@ package dev.weir.broker.service.consume;
 
 import static dev.weir.broker.service.consume.ConsumeFixture.options;
 import static dev.weir.broker.service.consume.ConsumeFixture.subscription;
+
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -14,9 +15,11 @@ import dev.weir.client.ConsumerConfig;
 import dev.weir.client.ReaderConfig;
 import dev.weir.client.StartPosition;
 import dev.weir.replica.core.IsolationLevel;
+
+import org.junit.jupiter.api.Test;
+
 import java.util.List;
 import java.util.TreeSet;
-import org.junit.jupiter.api.Test;
 
 /// Tests the defaults and the validation of [ConsumeOptions].
 class ConsumeOptionsTest {

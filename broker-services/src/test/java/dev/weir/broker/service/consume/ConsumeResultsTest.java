@@ -5,16 +5,19 @@ import static dev.weir.broker.service.consume.ConsumeFixture.P0;
 import static dev.weir.broker.service.consume.ConsumeFixture.options;
 import static dev.weir.broker.service.consume.InMemoryConsumeBackend.rejection;
 import static dev.weir.broker.service.transaction.session.ScriptedTransactions.oneRecord;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.broker.foundation.error.ErrorReason;
 import dev.weir.broker.service.transaction.session.ScriptedTransactions;
 import dev.weir.client.ClientException;
+
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Test;
+
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import org.junit.jupiter.api.AutoClose;
-import org.junit.jupiter.api.Test;
 
 /// Tests a stream whose client sends results, which are committed in transactions.
 class ConsumeResultsTest {

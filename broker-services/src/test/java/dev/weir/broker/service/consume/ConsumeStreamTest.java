@@ -5,15 +5,18 @@ import static dev.weir.broker.service.consume.ConsumeFixture.P0;
 import static dev.weir.broker.service.consume.ConsumeFixture.P1;
 import static dev.weir.broker.service.consume.ConsumeFixture.options;
 import static dev.weir.broker.service.consume.InMemoryConsumeBackend.rejection;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.broker.foundation.error.ApiError;
 import dev.weir.broker.foundation.error.ErrorReason;
+
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Test;
+
 import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import org.junit.jupiter.api.AutoClose;
-import org.junit.jupiter.api.Test;
 
 /// Tests the deliveries, commits, rebalances and end of a stream whose client sends `processed`.
 class ConsumeStreamTest {

@@ -14,7 +14,11 @@ import dev.weir.record.RecordBatch;
 import dev.weir.record.RecordBatchBuilder;
 import dev.weir.record.RecordBatchFormat;
 import dev.weir.time.Clock;
+
 import io.grpc.Status;
+
+import org.jspecify.annotations.Nullable;
+
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -30,7 +34,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CopyOnWriteArrayList;
-import org.jspecify.annotations.Nullable;
 
 /// Simulates the logs, the group and the clock of one [ConsumeStream]. The test decides when
 /// partitions are assigned, commits complete and time passes. Thread-safe.

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.service.coordinator;
 
-import static java.util.concurrent.CompletableFuture.completedFuture;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import dev.weir.broker.cluster.routing.LeaderRouter;
 import dev.weir.broker.cluster.routing.ManualScheduler;
@@ -15,12 +16,14 @@ import dev.weir.metadata.controller.ControllerGateway;
 import dev.weir.metadata.controller.core.CommandOutcome;
 import dev.weir.metadata.controller.core.CommandResult;
 import dev.weir.metadata.image.ClusterImage;
+
+import org.junit.jupiter.api.Test;
+
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import org.junit.jupiter.api.Test;
 
 /// Tests the lookup of a coordinator before its internal topic has been created.
 class CoordinatorRouterTest {

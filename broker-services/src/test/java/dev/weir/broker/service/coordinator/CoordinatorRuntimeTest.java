@@ -17,6 +17,11 @@ import dev.weir.metadata.record.TopicCreated;
 import dev.weir.metadata.record.TopicDeleted;
 import dev.weir.replica.core.NotLeaderHint;
 import dev.weir.replica.core.ProduceOutcome;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -25,9 +30,6 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.UUID;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.MethodSource;
 
 /// Tests [CoordinatorRuntime] with [CounterShard], a minimal state machine that only keeps a
 /// counter.

@@ -4,11 +4,13 @@ package dev.weir.broker.service.coordinator;
 import dev.weir.broker.service.coordinator.core.CoordinatorShard;
 import dev.weir.broker.service.coordinator.core.CoordinatorTimestamp;
 import dev.weir.metadata.image.ClusterImage;
+
+import org.jspecify.annotations.Nullable;
+
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
-import org.jspecify.annotations.Nullable;
 
 /// A minimal coordinator state machine for testing the coordinator runtime. It keeps one counter
 /// for each partition.

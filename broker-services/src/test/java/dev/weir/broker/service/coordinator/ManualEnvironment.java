@@ -22,6 +22,7 @@ import dev.weir.replica.ProduceParams;
 import dev.weir.replica.core.Durability;
 import dev.weir.replica.core.ProduceOutcome;
 import dev.weir.replica.core.ProduceReceipt;
+
 import java.lang.reflect.Proxy;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;

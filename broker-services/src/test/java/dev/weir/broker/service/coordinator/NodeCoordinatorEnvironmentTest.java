@@ -7,16 +7,18 @@ import dev.weir.broker.foundation.metadata.MetadataSource;
 import dev.weir.common.ResourceOwner;
 import dev.weir.mailbox.NamedThreadFactory;
 import dev.weir.replica.storage.PartitionRegistry;
+
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
 import java.lang.reflect.Proxy;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /// Tests the order in which the coordinator thread runs the tasks of clients.
 @Timeout(60)

@@ -21,6 +21,7 @@ import dev.weir.metadata.record.PartitionState;
 import dev.weir.metadata.record.TopicCreated;
 import dev.weir.replica.storage.PartitionRegistry;
 import dev.weir.time.Clock;
+
 import java.util.List;
 import java.util.UUID;
 

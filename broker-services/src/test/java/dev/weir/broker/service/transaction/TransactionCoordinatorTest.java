@@ -2,6 +2,7 @@
 package dev.weir.broker.service.transaction;
 
 import static dev.weir.common.ResourceOwner.SYSTEM;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.broker.foundation.metadata.MetadataSource;
@@ -23,6 +24,10 @@ import dev.weir.mailbox.NamedThreadFactory;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.record.TopicCreated;
 import dev.weir.replica.storage.PartitionRegistry;
+
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
 import java.lang.reflect.Proxy;
 import java.util.List;
 import java.util.Optional;
@@ -30,8 +35,6 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.LongFunction;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
 
 /// Tests when the transaction coordinator starts, its limit on calls, and the health problems that
 /// it reports.

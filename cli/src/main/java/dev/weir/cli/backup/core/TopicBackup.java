@@ -3,11 +3,13 @@ package dev.weir.cli.backup.core;
 
 import dev.weir.cli.copy.CommittedOffset;
 import dev.weir.common.config.ConfigKeys;
+
+import org.jspecify.annotations.Nullable;
+
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import org.jspecify.annotations.Nullable;
 
 /// One version of a topic in a backup: its configuration, records and group offsets.
 ///

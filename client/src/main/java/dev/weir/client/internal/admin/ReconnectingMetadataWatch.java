@@ -9,9 +9,13 @@ import dev.weir.client.MetadataWatch;
 import dev.weir.client.internal.connection.GrpcErrorMapper;
 import dev.weir.client.internal.core.RetryBackoff;
 import dev.weir.client.internal.rpc.RetryingRpcClient;
+
 import io.grpc.Context;
 import io.grpc.stub.ClientCallStreamObserver;
 import io.grpc.stub.ClientResponseObserver;
+
+import org.jspecify.annotations.Nullable;
+
 import java.time.Duration;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -19,7 +23,6 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
-import org.jspecify.annotations.Nullable;
 
 /// A [MetadataWatch] that reopens its gRPC stream after a retriable failure and resumes after the
 /// last delivered metadata offset. It requests one message at a time, so at most one is buffered.

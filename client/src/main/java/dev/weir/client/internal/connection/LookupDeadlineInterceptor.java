@@ -2,7 +2,9 @@
 package dev.weir.client.internal.connection;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+
 import dev.weir.client.internal.core.AdaptiveLookupTimeout;
+
 import io.grpc.CallOptions;
 import io.grpc.Channel;
 import io.grpc.ClientCall;
@@ -12,6 +14,7 @@ import io.grpc.ForwardingClientCallListener.SimpleForwardingClientCallListener;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
+
 import java.util.concurrent.TimeUnit;
 
 /// A gRPC client interceptor that gives metadata lookups a deadline that adapts to how fast the

@@ -10,12 +10,14 @@ import dev.weir.client.LeaderRouting;
 import dev.weir.client.internal.core.AdaptiveLookupTimeout;
 import dev.weir.client.net.FallbackDnsCache;
 import dev.weir.client.net.NodeAddress;
+
 import io.grpc.ClientInterceptor;
 import io.grpc.ConnectivityState;
 import io.grpc.ManagedChannel;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.StreamObserver;
+
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

@@ -22,6 +22,11 @@ import dev.weir.client.internal.reader.DefaultReader;
 import dev.weir.client.internal.reader.FetchErrorPolicy;
 import dev.weir.client.internal.stats.ConsumerStats;
 import dev.weir.client.internal.transaction.DefaultTransactions;
+
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
 import java.time.Duration;
 import java.util.Collection;
 import java.util.HashMap;
@@ -38,9 +43,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /// Implements [Consumer]. It applies the assignments from a [MembershipManager] to a
 /// [DefaultReader], and commits the offsets that the application has processed. Its state is

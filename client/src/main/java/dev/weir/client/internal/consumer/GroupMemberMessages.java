@@ -2,6 +2,7 @@
 package dev.weir.client.internal.consumer;
 
 import com.google.protobuf.ByteString;
+
 import dev.weir.api.v1.AssignedPartition;
 import dev.weir.api.v1.Assignment;
 import dev.weir.api.v1.CommitResult;
@@ -25,6 +26,7 @@ import dev.weir.client.internal.core.GroupTopicPartition;
 import dev.weir.client.internal.core.MemberAssignment;
 import dev.weir.client.internal.core.MembershipEndReason;
 import dev.weir.client.internal.core.OffsetAndEpoch;
+
 import java.util.HashSet;
 import java.util.HexFormat;
 import java.util.LinkedHashMap;

@@ -2,6 +2,7 @@
 package dev.weir.client.internal.consumer;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+
 import dev.weir.api.v1.CommitResult;
 import dev.weir.api.v1.GetServerInfoRequest;
 import dev.weir.api.v1.GetServerInfoResponse;
@@ -20,9 +21,15 @@ import dev.weir.client.internal.core.GroupTopicPartition;
 import dev.weir.client.internal.core.MemberAssignment;
 import dev.weir.client.internal.core.MembershipEndReason;
 import dev.weir.client.internal.core.OffsetAndEpoch;
+
 import io.grpc.stub.ClientCallStreamObserver;
 import io.grpc.stub.ClientResponseObserver;
 import io.grpc.stub.StreamObserver;
+
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -37,9 +44,6 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
-import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /// Maintains a consumer's group membership over a single `Join` stream: receives assignments, sends
 /// offset commits and reconnects. The membership stays alive whether or not the application polls.

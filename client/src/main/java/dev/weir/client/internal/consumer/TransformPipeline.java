@@ -12,15 +12,17 @@ import dev.weir.client.internal.reader.DefaultReader;
 import dev.weir.client.internal.transaction.DefaultTransactions;
 import dev.weir.client.internal.transaction.TransactionOutcome;
 import dev.weir.client.internal.transaction.TransactionSession;
+
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /// Implements [Consumer#transform]. Each step fetches the available batches, transforms them, and
 /// commits the results and the input's offsets in one transaction.

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.client.internal.core;
 
-import java.util.List;
 import org.jspecify.annotations.Nullable;
+
+import java.util.List;
 
 /// Decides whether a producer batch is delivered, retried or failed, based on its produce response
 /// or on an error that affects its whole partition.

@@ -2,6 +2,7 @@
 package dev.weir.client.internal.core;
 
 import dev.weir.record.RecordBatch;
+
 import java.util.NavigableMap;
 import java.util.OptionalLong;
 import java.util.TreeMap;

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.client.internal.core;
 
-import java.util.Map;
 import org.jspecify.annotations.Nullable;
+
+import java.util.Map;
 
 /// An action that [GroupMemberCore] asks its caller to perform, such as opening a stream or sending
 /// a commit. Effects must be performed in order, and messages are sent on the most recently opened

@@ -4,10 +4,12 @@ package dev.weir.client.internal.core;
 import dev.weir.record.Compression;
 import dev.weir.record.RecordBatchBuilder;
 import dev.weir.record.RecordHeader;
+
+import org.jspecify.annotations.Nullable;
+
 import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Queue;
-import org.jspecify.annotations.Nullable;
 
 /// Collects a producer's unsent records for one partition into batches, like Kafka's
 /// `RecordAccumulator`. It holds a queue of full batches and one open batch.

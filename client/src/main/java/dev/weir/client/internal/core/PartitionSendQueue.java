@@ -3,13 +3,15 @@ package dev.weir.client.internal.core;
 
 import dev.weir.client.TopicPartition;
 import dev.weir.record.ProducerSequences;
+
+import org.jspecify.annotations.Nullable;
+
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Objects;
-import org.jspecify.annotations.Nullable;
 
 /// Holds a producer's batches for one partition from when they leave the accumulator until they are
 /// acknowledged. It assigns their sequence numbers and preserves their order across retries.

@@ -6,10 +6,12 @@ import dev.weir.record.RecordBatch;
 import dev.weir.record.RecordBatchBuilder;
 import dev.weir.record.RecordHeader;
 import dev.weir.record.RecordReader;
+
+import org.jspecify.annotations.Nullable;
+
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
 
 /// A record batch and its records' callbacks, from the first append until the batch is acknowledged
 /// or fails.

@@ -2,6 +2,9 @@
 package dev.weir.client.internal.core;
 
 import dev.weir.client.TopicPartition;
+
+import org.jspecify.annotations.Nullable;
+
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -9,7 +12,6 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import org.jspecify.annotations.Nullable;
 
 /// The state machine that sends a producer's batches. It decides when and to which node each batch
 /// is sent, assigns sequence numbers, and handles responses, retries and timeouts.

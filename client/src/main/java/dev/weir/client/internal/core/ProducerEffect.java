@@ -2,6 +2,7 @@
 package dev.weir.client.internal.core;
 
 import dev.weir.client.TopicPartition;
+
 import org.jspecify.annotations.Nullable;
 
 /// An action that [ProducerCore] asks its caller to perform, such as sending a batch or completing

@@ -20,15 +20,17 @@ import dev.weir.client.internal.rpc.ProtoConverter;
 import dev.weir.client.internal.rpc.RetryingRpcClient;
 import dev.weir.client.internal.stats.ProducerStats;
 import dev.weir.record.RecordBatchBuilder;
+
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ThreadLocalRandom;
-import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /// Implements [Producer]. Thread-safe.
 ///

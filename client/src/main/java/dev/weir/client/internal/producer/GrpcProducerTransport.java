@@ -3,6 +3,7 @@ package dev.weir.client.internal.producer;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
+
 import dev.weir.api.v1.DescribeTopicRequest;
 import dev.weir.api.v1.DescribeTopicResponse;
 import dev.weir.api.v1.GetServerInfoRequest;
@@ -24,10 +25,14 @@ import dev.weir.client.internal.connection.NodeConnections;
 import dev.weir.client.internal.core.ProducerEffect;
 import dev.weir.client.internal.core.ProducerIdAndEpoch;
 import dev.weir.client.internal.rpc.ProtoConverter;
+
 import io.grpc.stub.AbstractStub;
 import io.grpc.stub.ClientCallStreamObserver;
 import io.grpc.stub.ClientResponseObserver;
 import io.grpc.stub.StreamObserver;
+
+import org.jspecify.annotations.Nullable;
+
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -37,7 +42,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
-import org.jspecify.annotations.Nullable;
 
 /// Implements a producer's network I/O over gRPC: produce streams, leader lookups and producer ID
 /// requests.

@@ -8,6 +8,7 @@ import dev.weir.client.Receipt;
 import dev.weir.client.internal.connection.GrpcErrorMapper;
 import dev.weir.client.internal.core.ProduceAck;
 import dev.weir.client.internal.core.ProduceAttemptResult;
+
 import java.time.Duration;
 import java.util.OptionalInt;
 import java.util.regex.Pattern;

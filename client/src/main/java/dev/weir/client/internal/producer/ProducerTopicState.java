@@ -2,6 +2,7 @@
 package dev.weir.client.internal.producer;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+
 import dev.weir.api.v1.TopicRef;
 import dev.weir.client.Partitioner;
 import dev.weir.client.ProducerRecord;
@@ -10,11 +11,13 @@ import dev.weir.client.TopicPartition;
 import dev.weir.client.internal.core.PartitionAccumulator;
 import dev.weir.client.internal.core.StickyPartitioner;
 import dev.weir.client.internal.rpc.ProtoConverter;
+
+import org.jspecify.annotations.Nullable;
+
 import java.util.Arrays;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.ReentrantLock;
-import org.jspecify.annotations.Nullable;
 
 /// A producer's state for one topic: the known partition count, a batch accumulator per partition,
 /// and the selection of a partition for each record. Thread-safe.

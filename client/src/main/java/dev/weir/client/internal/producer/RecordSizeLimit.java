@@ -11,7 +11,9 @@ import dev.weir.client.internal.core.ProducerCore;
 import dev.weir.client.internal.rpc.RetryingRpcClient;
 import dev.weir.record.Compression;
 import dev.weir.record.RecordBatchBuilder;
+
 import io.grpc.ManagedChannel;
+
 import java.util.Optional;
 
 /// The size limits for a batch that contains a single record.

@@ -7,10 +7,12 @@ import dev.weir.client.Receipt;
 import dev.weir.client.SendCallback;
 import dev.weir.client.internal.core.ProducerBatch;
 import dev.weir.record.RecordFormatException;
-import java.util.concurrent.atomic.AtomicInteger;
+
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+
+import java.util.concurrent.atomic.AtomicInteger;
 
 /// Resends the records of a producer batch whose partition no longer exists, because the topic was
 /// deleted and recreated with fewer partitions. The records are partitioned again for the new

@@ -13,6 +13,11 @@ import dev.weir.client.internal.core.ProducerBatch;
 import dev.weir.client.internal.core.ProducerCore;
 import dev.weir.client.internal.core.ProducerEffect;
 import dev.weir.client.internal.stats.ProducerStats;
+
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -25,9 +30,6 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
-import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /// The event loop of a producer, like Kafka's `Sender`. It drains ready batches from the
 /// accumulators into the [ProducerCore], passes network events to the core, and performs the

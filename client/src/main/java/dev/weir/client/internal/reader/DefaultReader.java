@@ -2,6 +2,7 @@
 package dev.weir.client.internal.reader;
 
 import com.google.protobuf.ByteString;
+
 import dev.weir.api.v1.FetchResponse;
 import dev.weir.api.v1.FetchServiceGrpc;
 import dev.weir.api.v1.ListOffsetsRequest;
@@ -25,6 +26,11 @@ import dev.weir.client.internal.rpc.RetryingRpcClient;
 import dev.weir.record.RecordBatch;
 import dev.weir.record.RecordBatchFilter;
 import dev.weir.record.RecordFormatException;
+
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
 import java.time.Duration;
 import java.util.Collection;
 import java.util.HashMap;
@@ -37,9 +43,6 @@ import java.util.SequencedSet;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
-import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /// Implements [Reader]. Fetch streams put their responses in a queue, which the polling thread
 /// processes. All other state is confined to that thread.

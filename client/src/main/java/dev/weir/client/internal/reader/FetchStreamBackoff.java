@@ -2,6 +2,7 @@
 package dev.weir.client.internal.reader;
 
 import dev.weir.client.internal.core.RetryBackoff;
+
 import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;

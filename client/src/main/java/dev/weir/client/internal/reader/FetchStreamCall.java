@@ -11,15 +11,18 @@ import dev.weir.client.internal.connection.GrpcErrorMapper;
 import dev.weir.client.internal.connection.NettyChannelFactory;
 import dev.weir.client.internal.core.FetchCreditTracker;
 import dev.weir.client.net.SingleCopyMarshaller;
+
 import io.grpc.CallOptions;
 import io.grpc.ManagedChannel;
 import io.grpc.MethodDescriptor;
 import io.grpc.stub.ClientCallStreamObserver;
 import io.grpc.stub.ClientCalls;
 import io.grpc.stub.ClientResponseObserver;
+
+import org.jspecify.annotations.Nullable;
+
 import java.util.Queue;
 import java.util.concurrent.atomic.AtomicBoolean;
-import org.jspecify.annotations.Nullable;
 
 /// A bidirectional gRPC fetch stream from a reader to one broker. It sends subscriptions and
 /// flow-control credit, and puts the responses into the reader's event queue.

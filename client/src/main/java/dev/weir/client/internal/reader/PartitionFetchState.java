@@ -2,6 +2,7 @@
 package dev.weir.client.internal.reader;
 
 import com.google.protobuf.ByteString;
+
 import dev.weir.api.v1.Subscribe;
 import dev.weir.api.v1.TopicRef;
 import dev.weir.client.Reader;
@@ -11,12 +12,14 @@ import dev.weir.client.TopicPartition;
 import dev.weir.client.internal.core.FetchPosition;
 import dev.weir.client.internal.core.RetryBackoff;
 import dev.weir.client.internal.rpc.ProtoConverter;
+
+import org.jspecify.annotations.Nullable;
+
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.OptionalLong;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
-import org.jspecify.annotations.Nullable;
 
 /// The fetch state of one partition assigned to a [Reader]: its position, its current subscription
 /// on a fetch stream, its retry backoff, and the batches buffered while it is paused.

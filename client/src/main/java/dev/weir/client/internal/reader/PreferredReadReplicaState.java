@@ -5,9 +5,11 @@ import dev.weir.api.v1.PartitionDescription;
 import dev.weir.api.v1.PreferredReadReplica;
 import dev.weir.api.v1.Subscribe;
 import dev.weir.client.internal.core.RetryBackoff;
+
+import org.jspecify.annotations.Nullable;
+
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
-import org.jspecify.annotations.Nullable;
 
 /// Tracks whether a partition is fetched from its leader or from the preferred read replica that
 /// the leader selected in the reader's rack (as in KIP-392).

@@ -12,16 +12,19 @@ import dev.weir.client.TopicPartition;
 import dev.weir.client.internal.connection.GrpcErrorMapper;
 import dev.weir.client.internal.connection.NodeConnections;
 import dev.weir.client.internal.core.RetryBackoff;
+
 import io.grpc.Channel;
 import io.grpc.ManagedChannel;
 import io.grpc.Status;
 import io.grpc.stub.AbstractStub;
+
+import org.jspecify.annotations.Nullable;
+
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
-import org.jspecify.annotations.Nullable;
 
 /// Makes blocking unary gRPC calls, retrying with backoff and failing over to other nodes until a
 /// timeout expires. Thread-safe.

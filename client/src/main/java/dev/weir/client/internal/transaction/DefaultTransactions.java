@@ -13,7 +13,12 @@ import dev.weir.client.internal.producer.DefaultProducer;
 import dev.weir.client.internal.producer.ProducerConnections;
 import dev.weir.client.internal.producer.SenderLoop;
 import dev.weir.client.internal.stats.TransactionStats;
+
 import io.grpc.Status;
+
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
 import java.time.Duration;
 import java.util.Map;
 import java.util.Objects;
@@ -23,8 +28,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.stream.Stream;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /// Implements [Transactions] with a transactional producer for the records, and a
 /// [TransactionSession] for offsets, commits and aborts. Thread-safe.

@@ -2,6 +2,7 @@
 package dev.weir.client.internal.transaction;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+
 import dev.weir.api.v1.ProducerIdentity;
 import dev.weir.api.v1.TransactRequest;
 import dev.weir.api.v1.TransactResponse;
@@ -17,11 +18,13 @@ import dev.weir.client.internal.connection.GrpcErrorMapper;
 import dev.weir.client.internal.connection.NodeConnections;
 import dev.weir.client.internal.core.ProducerIdAndEpoch;
 import dev.weir.client.internal.core.RetryBackoff;
+
+import org.jspecify.annotations.Nullable;
+
 import java.time.Duration;
 import java.util.Objects;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
-import org.jspecify.annotations.Nullable;
 
 /// The dialogue of one application instance with its transaction coordinator, over a series of
 /// [TransactStream]s. It obtains the identity of each transaction, and ends the transaction.

@@ -4,10 +4,12 @@ package dev.weir.client.internal.core;
 import static dev.weir.client.internal.core.AdaptiveLookupTimeout.MAX_NS;
 import static dev.weir.client.internal.core.AdaptiveLookupTimeout.MIN_NS;
 import static dev.weir.client.internal.core.AdaptiveLookupTimeout.OBSERVATION_TTL_NS;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
+
+import java.util.stream.LongStream;
 
 /// Tests how [AdaptiveLookupTimeout] adapts to timeouts and response times.
 class AdaptiveLookupTimeoutTest {

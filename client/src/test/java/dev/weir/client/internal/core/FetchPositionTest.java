@@ -2,12 +2,14 @@
 package dev.weir.client.internal.core;
 
 import static dev.weir.client.internal.core.FetchPosition.NO_EPOCH;
+
 import static org.assertj.core.api.Assertions.assertThat;
+
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
 
 import java.util.OptionalLong;
 import java.util.stream.LongStream;
-import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Test;
 
 /// Tests the leader epochs of a position that started at offset 10 in epoch 1, and has read offsets
 /// 10 and 11 in epoch 2, and 12 and 13 in epoch 3.

@@ -12,6 +12,9 @@ import dev.weir.client.internal.core.GroupMemberEffect.CommitSucceeded;
 import dev.weir.client.internal.core.GroupMemberEffect.Leave;
 import dev.weir.client.internal.core.GroupMemberEffect.OpenStream;
 import dev.weir.client.internal.core.GroupMemberEffect.ProbeNode;
+
+import org.junit.jupiter.api.Test;
+
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -19,7 +22,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
-import org.junit.jupiter.api.Test;
 
 /// Tests the [GroupMemberCore] state machine one behavior at a time, by supplying events and
 /// checking its effects.

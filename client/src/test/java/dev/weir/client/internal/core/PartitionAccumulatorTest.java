@@ -5,10 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.record.Compression;
 import dev.weir.record.RecordBatchBuilder;
+
+import org.junit.jupiter.api.Test;
+
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
-import org.junit.jupiter.api.Test;
 
 /// Tests batching, linger, buffer sizing and expiry in [PartitionAccumulator].
 class PartitionAccumulatorTest {

@@ -12,11 +12,13 @@ import dev.weir.client.internal.core.ProducerEffect.OpenStream;
 import dev.weir.client.internal.core.ProducerEffect.Send;
 import dev.weir.record.Compression;
 import dev.weir.record.RecordBatch;
+
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Test;
 
 /// Tests the [ProducerCore] state machine one behavior at a time. `ProducerSimulationTest` tests
 /// the behaviors in combination.

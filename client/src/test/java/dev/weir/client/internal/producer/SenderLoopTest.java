@@ -10,15 +10,17 @@ import dev.weir.client.internal.core.PartitionAccumulator;
 import dev.weir.client.internal.core.ProducerCore;
 import dev.weir.client.internal.core.ProducerEffect;
 import dev.weir.record.Compression;
+
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /// Tests that [SenderLoop] does not block while an application thread holds a partition's lock to
 /// append a record.

@@ -2,6 +2,7 @@
 package dev.weir.broker.foundation.metrics;
 
 import static dev.weir.testkit.Await.await;
+
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -17,7 +18,12 @@ import dev.weir.broker.foundation.problem.core.Severity;
 import dev.weir.log.checkpoint.CheckpointFile;
 import dev.weir.log.disk.RealDisk;
 import dev.weir.testkit.FreePorts;
+
 import io.grpc.StatusRuntimeException;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -31,8 +37,6 @@ import java.util.Map;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 
 /// Checks that `docs/reference/metrics.md` and the metrics that a running node exports both match
 /// [NodeMetric].

@@ -9,16 +9,18 @@ import dev.weir.client.ConnectionConfig;
 import dev.weir.client.LeaderRouting;
 import dev.weir.client.WeirClient;
 import dev.weir.testkit.FreePorts;
+
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.common.KafkaFuture;
+import org.apache.kafka.common.acl.AclBinding;
+
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
-import org.apache.kafka.clients.admin.Admin;
-import org.apache.kafka.clients.admin.NewTopic;
-import org.apache.kafka.common.KafkaFuture;
-import org.apache.kafka.common.acl.AclBinding;
 
 /// Creates the users, topics and ACLs of a [TestCluster] of three nodes with TLS, through Kafka's
 /// admin client. Node 1 has the only replica of each topic, so node 2 forwards gRPC requests. Node

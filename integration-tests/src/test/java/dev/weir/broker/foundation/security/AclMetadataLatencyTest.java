@@ -7,19 +7,22 @@ import dev.weir.broker.kafka.RawKafkaClient;
 import dev.weir.broker.kafka.protocol.KafkaApi;
 import dev.weir.client.tls.ReloadingTls;
 import dev.weir.testkit.Latency;
-import java.nio.file.Path;
-import java.time.Duration;
-import java.util.Arrays;
-import java.util.stream.IntStream;
-import javax.net.ssl.KeyManager;
-import javax.net.ssl.SSLContext;
-import javax.net.ssl.TrustManager;
+
 import org.apache.kafka.common.message.MetadataRequestData;
 import org.apache.kafka.common.message.MetadataResponseData;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Isolated;
+
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.stream.IntStream;
+
+import javax.net.ssl.KeyManager;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.TrustManager;
 
 /// Reports the time of a Kafka Metadata request over TLS, with 7,000 ACLs and 500 topics.
 /// `AclAuthorizerTest` bounds the work.

@@ -4,6 +4,7 @@ package dev.weir.broker.foundation.security;
 import static dev.weir.broker.api.TestApiClient.sequenced;
 import static dev.weir.log.producer.ProducerStateBudget.OPEN_TRANSACTION_BYTES;
 import static dev.weir.testkit.Await.await;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.api.v1.InitProducerRequest;
@@ -16,14 +17,11 @@ import dev.weir.common.ResourceOwner;
 import dev.weir.log.producer.ProducerOwner;
 import dev.weir.log.producer.ProducerStateBudget;
 import dev.weir.record.RecordBatchFormat;
+
 import io.netty.handler.ssl.JdkSslContext;
 import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslProvider;
-import java.io.IOException;
-import java.nio.ByteBuffer;
-import java.nio.file.Path;
-import java.util.HashMap;
-import java.util.function.LongPredicate;
+
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.message.InitProducerIdRequestData;
@@ -37,6 +35,12 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.function.LongPredicate;
 
 /// Tests on three secure nodes that only its user can bump a producer's epoch, and that every
 /// replica charges a producer to the user that writes.

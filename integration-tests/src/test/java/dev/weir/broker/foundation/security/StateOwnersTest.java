@@ -2,17 +2,14 @@
 package dev.weir.broker.foundation.security;
 
 import static dev.weir.testkit.Await.await;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.client.ConsumerConfig;
 import dev.weir.client.TopicPartition;
 import dev.weir.common.FairShare;
 import dev.weir.common.ResourceOwner;
-import java.nio.file.Path;
-import java.time.Duration;
-import java.util.HashMap;
-import java.util.List;
-import java.util.Map;
+
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
@@ -21,6 +18,12 @@ import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
 
 /// Tests that groups, transactional ids and topics are charged to the user that has created them,
 /// also if another node has forwarded the request, and after a restart of all nodes.

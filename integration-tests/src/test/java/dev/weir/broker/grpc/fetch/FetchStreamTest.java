@@ -3,6 +3,7 @@ package dev.weir.broker.grpc.fetch;
 
 import static dev.weir.broker.api.TestApiClient.batch;
 import static dev.weir.broker.api.TestApiClient.rejection;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.api.v1.FetchRequest;
@@ -19,17 +20,20 @@ import dev.weir.broker.api.TestApiClient;
 import dev.weir.broker.foundation.error.ErrorReason;
 import dev.weir.record.RecordBatch;
 import dev.weir.record.RecordBatches;
+
 import io.grpc.netty.NettyChannelBuilder;
-import java.nio.file.Path;
-import java.util.HashSet;
-import java.util.Map;
-import java.util.regex.Pattern;
-import java.util.stream.Stream;
+
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+
+import java.nio.file.Path;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /// Tests subscriptions, flow control, limits and errors of the gRPC `Fetch` stream on a single
 /// node.

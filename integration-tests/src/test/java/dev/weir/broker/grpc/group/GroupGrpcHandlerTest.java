@@ -35,8 +35,10 @@ import dev.weir.broker.api.TestApiClient;
 import dev.weir.broker.api.TestGroupMember;
 import dev.weir.broker.foundation.error.ErrorReason;
 import dev.weir.broker.foundation.net.ApiErrorMapper;
+
 import io.grpc.StatusRuntimeException;
 import io.grpc.protobuf.StatusProto;
+
 import org.junit.jupiter.api.Test;
 
 /// Tests the gRPC group service on three nodes, where a member may be connected to any node and not

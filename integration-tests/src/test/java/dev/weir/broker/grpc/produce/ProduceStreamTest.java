@@ -5,9 +5,11 @@ import static dev.weir.broker.api.TestApiClient.batch;
 import static dev.weir.broker.api.TestApiClient.rejection;
 import static dev.weir.broker.api.TestApiClient.request;
 import static dev.weir.broker.api.TestApiClient.sequenced;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.rpc.Status;
+
 import dev.weir.api.v1.Acks;
 import dev.weir.api.v1.DeleteTopicRequest;
 import dev.weir.api.v1.DescribeTopicRequest;
@@ -25,14 +27,16 @@ import dev.weir.broker.api.TestApiClient;
 import dev.weir.broker.foundation.error.ErrorReason;
 import dev.weir.record.RecordBatch;
 import dev.weir.record.RecordBatchFormat;
-import java.nio.ByteBuffer;
-import java.nio.file.Path;
-import java.util.HashMap;
-import java.util.Map;
+
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.Map;
 
 /// Tests responses, flow control, batch validation and idempotence of the gRPC `Produce` stream on
 /// a single node.

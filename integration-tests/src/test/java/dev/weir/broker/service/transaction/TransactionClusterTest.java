@@ -4,8 +4,10 @@ package dev.weir.broker.service.transaction;
 import static dev.weir.broker.TestTransactionalProducer.CALLER;
 import static dev.weir.broker.TestTransactionalProducer.eventually;
 import static dev.weir.testkit.Await.await;
-import static java.nio.charset.StandardCharsets.UTF_8;
+
 import static org.assertj.core.api.Assertions.assertThat;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.weir.api.v1.FetchServiceGrpc;
 import dev.weir.api.v1.ListTransactionsRequest;
@@ -21,6 +23,14 @@ import dev.weir.client.TopicPartition;
 import dev.weir.client.WeirClient;
 import dev.weir.record.EndMarker;
 import dev.weir.record.RecordBatch;
+
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -33,12 +43,6 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.io.TempDir;
 
 /// Tests transactions whose producer, coordinator and participants are on different nodes.
 @Tag("long")

@@ -3,6 +3,7 @@ package dev.weir.broker.service.transaction;
 
 import static dev.weir.broker.TestTransactionalProducer.CALLER;
 import static dev.weir.broker.TestTransactionalProducer.eventually;
+
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
@@ -27,10 +28,19 @@ import dev.weir.broker.service.transaction.model.TransactionFilter;
 import dev.weir.cli.CliRunResult;
 import dev.weir.client.ConfigResource;
 import dev.weir.client.WeirClient;
+
 import io.grpc.CallOptions;
 import io.grpc.ClientInterceptors;
 import io.grpc.ManagedChannelBuilder;
 import io.grpc.stub.ClientCalls;
+
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
 import java.nio.file.Path;
 import java.util.Collections;
 import java.util.List;
@@ -39,12 +49,6 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.io.TempDir;
 
 /// Tests the transaction service and `weir transaction` on a single node.
 @Timeout(60)

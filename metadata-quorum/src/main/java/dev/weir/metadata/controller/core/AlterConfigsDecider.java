@@ -19,6 +19,7 @@ import dev.weir.metadata.record.ConfigSet;
 import dev.weir.metadata.record.MetadataRecord;
 import dev.weir.metadata.record.PartitionChanged;
 import dev.weir.metadata.record.PartitionState;
+
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;

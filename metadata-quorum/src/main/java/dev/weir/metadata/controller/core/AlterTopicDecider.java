@@ -7,6 +7,7 @@ import dev.weir.metadata.controller.core.ControllerCommand.AlterTopic;
 import dev.weir.metadata.image.TopicImage;
 import dev.weir.metadata.record.MetadataRecord;
 import dev.weir.metadata.record.PartitionState;
+
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;

@@ -10,6 +10,7 @@ import dev.weir.metadata.image.TopicImage;
 import dev.weir.metadata.record.MetadataBatch;
 import dev.weir.metadata.record.MetadataChangeAuthor;
 import dev.weir.metadata.record.MetadataRecord;
+
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;

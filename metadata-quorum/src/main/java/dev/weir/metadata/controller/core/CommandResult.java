@@ -5,6 +5,7 @@ import dev.weir.common.TopicIdPartition;
 import dev.weir.common.security.Acl;
 import dev.weir.metadata.record.PartitionState;
 import dev.weir.metadata.record.QuorumVoter;
+
 import java.util.List;
 import java.util.Optional;
 import java.util.SortedSet;

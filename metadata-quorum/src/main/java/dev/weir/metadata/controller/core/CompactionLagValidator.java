@@ -5,6 +5,7 @@ import dev.weir.common.config.ConfigKey;
 import dev.weir.common.config.ConfigKeys;
 import dev.weir.common.config.ConfigScope;
 import dev.weir.metadata.image.ConfigsImage;
+
 import java.util.Map;
 import java.util.Optional;
 

@@ -2,6 +2,7 @@
 package dev.weir.metadata.controller.core;
 
 import dev.weir.common.config.ConfigScope;
+
 import java.util.Optional;
 
 /// Validates a configuration value before the controller stores it. The production implementation

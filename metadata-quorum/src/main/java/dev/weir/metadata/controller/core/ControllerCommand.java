@@ -16,6 +16,7 @@ import dev.weir.common.validation.ArgumentChecks;
 import dev.weir.metadata.record.LossAcknowledged;
 import dev.weir.metadata.record.MetadataChangeAuthor;
 import dev.weir.metadata.record.QuorumVoter;
+
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;

@@ -3,6 +3,7 @@ package dev.weir.metadata.controller.core;
 
 import dev.weir.common.Endpoint;
 import dev.weir.metadata.record.MetadataBatch;
+
 import java.util.Arrays;
 import java.util.UUID;
 

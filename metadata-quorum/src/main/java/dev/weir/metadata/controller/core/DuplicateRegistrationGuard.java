@@ -7,6 +7,7 @@ import dev.weir.metadata.controller.core.ControllerCommand.RegisterBroker;
 import dev.weir.metadata.controller.core.ControllerEvent.CommandReceived;
 import dev.weir.metadata.image.BrokersImage;
 import dev.weir.metadata.record.BrokerRegistration;
+
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Optional;

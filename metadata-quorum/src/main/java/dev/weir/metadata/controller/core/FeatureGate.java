@@ -6,6 +6,7 @@ import dev.weir.common.config.ConfigKeys;
 import dev.weir.common.security.AclOperation;
 import dev.weir.common.security.QuotaChange;
 import dev.weir.metadata.image.ClusterImage;
+
 import java.util.Optional;
 
 /// Rejects changes that need a higher feature level than the cluster has.
@@ -52,8 +53,7 @@ public final class FeatureGate {
     public static Optional<CommandRejection> requireForAcl(
             ClusterImage image, AclOperation operation) {
         return operation.isExtension()
-                ? require(
-                        image, FeatureLevels.CLIENT_ISOLATION_LEVEL, "the operation " + operation)
+                ? require(image, FeatureLevels.CLIENT_ISOLATION_LEVEL, "the operation " + operation)
                 : Optional.empty();
     }
 

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.controller.core;
 
-import dev.weir.common.FeatureLevels;
 import static dev.weir.metadata.config.TopicReplicationConfig.INTERNAL_REPLICATION_FACTOR;
 
+import dev.weir.common.FeatureLevels;
 import dev.weir.common.validation.TopicNameValidator;
 import dev.weir.metadata.image.BrokerState;
 import dev.weir.metadata.image.ClusterImage;
@@ -11,6 +11,7 @@ import dev.weir.metadata.image.TopicImage;
 import dev.weir.metadata.record.MetadataRecord;
 import dev.weir.metadata.record.PartitionState;
 import dev.weir.metadata.record.ReplicasChanged;
+
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;

@@ -12,6 +12,7 @@ import dev.weir.metadata.record.BrokerMembership;
 import dev.weir.metadata.record.BrokerMembershipChanged;
 import dev.weir.metadata.record.BrokerRegistration;
 import dev.weir.metadata.record.MetadataRecord;
+
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;

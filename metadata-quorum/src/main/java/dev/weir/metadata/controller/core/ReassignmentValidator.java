@@ -10,6 +10,7 @@ import dev.weir.metadata.image.BrokerState;
 import dev.weir.metadata.image.BrokersImage;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.record.PartitionState;
+
 import java.util.List;
 import java.util.Optional;
 import java.util.TreeSet;

@@ -6,6 +6,7 @@ import dev.weir.common.validation.TopicNameValidator;
 import dev.weir.metadata.image.TopicImage;
 import dev.weir.metadata.image.TopicsImage;
 import dev.weir.metadata.record.MetadataRecord;
+
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;

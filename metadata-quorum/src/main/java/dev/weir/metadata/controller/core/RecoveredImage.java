@@ -14,6 +14,7 @@ import dev.weir.metadata.record.PartitionChanged;
 import dev.weir.metadata.record.PartitionState;
 import dev.weir.metadata.record.ProducerIdsAllocated;
 import dev.weir.metadata.record.ReplicasChanged;
+
 import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalInt;

@@ -18,6 +18,7 @@ import dev.weir.metadata.image.SecurityImage;
 import dev.weir.metadata.record.MetadataBatch;
 import dev.weir.metadata.record.MetadataRecord;
 import dev.weir.metadata.record.SecurityRecord;
+
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;

@@ -8,6 +8,7 @@ import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.TopicImage;
 import dev.weir.metadata.record.ConfigSet;
 import dev.weir.metadata.record.MetadataRecord;
+
 import java.util.List;
 import java.util.Optional;
 

@@ -6,6 +6,7 @@ import dev.weir.common.config.ConfigKeys;
 import dev.weir.common.config.ConfigScope;
 import dev.weir.metadata.config.TopicDefaults;
 import dev.weir.metadata.controller.core.ControllerCommand.ReportFileConfigs;
+
 import java.util.List;
 import java.util.Optional;
 import java.util.TreeMap;

@@ -9,6 +9,7 @@ import dev.weir.metadata.record.BrokerMembership;
 import dev.weir.metadata.record.BrokerRemoved;
 import dev.weir.metadata.record.ConfigRemoved;
 import dev.weir.metadata.record.MetadataRecord;
+
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;

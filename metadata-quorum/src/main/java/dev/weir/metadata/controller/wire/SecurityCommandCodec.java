@@ -21,6 +21,7 @@ import dev.weir.metadata.v1.AlterUser;
 import dev.weir.metadata.v1.AlterUsers;
 import dev.weir.metadata.v1.Command;
 import dev.weir.metadata.v1.DeleteAcls;
+
 import java.util.List;
 import java.util.Optional;
 import java.util.TreeMap;

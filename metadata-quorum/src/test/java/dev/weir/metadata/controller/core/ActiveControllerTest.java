@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.controller.core;
 
-import dev.weir.common.FeatureLevels;
 import static dev.weir.metadata.controller.core.ControllerFixtures.createTopic;
 import static dev.weir.metadata.controller.core.ControllerFixtures.directory;
 import static dev.weir.metadata.controller.core.ControllerFixtures.incarnation;
@@ -9,6 +8,7 @@ import static dev.weir.metadata.controller.core.ControllerFixtures.register;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.weir.common.FeatureLevels;
 import dev.weir.metadata.controller.core.CommandOutcome.Committed;
 import dev.weir.metadata.controller.core.CommandOutcome.NotController;
 import dev.weir.metadata.controller.core.CommandOutcome.Rejected;
@@ -67,8 +67,7 @@ class ActiveControllerTest {
     @Test
     void firstActivationSetsFeatureLevel() {
         assertThat(ControllerHarness.active().image.features())
-                .containsEntry(
-                        FeatureLevelSet.WEIR_VERSION, FeatureLevels.MAX_WEIR_VERSION_LEVEL);
+                .containsEntry(FeatureLevelSet.WEIR_VERSION, FeatureLevels.MAX_WEIR_VERSION_LEVEL);
     }
 
     @Test

@@ -12,6 +12,7 @@ import dev.weir.metadata.image.ApplyResult.Applied;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.ImageSnapshotCodec;
 import dev.weir.metadata.record.MetadataBatch;
+
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;

@@ -6,6 +6,7 @@ import static dev.weir.metadata.controller.core.ControllerFixtures.createTopic;
 import static dev.weir.metadata.controller.core.ControllerFixtures.directory;
 import static dev.weir.metadata.controller.core.ControllerFixtures.incarnation;
 import static dev.weir.metadata.controller.core.ControllerFixtures.register;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.common.validation.TopicNameValidator;
@@ -13,12 +14,14 @@ import dev.weir.metadata.controller.core.CommandRejection.Code;
 import dev.weir.metadata.controller.core.ControllerCommand.MembershipChange;
 import dev.weir.metadata.record.BrokerMembership;
 import dev.weir.metadata.record.PartitionState;
+
+import org.junit.jupiter.api.Test;
+
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.TreeMap;
 import java.util.UUID;
-import org.junit.jupiter.api.Test;
 
 /// Tests how brokers join and leave a cluster, on a running controller.
 class BrokerMembershipTest {

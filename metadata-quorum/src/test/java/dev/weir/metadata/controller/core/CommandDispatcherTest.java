@@ -12,6 +12,7 @@ import static dev.weir.metadata.controller.core.ControllerFixtures.p0;
 import static dev.weir.metadata.controller.core.ControllerFixtures.partition;
 import static dev.weir.metadata.controller.core.ControllerFixtures.rejectionCode;
 import static dev.weir.metadata.controller.core.ControllerFixtures.withPartition;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.common.config.ConfigScope;
@@ -35,6 +36,9 @@ import dev.weir.metadata.controller.core.ControllerCommand.UnregisterBroker;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.record.BrokerFenced;
 import dev.weir.metadata.record.PartitionState;
+
+import org.junit.jupiter.api.Test;
+
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -42,7 +46,6 @@ import java.util.OptionalInt;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.UUID;
-import org.junit.jupiter.api.Test;
 
 /// Tests the decisions that [CommandDispatcher] returns for topic, configuration, broker and
 /// election commands.

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.controller.core;
 
-import dev.weir.common.FeatureLevels;
 import dev.weir.common.Endpoint;
+import dev.weir.common.FeatureLevels;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.common.config.ConfigKeys;
 import dev.weir.metadata.image.ClusterImage;
@@ -14,6 +14,7 @@ import dev.weir.metadata.record.MetadataRecord;
 import dev.weir.metadata.record.PartitionCreated;
 import dev.weir.metadata.record.PartitionState;
 import dev.weir.metadata.record.TopicCreated;
+
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;

@@ -10,6 +10,7 @@ import dev.weir.metadata.controller.core.ControllerEvent.Tick;
 import dev.weir.metadata.image.ApplyResult.Applied;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.record.MetadataBatch;
+
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;

@@ -5,6 +5,7 @@ import static dev.weir.metadata.controller.core.ControllerFixtures.accepted;
 import static dev.weir.metadata.controller.core.ControllerFixtures.allLive;
 import static dev.weir.metadata.controller.core.ControllerFixtures.createTopic;
 import static dev.weir.metadata.controller.core.ControllerFixtures.rejectionCode;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.common.config.ConfigScope;
@@ -15,12 +16,14 @@ import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.record.BrokerFenced;
 import dev.weir.metadata.record.BrokerShutdownStarted;
 import dev.weir.metadata.record.DirectoryFailed;
+
+import org.junit.jupiter.api.Test;
+
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalInt;
 import java.util.TreeMap;
 import java.util.UUID;
-import org.junit.jupiter.api.Test;
 
 /// Tests validation and replica placement when the controller creates a topic.
 class CreateTopicDeciderTest {

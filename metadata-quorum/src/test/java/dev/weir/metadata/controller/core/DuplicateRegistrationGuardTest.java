@@ -1,23 +1,26 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.controller.core;
 
-import dev.weir.common.FeatureLevels;
 import static dev.weir.metadata.controller.core.ControllerFixtures.directory;
 import static dev.weir.metadata.controller.core.ControllerFixtures.incarnation;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.common.Endpoint;
+import dev.weir.common.FeatureLevels;
 import dev.weir.metadata.controller.core.CommandOutcome.Committed;
 import dev.weir.metadata.controller.core.CommandOutcome.Rejected;
 import dev.weir.metadata.controller.core.CommandRejection.Code;
 import dev.weir.metadata.controller.core.ControllerCommand.RegisterBroker;
 import dev.weir.metadata.controller.core.ControllerEffect.Identify;
 import dev.weir.metadata.controller.core.ControllerEffect.RegistrationRejected;
+
+import org.junit.jupiter.api.Test;
+
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
-import org.junit.jupiter.api.Test;
 
 /// Tests that the controller rejects a node that duplicates the ID or address of a running node,
 /// and admits restarted nodes.

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.controller.core;
 
-import dev.weir.common.FeatureLevels;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.weir.common.FeatureLevels;
 import dev.weir.common.config.ConfigScope;
 import dev.weir.metadata.controller.core.ControllerCommand.AlterConfigs;
 import dev.weir.metadata.controller.core.ControllerCommand.ConfigTarget;
@@ -14,12 +14,14 @@ import dev.weir.metadata.record.BrokerRegistration;
 import dev.weir.metadata.record.ConfigSet;
 import dev.weir.metadata.record.FeatureLevelSet;
 import dev.weir.metadata.record.MetadataRecord;
+
+import org.junit.jupiter.api.Test;
+
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
-import org.junit.jupiter.api.Test;
 
 /// Tests that new record types wait for their feature level, because an older node halts when it
 /// reads one.
@@ -128,8 +130,7 @@ class FeatureLevelTest {
         log.commitAll();
         long finalize =
                 log.submit(
-                        new ControllerCommand.FinalizeUpgrade(
-                                FeatureLevels.RECOVERY_LEVEL, false));
+                        new ControllerCommand.FinalizeUpgrade(FeatureLevels.RECOVERY_LEVEL, false));
         long register =
                 log.submit(
                         ControllerFixtures.register(

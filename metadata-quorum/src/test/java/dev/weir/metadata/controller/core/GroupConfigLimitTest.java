@@ -12,11 +12,13 @@ import dev.weir.metadata.record.ConfigSet;
 import dev.weir.metadata.record.MetadataChangeAuthor;
 import dev.weir.metadata.record.MetadataChangeAuthor.Kind;
 import dev.weir.metadata.record.MetadataRecord;
+
+import org.junit.jupiter.api.Test;
+
 import java.util.ArrayList;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
-import org.junit.jupiter.api.Test;
 
 /// Tests the controller's limit on the number of groups that have a configuration.
 class GroupConfigLimitTest {

@@ -9,6 +9,7 @@ import static dev.weir.metadata.controller.core.ControllerFixtures.p0;
 import static dev.weir.metadata.controller.core.ControllerFixtures.partition;
 import static dev.weir.metadata.controller.core.ControllerFixtures.rejectionCode;
 import static dev.weir.metadata.controller.core.ControllerFixtures.withPartition;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.common.config.ConfigKeys;
@@ -18,9 +19,11 @@ import dev.weir.metadata.controller.core.ControllerCommand.ReportIncompleteLeade
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.record.ConfigSet;
 import dev.weir.metadata.record.PartitionState;
+
+import org.junit.jupiter.api.Test;
+
 import java.util.List;
 import java.util.UUID;
-import org.junit.jupiter.api.Test;
 
 /// Tests the controller's response when a follower reports that the leader (node 1, epoch 5) lacks
 /// committed records.

@@ -1,13 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.controller.core;
 
-import dev.weir.common.FeatureLevels;
 import static dev.weir.metadata.controller.core.ControllerFixtures.TOPIC;
 import static dev.weir.metadata.controller.core.ControllerFixtures.directory;
 import static dev.weir.metadata.controller.core.ControllerFixtures.incarnation;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.common.Endpoint;
+import dev.weir.common.FeatureLevels;
 import dev.weir.metadata.controller.core.CommandOutcome.Committed;
 import dev.weir.metadata.controller.core.ControllerCommand.RegisterBroker;
 import dev.weir.metadata.image.ClusterImage;
@@ -18,14 +19,16 @@ import dev.weir.metadata.record.MetadataRecord;
 import dev.weir.metadata.record.PartitionCreated;
 import dev.weir.metadata.record.PartitionState;
 import dev.weir.metadata.record.TopicCreated;
+
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.UUID;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
 
 /// Tests controller commands whose records exceed one metadata batch, on brokers with the highest
 /// node ids and the maximum number of replicas. The harness decodes every batch, which enforces its

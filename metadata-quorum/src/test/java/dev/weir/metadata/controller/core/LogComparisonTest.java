@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.controller.core;
 
+import static dev.weir.common.FeatureLevels.RECOVERY_LEVEL;
 import static dev.weir.metadata.controller.core.ControllerFixtures.P0;
 import static dev.weir.metadata.controller.core.ControllerFixtures.accepted;
 import static dev.weir.metadata.controller.core.ControllerFixtures.incarnation;
 import static dev.weir.metadata.controller.core.ControllerFixtures.p0;
 import static dev.weir.metadata.controller.core.ControllerFixtures.partition;
 import static dev.weir.metadata.controller.core.ControllerFixtures.rejectionCode;
-import static dev.weir.common.FeatureLevels.RECOVERY_LEVEL;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

@@ -6,6 +6,7 @@ import static dev.weir.metadata.controller.core.ControllerFixtures.context;
 import static dev.weir.metadata.controller.core.ControllerFixtures.incarnation;
 import static dev.weir.metadata.controller.core.ControllerFixtures.partition;
 import static dev.weir.metadata.controller.core.ControllerFixtures.withPartition;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.common.config.ConfigKeys;
@@ -17,11 +18,13 @@ import dev.weir.metadata.record.BrokerShutdownStarted;
 import dev.weir.metadata.record.ConfigSet;
 import dev.weir.metadata.record.DirectoryFailed;
 import dev.weir.metadata.record.PartitionState;
+
+import org.junit.jupiter.api.Test;
+
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.TreeSet;
-import org.junit.jupiter.api.Test;
 
 /// Tests how [PartitionLeaderElector] changes the leader, ISR and ELR when brokers are fenced, shut
 /// down, become unfit or lose a directory.

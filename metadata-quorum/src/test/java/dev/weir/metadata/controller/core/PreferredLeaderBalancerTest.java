@@ -6,6 +6,7 @@ import static dev.weir.metadata.controller.core.ControllerFixtures.allLive;
 import static dev.weir.metadata.controller.core.ControllerFixtures.context;
 import static dev.weir.metadata.controller.core.ControllerFixtures.live;
 import static dev.weir.metadata.controller.core.ControllerFixtures.partition;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.common.config.ConfigScope;
@@ -16,11 +17,13 @@ import dev.weir.metadata.record.MetadataRecord;
 import dev.weir.metadata.record.PartitionChanged;
 import dev.weir.metadata.record.PartitionCreated;
 import dev.weir.metadata.record.TopicCreated;
+
+import org.junit.jupiter.api.Test;
+
 import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalInt;
 import java.util.TreeSet;
-import org.junit.jupiter.api.Test;
 
 /// Tests the periodic transfer of leadership to preferred replicas, and draining a broker's
 /// leaderships.

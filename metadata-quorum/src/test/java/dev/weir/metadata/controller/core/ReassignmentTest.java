@@ -11,6 +11,7 @@ import static dev.weir.metadata.controller.core.ControllerFixtures.p0;
 import static dev.weir.metadata.controller.core.ControllerFixtures.partition;
 import static dev.weir.metadata.controller.core.ControllerFixtures.rejectionCode;
 import static dev.weir.metadata.controller.core.ControllerFixtures.withPartition;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.common.TopicIdPartition;
@@ -23,11 +24,13 @@ import dev.weir.metadata.record.MetadataRecord;
 import dev.weir.metadata.record.PartitionChanged;
 import dev.weir.metadata.record.PartitionCreated;
 import dev.weir.metadata.record.TopicDeleted;
+
+import org.junit.jupiter.api.Test;
+
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.UUID;
-import org.junit.jupiter.api.Test;
 
 /// Tests the steps of a reassignment, from the command to completion, on a cluster of six brokers.
 class ReassignmentTest {

@@ -2,6 +2,7 @@
 package dev.weir.metadata.controller.core;
 
 import static dev.weir.metadata.controller.core.ControllerFixtures.P0;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.common.config.ConfigScope;
@@ -14,13 +15,15 @@ import dev.weir.metadata.record.DirectoryFailed;
 import dev.weir.metadata.record.MetadataRecord;
 import dev.weir.metadata.record.PartitionChanged;
 import dev.weir.metadata.record.PartitionState;
+
+import org.junit.jupiter.api.Test;
+
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalInt;
 import java.util.Random;
 import java.util.TreeMap;
-import org.junit.jupiter.api.Test;
 
 /// Tests that [ReconciliationCandidates] finds the partitions that need a new leader or ISR, by
 /// comparing it with running the leader election on every partition.

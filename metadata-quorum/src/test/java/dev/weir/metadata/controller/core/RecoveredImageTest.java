@@ -8,6 +8,7 @@ import static dev.weir.metadata.controller.core.ControllerFixtures.directory;
 import static dev.weir.metadata.controller.core.ControllerFixtures.incarnation;
 import static dev.weir.metadata.controller.core.ControllerFixtures.register;
 import static dev.weir.metadata.controller.core.ControllerFixtures.rejectionCode;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.common.TimelineRelation;
@@ -20,6 +21,9 @@ import dev.weir.metadata.record.BrokerUnfenced;
 import dev.weir.metadata.record.ConfigSet;
 import dev.weir.metadata.record.MetadataRecord;
 import dev.weir.metadata.record.PartitionState;
+
+import org.junit.jupiter.api.Test;
+
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -28,7 +32,6 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.UUID;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.Test;
 
 /// Tests the metadata after a recovery of the quorum, and how a controller continues from it.
 class RecoveredImageTest {

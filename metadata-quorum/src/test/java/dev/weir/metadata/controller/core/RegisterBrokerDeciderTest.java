@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.controller.core;
 
-import dev.weir.common.FeatureLevels;
 import static dev.weir.metadata.controller.core.ControllerFixtures.accepted;
 import static dev.weir.metadata.controller.core.ControllerFixtures.allLive;
 import static dev.weir.metadata.controller.core.ControllerFixtures.directory;
@@ -11,8 +10,10 @@ import static dev.weir.metadata.controller.core.ControllerFixtures.partition;
 import static dev.weir.metadata.controller.core.ControllerFixtures.register;
 import static dev.weir.metadata.controller.core.ControllerFixtures.rejectionCode;
 import static dev.weir.metadata.controller.core.ControllerFixtures.withPartition;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.weir.common.FeatureLevels;
 import dev.weir.common.config.ConfigKeys;
 import dev.weir.common.config.ConfigScope;
 import dev.weir.metadata.codec.MetadataBatchCodec;
@@ -27,10 +28,12 @@ import dev.weir.metadata.record.MetadataRecord;
 import dev.weir.metadata.record.PartitionCreated;
 import dev.weir.metadata.record.PartitionState;
 import dev.weir.metadata.record.TopicCreated;
+
+import org.junit.jupiter.api.Test;
+
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
-import org.junit.jupiter.api.Test;
 
 /// Tests the validation of broker registrations and their effect on the broker's partitions.
 class RegisterBrokerDeciderTest {

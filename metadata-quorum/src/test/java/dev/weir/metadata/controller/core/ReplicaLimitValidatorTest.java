@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.controller.core;
 
-import dev.weir.common.FeatureLevels;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.weir.common.FeatureLevels;
 import dev.weir.common.ResourceOwner;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.controller.core.ControllerCommand.AlterTopic;
@@ -133,8 +133,7 @@ class ReplicaLimitValidatorTest {
                 image.with(
                         List.of(
                                 new FeatureLevelSet(
-                                        FeatureLevelSet.WEIR_VERSION,
-                                        FeatureLevels.GROWTH_LEVEL)));
+                                        FeatureLevelSet.WEIR_VERSION, FeatureLevels.GROWTH_LEVEL)));
         assertThat(decide(new ControllerCommand.ReportReplicaLimit(1, new UUID(7, 7), 5)))
                 .contains("stale incarnation");
         assertThat(decide(report)).isEmpty();

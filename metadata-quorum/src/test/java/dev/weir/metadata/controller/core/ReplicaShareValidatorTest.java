@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.controller.core;
 
-import dev.weir.common.FeatureLevels;
 import static dev.weir.metadata.controller.core.ControllerFixtures.allLive;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.weir.common.FeatureLevels;
 import dev.weir.common.ResourceOwner;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.image.ClusterImage;

@@ -7,6 +7,7 @@ import static dev.weir.metadata.controller.core.ControllerFixtures.directory;
 import static dev.weir.metadata.controller.core.ControllerFixtures.p0;
 import static dev.weir.metadata.controller.core.ControllerFixtures.partition;
 import static dev.weir.metadata.controller.core.ControllerFixtures.withPartition;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.common.config.ConfigKeys;
@@ -17,10 +18,12 @@ import dev.weir.metadata.record.BrokerFenced;
 import dev.weir.metadata.record.ConfigSet;
 import dev.weir.metadata.record.DirectoryFailed;
 import dev.weir.metadata.record.PartitionState;
+
+import org.junit.jupiter.api.Test;
+
 import java.util.List;
 import java.util.TreeSet;
 import java.util.UUID;
-import org.junit.jupiter.api.Test;
 
 /// Tests the registration of a broker with a data directory that previously failed with an I/O
 /// error.

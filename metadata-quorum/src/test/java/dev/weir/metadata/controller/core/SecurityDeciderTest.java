@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.controller.core;
 
-import dev.weir.common.FeatureLevels;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.weir.common.FeatureLevels;
 import dev.weir.common.security.Acl;
 import dev.weir.common.security.AclFilter;
 import dev.weir.common.security.AclOperation;
@@ -26,6 +26,9 @@ import dev.weir.metadata.record.MetadataBatch;
 import dev.weir.metadata.record.MetadataChangeAuthor;
 import dev.weir.metadata.record.MetadataRecord;
 import dev.weir.metadata.record.SecurityRecord;
+
+import org.junit.jupiter.api.Test;
+
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
@@ -35,7 +38,6 @@ import java.util.UUID;
 import java.util.function.IntFunction;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.Test;
 
 /// Tests the controller's decisions on users, ACLs and quotas.
 class SecurityDeciderTest {

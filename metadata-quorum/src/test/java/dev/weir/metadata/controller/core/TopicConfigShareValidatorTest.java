@@ -2,20 +2,23 @@
 package dev.weir.metadata.controller.core;
 
 import static dev.weir.metadata.controller.core.ControllerFixtures.allLive;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.common.ResourceOwner;
 import dev.weir.common.config.ConfigScope;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.record.ConfigSet;
+
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.TreeMap;
 import java.util.UUID;
-import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Test;
 
 /// Tests that one user cannot fill the nodes' heaps with topic configuration.
 class TopicConfigShareValidatorTest {

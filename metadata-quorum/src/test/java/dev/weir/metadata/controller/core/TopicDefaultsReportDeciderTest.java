@@ -14,6 +14,12 @@ import dev.weir.metadata.record.BrokerRegistered;
 import dev.weir.metadata.record.ConfigSet;
 import dev.weir.metadata.record.MetadataRecord;
 import dev.weir.metadata.record.TopicCreated;
+
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -21,10 +27,6 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.stream.IntStream;
-import org.jspecify.annotations.Nullable;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 
 /// Tests how a cluster derives its initial topic defaults from the brokers' configuration files,
 /// and how those defaults are resolved.

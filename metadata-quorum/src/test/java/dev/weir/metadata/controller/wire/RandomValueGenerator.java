@@ -7,6 +7,7 @@ import dev.weir.common.security.ScramVerifier;
 import dev.weir.metadata.controller.core.ControllerCommand;
 import dev.weir.metadata.record.MetadataChangeAuthor;
 import dev.weir.metadata.record.PartitionState;
+
 import java.lang.reflect.ParameterizedType;
 import java.lang.reflect.RecordComponent;
 import java.lang.reflect.Type;

@@ -4,6 +4,7 @@ package dev.weir.broker.service.fetch.wire;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+
 import dev.weir.api.v1.FetchServiceGrpc;
 import dev.weir.api.v1.FoundRecord;
 import dev.weir.api.v1.Header;
@@ -24,14 +25,17 @@ import dev.weir.broker.grpc.InProcessGrpcServer;
 import dev.weir.broker.service.fetch.TestFetchService;
 import dev.weir.broker.service.fetch.model.ReadTarget;
 import dev.weir.common.ResourceOwner;
+
 import io.grpc.ManagedChannel;
 import io.grpc.stub.StreamObserver;
+
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Test;
 
 /// Tests that reads and searches are unchanged when a node decodes them and forwards them to a
 /// leader, and that the leader's responses are unchanged on the way back.

@@ -5,6 +5,7 @@ import dev.weir.broker.cluster.formation.core.FormationState.Formed;
 import dev.weir.broker.cluster.formation.core.FormationState.Unformed;
 import dev.weir.common.Endpoint;
 import dev.weir.metadata.record.QuorumVoter;
+
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;

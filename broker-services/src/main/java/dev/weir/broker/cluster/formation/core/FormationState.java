@@ -2,6 +2,7 @@
 package dev.weir.broker.cluster.formation.core;
 
 import dev.weir.metadata.record.QuorumVoter;
+
 import java.util.List;
 import java.util.UUID;
 

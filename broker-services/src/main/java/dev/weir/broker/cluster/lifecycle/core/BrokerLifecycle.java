@@ -10,6 +10,7 @@ import dev.weir.metadata.controller.core.ControllerCommand;
 import dev.weir.metadata.image.BrokerState;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.record.BrokerMembership;
+
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;

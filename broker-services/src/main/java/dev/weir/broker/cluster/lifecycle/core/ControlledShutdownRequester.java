@@ -6,6 +6,7 @@ import dev.weir.metadata.controller.core.CommandRejection;
 import dev.weir.metadata.controller.core.CommandResult;
 import dev.weir.metadata.controller.core.ControllerCommand;
 import dev.weir.metadata.image.ClusterImage;
+
 import java.util.List;
 import java.util.UUID;
 

@@ -2,6 +2,7 @@
 package dev.weir.broker.cluster.lifecycle.core;
 
 import dev.weir.metadata.controller.core.GcPressure;
+
 import java.util.ArrayDeque;
 
 /// Detects that a node is overloaded by garbage collection, from the share of wall-clock time spent

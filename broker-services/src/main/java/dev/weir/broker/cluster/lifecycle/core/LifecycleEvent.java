@@ -7,6 +7,7 @@ import dev.weir.metadata.controller.core.ControllerCommand.LogEnd;
 import dev.weir.metadata.controller.core.ReplicaFault;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.replica.core.ReplicaEffect;
+
 import java.util.SortedMap;
 import java.util.UUID;
 

@@ -4,6 +4,7 @@ package dev.weir.broker.cluster.lifecycle.core;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.record.PartitionState;
+
 import java.util.SortedSet;
 import java.util.TreeSet;
 

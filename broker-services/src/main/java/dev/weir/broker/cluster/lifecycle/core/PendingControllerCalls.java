@@ -3,6 +3,7 @@ package dev.weir.broker.cluster.lifecycle.core;
 
 import dev.weir.broker.cluster.lifecycle.core.LifecycleEvent.IsrProposed;
 import dev.weir.metadata.controller.core.ControllerCommand;
+
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;

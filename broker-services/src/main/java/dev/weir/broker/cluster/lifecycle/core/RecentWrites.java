@@ -3,6 +3,7 @@ package dev.weir.broker.cluster.lifecycle.core;
 
 import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.controller.core.Heartbeat;
+
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;

@@ -10,6 +10,7 @@ import dev.weir.metadata.controller.core.CommandRejection;
 import dev.weir.metadata.controller.core.CommandResult;
 import dev.weir.metadata.controller.core.ControllerCommand;
 import dev.weir.replica.core.AlterIsrOutcome;
+
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.UUID;

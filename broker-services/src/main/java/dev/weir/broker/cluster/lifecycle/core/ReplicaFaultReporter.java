@@ -5,11 +5,13 @@ import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.controller.core.ControllerCommand;
 import dev.weir.metadata.controller.core.ReplicaFault;
 import dev.weir.metadata.image.ClusterImage;
+
+import org.jspecify.annotations.Nullable;
+
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.UUID;
-import org.jspecify.annotations.Nullable;
 
 /// Reports this broker's faulty replicas to the controller, which would otherwise consider them
 /// usable as long as the broker is alive.

@@ -4,6 +4,7 @@ package dev.weir.broker.cluster.routing.model;
 import dev.weir.broker.foundation.error.PartitionErrors;
 import dev.weir.broker.foundation.security.ResolvedTopic;
 import dev.weir.common.TopicIdPartition;
+
 import java.util.OptionalInt;
 
 /// The partition whose leader a request is routed to.

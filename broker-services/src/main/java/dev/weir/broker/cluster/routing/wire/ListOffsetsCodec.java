@@ -13,6 +13,7 @@ import dev.weir.broker.foundation.net.TopicRefs;
 import dev.weir.broker.foundation.security.RequestContext;
 import dev.weir.replica.ListOffsetsOutcome;
 import dev.weir.replica.core.OffsetQuery;
+
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 

@@ -2,6 +2,7 @@
 package dev.weir.broker.foundation.limits.connection;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+
 import dev.weir.broker.foundation.limits.MemoryBudget;
 import dev.weir.broker.foundation.metrics.ConnectionRefusals;
 import dev.weir.broker.foundation.metrics.NodeMetrics;
@@ -14,10 +15,13 @@ import dev.weir.broker.foundation.security.tls.TlsAcceptor;
 import dev.weir.common.FairShare;
 import dev.weir.common.LimitUsage;
 import dev.weir.common.ResourceOwner;
+
 import io.netty.channel.Channel;
+
+import org.jspecify.annotations.Nullable;
+
 import java.net.InetAddress;
 import java.util.function.IntConsumer;
-import org.jspecify.annotations.Nullable;
 
 /// Limits the connections of one listener, whatever their protocol.
 ///

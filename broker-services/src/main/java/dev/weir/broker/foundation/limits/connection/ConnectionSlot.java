@@ -2,10 +2,15 @@
 package dev.weir.broker.foundation.limits.connection;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+
 import dev.weir.broker.foundation.metrics.RefusalCause;
 import dev.weir.broker.foundation.security.Principal;
+
 import io.netty.channel.Channel;
 import io.netty.util.AttributeKey;
+
+import org.jspecify.annotations.Nullable;
+
 import java.net.Inet6Address;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -14,7 +19,6 @@ import java.util.Arrays;
 import java.util.Objects;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
-import org.jspecify.annotations.Nullable;
 
 /// Represents one connection in its listener's connection limits ([ConnectionAdmission]), and
 /// closes the connection if it has not logged in and been admitted in time.

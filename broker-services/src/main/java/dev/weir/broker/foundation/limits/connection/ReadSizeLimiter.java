@@ -7,6 +7,7 @@ import io.netty.channel.Channel;
 import io.netty.channel.MaxMessagesRecvByteBufAllocator;
 import io.netty.channel.RecvByteBufAllocator;
 import io.netty.util.UncheckedBooleanSupplier;
+
 import java.util.function.IntUnaryOperator;
 
 /// Lets a protocol handler limit the size of each read from its socket. Bytes for which the node

@@ -4,12 +4,15 @@ package dev.weir.broker.foundation.limits.connection;
 import dev.weir.broker.foundation.limits.MemoryBudget;
 import dev.weir.broker.foundation.limits.ReceiveBufferAccount;
 import dev.weir.broker.foundation.security.tls.TlsAcceptor;
+
 import io.netty.channel.Channel;
-import java.util.function.IntSupplier;
-import java.util.function.Supplier;
+
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+
+import java.util.function.IntSupplier;
+import java.util.function.Supplier;
 
 /// Limits the bytes that one connection has read from its socket and cannot process yet: incomplete
 /// TLS records and frames, and the requests behind one that waits.

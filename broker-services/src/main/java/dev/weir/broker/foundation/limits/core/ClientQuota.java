@@ -3,6 +3,7 @@ package dev.weir.broker.foundation.limits.core;
 
 import dev.weir.common.security.QuotaEntity;
 import dev.weir.common.security.QuotaKey;
+
 import org.jspecify.annotations.Nullable;
 
 /// The quota that applies to a client.

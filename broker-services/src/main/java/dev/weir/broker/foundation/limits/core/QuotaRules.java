@@ -3,11 +3,13 @@ package dev.weir.broker.foundation.limits.core;
 
 import dev.weir.common.security.QuotaEntity;
 import dev.weir.common.security.QuotaKey;
+
+import org.jspecify.annotations.Nullable;
+
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import org.jspecify.annotations.Nullable;
 
 /// Finds the quota of a client with Kafka's precedence (KIP-55). For each key, the first of these
 /// entities that sets it applies:

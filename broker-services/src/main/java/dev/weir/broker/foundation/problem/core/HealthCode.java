@@ -2,6 +2,7 @@
 package dev.weir.broker.foundation.problem.core;
 
 import dev.weir.common.StableConstants;
+
 import java.util.Arrays;
 
 /// Identifies the kind of a health finding. The names are public and stable: they appear in the

@@ -11,8 +11,10 @@ import dev.weir.broker.foundation.security.Authenticator;
 import dev.weir.broker.foundation.security.CertificateUserMapper;
 import dev.weir.broker.foundation.security.Principal;
 import dev.weir.broker.foundation.security.authn.LoginResult.Login;
-import java.net.SocketAddress;
+
 import org.jspecify.annotations.Nullable;
+
+import java.net.SocketAddress;
 
 /// Determines the principal of a client, for every protocol. Only the node that the client connects
 /// to authenticates it; other nodes receive the principal in the [RequestContext].

@@ -4,6 +4,9 @@ package dev.weir.broker.foundation.security.authn;
 import dev.weir.broker.foundation.security.CertificateIdentity;
 import dev.weir.broker.foundation.security.Principal;
 import dev.weir.broker.foundation.security.RequestContext;
+
+import org.jspecify.annotations.Nullable;
+
 import java.net.Inet6Address;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
@@ -11,8 +14,8 @@ import java.security.cert.X509Certificate;
 import java.util.HexFormat;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
+
 import javax.net.ssl.SSLSession;
-import org.jspecify.annotations.Nullable;
 
 /// The facts about a client's connection that authentication depends on.
 ///

@@ -7,6 +7,9 @@ import dev.weir.broker.foundation.security.authn.LoginResult.Login;
 import dev.weir.broker.foundation.security.authn.LoginResult.Rejected;
 import dev.weir.broker.foundation.security.authn.SaslExchange.Step;
 import dev.weir.time.Clock;
+
+import org.jspecify.annotations.Nullable;
+
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
@@ -20,7 +23,6 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 
 /// Authenticates the client of one connection, or of one HTTP request, and records the outcomes.
 ///

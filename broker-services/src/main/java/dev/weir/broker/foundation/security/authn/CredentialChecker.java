@@ -8,6 +8,9 @@ import dev.weir.broker.foundation.security.authn.LoginResult.Rejected;
 import dev.weir.mailbox.NamedThreadFactory;
 import dev.weir.time.Clock;
 import dev.weir.time.Scheduler;
+
+import org.jspecify.annotations.Nullable;
+
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -18,7 +21,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 
 /// Checks the credentials of a node that has `tls.dir`, and watches them for expiry. It starts its
 /// threads at the first password or token, and ends them when they are idle.

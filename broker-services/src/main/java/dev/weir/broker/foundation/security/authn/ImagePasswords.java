@@ -7,6 +7,7 @@ import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.ImageDelta;
 import dev.weir.metadata.image.SecurityImage;
 import dev.weir.metadata.watch.ImageListener;
+
 import org.apache.kafka.common.security.scram.ScramCredential;
 import org.jspecify.annotations.Nullable;
 

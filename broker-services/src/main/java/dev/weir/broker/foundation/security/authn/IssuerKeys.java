@@ -5,14 +5,17 @@ import com.nimbusds.jose.jwk.ECKey;
 import com.nimbusds.jose.jwk.JWKSet;
 import com.nimbusds.jose.jwk.RSAKey;
 import com.nimbusds.jose.util.DefaultResourceRetriever;
+
 import dev.weir.time.Clock;
 import dev.weir.time.Scheduler;
-import java.io.IOException;
-import java.text.ParseException;
-import java.util.concurrent.CompletableFuture;
+
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+
+import java.io.IOException;
+import java.text.ParseException;
+import java.util.concurrent.CompletableFuture;
 
 /// Caches the public keys of the token issuer (RFC 7517). They are fetched only when a login needs
 /// them, on a thread of their own, and are kept for as long as the issuer is unreachable.

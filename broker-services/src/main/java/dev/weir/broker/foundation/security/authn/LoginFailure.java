@@ -3,6 +3,7 @@ package dev.weir.broker.foundation.security.authn;
 
 import dev.weir.broker.foundation.error.ApiError;
 import dev.weir.broker.foundation.error.ErrorReason;
+
 import java.util.Locale;
 
 /// The reasons for which a login is refused. None of them reveals whether a user exists, and none

@@ -4,6 +4,11 @@ package dev.weir.broker.foundation.security.authn;
 import dev.weir.broker.foundation.security.authn.LoginResult.Rejected;
 import dev.weir.time.Clock;
 import dev.weir.time.Scheduler;
+
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
@@ -15,9 +20,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /// Runs the checks of passwords and tokens on a thread pool, and slows down addresses that fail.
 ///

@@ -7,6 +7,7 @@ import dev.weir.broker.foundation.security.AuditLog;
 import dev.weir.broker.foundation.security.Principal;
 import dev.weir.broker.foundation.security.authn.LoginResult.Login;
 import dev.weir.broker.foundation.security.authn.LoginResult.Rejected;
+
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 

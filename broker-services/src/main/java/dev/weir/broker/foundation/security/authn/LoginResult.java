@@ -2,6 +2,7 @@
 package dev.weir.broker.foundation.security.authn;
 
 import dev.weir.broker.foundation.security.Principal;
+
 import org.jspecify.annotations.Nullable;
 
 /// The result of checking a client's credentials.

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.foundation.security.authn;
 
-import javax.security.sasl.SaslException;
 import org.apache.kafka.common.security.oauthbearer.internals.OAuthBearerClientInitialResponse;
 import org.apache.kafka.common.security.scram.internals.ScramFormatter;
+
+import javax.security.sasl.SaslException;
 
 /// The client's first message of an OAUTHBEARER login (RFC 7628). Its extensions are validated and
 /// ignored.

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.foundation.security.authn;
 
-import java.security.MessageDigest;
 import org.jspecify.annotations.Nullable;
+
+import java.security.MessageDigest;
 
 /// Identifies the stored password with which a user logged in, so that a change can be detected.
 /// Immutable.

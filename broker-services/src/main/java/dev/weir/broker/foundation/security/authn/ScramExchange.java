@@ -3,17 +3,20 @@ package dev.weir.broker.foundation.security.authn;
 
 import dev.weir.broker.foundation.security.authn.LoginResult.Login;
 import dev.weir.broker.foundation.security.authn.LoginResult.Rejected;
-import java.nio.charset.StandardCharsets;
-import java.security.InvalidKeyException;
-import java.util.concurrent.CompletableFuture;
-import java.util.function.Supplier;
-import javax.security.sasl.SaslException;
+
 import org.apache.kafka.common.security.scram.internals.ScramFormatter;
 import org.apache.kafka.common.security.scram.internals.ScramMessages.ClientFinalMessage;
 import org.apache.kafka.common.security.scram.internals.ScramMessages.ClientFirstMessage;
 import org.apache.kafka.common.security.scram.internals.ScramMessages.ServerFinalMessage;
 import org.apache.kafka.common.security.scram.internals.ScramMessages.ServerFirstMessage;
 import org.jspecify.annotations.Nullable;
+
+import java.nio.charset.StandardCharsets;
+import java.security.InvalidKeyException;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+
+import javax.security.sasl.SaslException;
 
 /// A SCRAM login (RFC 5802) without channel binding. The messages, nonces and signatures are those
 /// of `kafka-clients`.

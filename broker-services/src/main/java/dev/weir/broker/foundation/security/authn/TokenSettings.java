@@ -3,9 +3,11 @@ package dev.weir.broker.foundation.security.authn;
 
 import dev.weir.broker.foundation.config.BrokerConfig;
 import dev.weir.broker.foundation.config.BrokerConfigKey;
+
+import org.jspecify.annotations.Nullable;
+
 import java.net.URI;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
 
 /// The requirements for JSON Web Tokens.
 ///

@@ -16,11 +16,13 @@ import com.nimbusds.jwt.proc.BadJWTException;
 import com.nimbusds.jwt.proc.DefaultJWTClaimsVerifier;
 import com.nimbusds.jwt.proc.DefaultJWTProcessor;
 import com.nimbusds.jwt.proc.ExpiredJWTException;
+
 import dev.weir.broker.foundation.security.Principal;
 import dev.weir.broker.foundation.security.authn.LoginResult.Login;
 import dev.weir.broker.foundation.security.authn.LoginResult.Rejected;
 import dev.weir.common.security.SecurityValidator;
 import dev.weir.time.Scheduler;
+
 import java.text.ParseException;
 import java.util.HashSet;
 import java.util.Set;

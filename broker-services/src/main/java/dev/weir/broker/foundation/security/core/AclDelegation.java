@@ -6,6 +6,7 @@ import dev.weir.common.security.AclOperation;
 import dev.weir.common.security.AclPermission;
 import dev.weir.common.security.AclResourceType;
 import dev.weir.common.validation.TopicNameValidator;
+
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;

@@ -7,13 +7,15 @@ import dev.weir.common.security.AclPatternType;
 import dev.weir.common.security.AclPermission;
 import dev.weir.common.security.AclResourceType;
 import dev.weir.common.validation.TopicNameValidator;
+
+import org.jspecify.annotations.Nullable;
+
 import java.util.Comparator;
 import java.util.List;
 import java.util.NavigableSet;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /// Decides by Kafka's rules what one user may do from one host: an operation needs an ACL that
 /// allows it and none that denies it.

@@ -2,6 +2,7 @@
 package dev.weir.broker.foundation.security.core;
 
 import dev.weir.metadata.image.ClusterImage;
+
 import java.util.UUID;
 import java.util.function.Predicate;
 

@@ -5,6 +5,7 @@ import dev.weir.broker.foundation.problem.core.HealthCode;
 import dev.weir.broker.foundation.problem.core.NodeProblem;
 import dev.weir.broker.foundation.problem.core.Severity;
 import dev.weir.client.tls.TlsMaterial;
+
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;

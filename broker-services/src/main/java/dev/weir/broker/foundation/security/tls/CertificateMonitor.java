@@ -13,6 +13,11 @@ import dev.weir.broker.foundation.problem.core.Severity;
 import dev.weir.client.tls.ReloadingTls;
 import dev.weir.client.tls.TlsException;
 import dev.weir.time.Clock;
+
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -25,9 +30,6 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /// Reloads a node's certificates every second, and reports invalid files and approaching expiry in
 /// the log, the metrics and the cluster's health.

@@ -2,6 +2,7 @@
 package dev.weir.broker.foundation.security.tls;
 
 import dev.weir.broker.foundation.metrics.RefusalCause;
+
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
@@ -13,13 +14,16 @@ import io.netty.channel.socket.DuplexChannel;
 import io.netty.handler.codec.DecoderException;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.handler.ssl.SslHandshakeCompletionEvent;
+
+import org.jspecify.annotations.Nullable;
+
 import java.net.InetSocketAddress;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+
 import javax.net.ssl.SSLException;
-import org.jspecify.annotations.Nullable;
 
 /// The handler between the socket and the `SslHandler` of one connection. It tells TLS from
 /// plaintext by the first byte, limits the time and memory of the handshake, and reports each

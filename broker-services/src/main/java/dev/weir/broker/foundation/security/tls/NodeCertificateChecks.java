@@ -5,7 +5,11 @@ import dev.weir.broker.foundation.security.CertificateIdentity;
 import dev.weir.broker.foundation.security.Principal;
 import dev.weir.client.tls.TlsException;
 import dev.weir.client.tls.TlsMaterial;
+
 import io.netty.util.NetUtil;
+
+import org.jspecify.annotations.Nullable;
+
 import java.io.IOException;
 import java.net.InetAddress;
 import java.nio.file.Path;
@@ -16,9 +20,9 @@ import java.security.cert.X509Certificate;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
+
 import javax.net.ssl.TrustManagerFactory;
 import javax.net.ssl.X509TrustManager;
-import org.jspecify.annotations.Nullable;
 
 /// The conditions that a node's own certificates must meet, at start-up and on reload. A violation
 /// is a [TlsException] with the file and the remedy.

@@ -6,6 +6,7 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.handler.ssl.SslHandshakeCompletionEvent;
+
 import javax.net.ssl.SSLEngine;
 
 /// Adds TLS to a connection that this node opens, with the same buffering as a [TlsAcceptor].

@@ -6,6 +6,7 @@ import io.netty.channel.ChannelDuplexHandler;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelPromise;
 import io.netty.channel.CoalescingBufferQueue;
+
 import java.nio.channels.ClosedChannelException;
 
 /// Hands a connection's output to the `SslHandler` only as fast as the socket takes it.

@@ -4,14 +4,17 @@ package dev.weir.broker.foundation.security.tls;
 import dev.weir.broker.foundation.metrics.RefusalCause;
 import dev.weir.broker.foundation.security.CertificateIdentity;
 import dev.weir.broker.foundation.security.Principal;
+
+import org.jspecify.annotations.Nullable;
+
 import java.net.Socket;
 import java.security.cert.CertificateException;
 import java.security.cert.CertificateExpiredException;
 import java.security.cert.CertificateNotYetValidException;
 import java.security.cert.X509Certificate;
+
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.X509ExtendedTrustManager;
-import org.jspecify.annotations.Nullable;
 
 /// The trust manager of one incoming handshake. It verifies the peer's certificate against
 /// `ca.crt`, and states the cause of a rejection.

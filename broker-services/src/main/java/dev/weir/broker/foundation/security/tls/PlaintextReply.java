@@ -3,6 +3,7 @@ package dev.weir.broker.foundation.security.tls;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
+
 import java.nio.charset.StandardCharsets;
 
 /// Builds the error reply for a client that connects to a TLS port without TLS. The reply depends

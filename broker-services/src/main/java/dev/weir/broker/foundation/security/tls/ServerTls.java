@@ -9,14 +9,17 @@ import dev.weir.broker.foundation.metrics.RefusalCause;
 import dev.weir.broker.foundation.security.AuditEvent;
 import dev.weir.broker.foundation.security.AuditLog;
 import dev.weir.metadata.quorum.peer.QuorumTls;
+
 import io.netty.channel.unix.Errors;
 import io.netty.handler.codec.DecoderException;
 import io.netty.handler.ssl.NotSslRecordException;
+
 import java.net.InetSocketAddress;
 import java.net.SocketException;
 import java.nio.channels.ClosedChannelException;
 import java.security.GeneralSecurityException;
 import java.security.SecureRandom;
+
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLEngine;

@@ -6,17 +6,21 @@ import dev.weir.broker.foundation.config.BrokerConfigKey;
 import dev.weir.broker.foundation.config.Listener;
 import dev.weir.broker.foundation.metrics.ConnectionRefusals;
 import dev.weir.broker.foundation.metrics.RefusalCause;
+
 import io.netty.channel.Channel;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.util.concurrent.DefaultThreadFactory;
+
+import org.jspecify.annotations.Nullable;
+
 import java.util.List;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.IntSupplier;
+
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLSession;
-import org.jspecify.annotations.Nullable;
 
 /// Adds TLS to the connections of a Netty listener, below the detection of their protocol.
 ///

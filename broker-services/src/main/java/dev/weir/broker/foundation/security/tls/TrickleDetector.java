@@ -2,6 +2,7 @@
 package dev.weir.broker.foundation.security.tls;
 
 import dev.weir.time.Clock;
+
 import java.util.concurrent.TimeUnit;
 
 /// Detects a peer that occupies a connection by sending something a few bytes at a time. A slow

@@ -47,6 +47,7 @@ import dev.weir.replica.core.NotLeaderHint;
 import dev.weir.replica.core.OffsetInspection;
 import dev.weir.replica.core.ReplicaDiagnostics;
 import dev.weir.time.Clock;
+
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;

@@ -24,6 +24,7 @@ import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.record.BrokerMembership;
 import dev.weir.metadata.record.BrokerRegistration;
 import dev.weir.time.Clock;
+
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -105,7 +106,8 @@ public final class HealthService {
     /// Evaluates the cluster's health for a client. The status covers the whole cluster, but the
     /// findings name only the topics and groups that the caller may describe.
     ///
-    /// @throws dev.weir.broker.foundation.error.ApiException if the caller may not describe the cluster
+    /// @throws dev.weir.broker.foundation.error.ApiException if the caller may not describe the
+    ///   cluster
     public CompletionStage<ClusterHealth> health(RequestContext caller) {
         access.requireCluster(caller, Operation.DESCRIBE);
         return evaluate(health, access.visibility(caller), HealthEvaluator::evaluate);
@@ -118,7 +120,8 @@ public final class HealthService {
 
     /// Describes each node, and whether it may be stopped.
     ///
-    /// @throws dev.weir.broker.foundation.error.ApiException if the caller may not describe the cluster
+    /// @throws dev.weir.broker.foundation.error.ApiException if the caller may not describe the
+    ///   cluster
     public CompletionStage<NodeList> nodes(RequestContext caller) {
         access.requireCluster(caller, Operation.DESCRIBE);
         return evaluate(nodes, access.visibility(caller), this::describe);

@@ -2,6 +2,7 @@
 package dev.weir.broker.operations.diagnostics.status;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+
 import dev.weir.broker.cluster.routing.OffsetLookupService;
 import dev.weir.broker.foundation.metadata.MetadataSource;
 import dev.weir.broker.foundation.net.PeerClient;
@@ -15,6 +16,9 @@ import dev.weir.broker.operations.diagnostics.status.wire.NodeStatusCodec;
 import dev.weir.metadata.image.BrokerState;
 import dev.weir.time.Clock;
 import dev.weir.time.Scheduler;
+
+import org.jspecify.annotations.Nullable;
+
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
@@ -27,7 +31,6 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
-import org.jspecify.annotations.Nullable;
 
 /// Collects status reports from all nodes and merges them into a [ClusterStatus]. The result is
 /// cached for a few seconds and shared between callers. Collection continues every 30 seconds for a

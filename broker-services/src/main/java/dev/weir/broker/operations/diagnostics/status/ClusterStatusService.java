@@ -24,6 +24,7 @@ import dev.weir.broker.service.group.model.GroupApiErrors;
 import dev.weir.metadata.history.MetadataHistory;
 import dev.weir.metadata.image.MetadataHistoryEntry;
 import dev.weir.time.Clock;
+
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;

@@ -16,6 +16,7 @@ import dev.weir.broker.operations.diagnostics.status.model.ConnectionQuery;
 import dev.weir.broker.operations.diagnostics.status.wire.ListConnectionsCodec;
 import dev.weir.metadata.image.BrokerState;
 import dev.weir.time.Clock;
+
 import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;

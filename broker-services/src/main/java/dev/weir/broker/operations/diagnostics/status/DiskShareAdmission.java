@@ -2,11 +2,15 @@
 package dev.weir.broker.operations.diagnostics.status;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+
 import dev.weir.broker.operations.diagnostics.status.core.DiskSharePolicy;
 import dev.weir.broker.operations.diagnostics.status.core.NodeReport.Directory;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.log.DiskAdmission;
 import dev.weir.log.disk.WritePriority;
+
+import org.jspecify.annotations.Nullable;
+
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -14,7 +18,6 @@ import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 
 /// Rejects appends to a nearly full data directory if their topic's owner already uses too much of
 /// the disk, as [DiskSharePolicy] defines.

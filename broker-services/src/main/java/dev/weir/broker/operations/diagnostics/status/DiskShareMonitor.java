@@ -14,6 +14,7 @@ import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.TopicImage;
 import dev.weir.replica.storage.PartitionRegistry;
 import dev.weir.time.Scheduler;
+
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;

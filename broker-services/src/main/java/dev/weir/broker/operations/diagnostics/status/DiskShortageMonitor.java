@@ -6,6 +6,7 @@ import dev.weir.broker.foundation.problem.core.NodeProblem;
 import dev.weir.broker.foundation.problem.core.Severity;
 import dev.weir.diskspace.DiskSpace;
 import dev.weir.time.Scheduler;
+
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;

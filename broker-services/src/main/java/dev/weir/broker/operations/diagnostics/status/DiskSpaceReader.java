@@ -2,8 +2,10 @@
 package dev.weir.broker.operations.diagnostics.status;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+
 import dev.weir.broker.operations.diagnostics.status.core.NodeReport.Directory;
 import dev.weir.time.Clock;
+
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;

@@ -7,6 +7,7 @@ import dev.weir.broker.operations.diagnostics.status.core.GroupLag;
 import dev.weir.broker.operations.diagnostics.status.core.LagTrend;
 import dev.weir.common.StableConstants;
 import dev.weir.metadata.image.ClusterImage;
+
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;

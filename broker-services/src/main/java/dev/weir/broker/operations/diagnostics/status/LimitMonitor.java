@@ -12,6 +12,7 @@ import dev.weir.common.LimitUsage;
 import dev.weir.common.ResourceOwner;
 import dev.weir.common.ResourceUsage;
 import dev.weir.common.text.DisplayText;
+
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Optional;

@@ -15,6 +15,9 @@ import dev.weir.broker.service.group.core.GroupSummary;
 import dev.weir.replica.Partition;
 import dev.weir.replica.core.OffsetInspection;
 import dev.weir.replica.storage.PartitionRegistry;
+
+import org.jspecify.annotations.Nullable;
+
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -24,7 +27,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 
 /// Builds this node's status report, which covers the process, the partitions that it leads and the
 /// groups that it coordinates. Thread-safe; never blocks, and completes even if a disk hangs.

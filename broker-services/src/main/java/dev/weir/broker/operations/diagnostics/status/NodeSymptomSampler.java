@@ -18,6 +18,7 @@ import dev.weir.replica.PartitionStatus;
 import dev.weir.replica.storage.PartitionRegistry;
 import dev.weir.time.Clock;
 import dev.weir.time.Scheduler;
+
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;

@@ -6,6 +6,7 @@ import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.ImageDelta;
 import dev.weir.metadata.record.PartitionState;
 import dev.weir.metadata.watch.ImageListener;
+
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.OptionalLong;

@@ -2,6 +2,7 @@
 package dev.weir.broker.operations.diagnostics.status;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+
 import dev.weir.broker.operations.diagnostics.status.core.NodeDiagnostics.Listener;
 import dev.weir.broker.operations.diagnostics.status.core.NodeDiagnostics.UnreachablePeer;
 import dev.weir.common.Endpoint;
@@ -10,6 +11,9 @@ import dev.weir.metadata.image.BrokersImage;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.time.Clock;
 import dev.weir.time.Scheduler;
+
+import org.jspecify.annotations.Nullable;
+
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.Socket;
@@ -23,7 +27,6 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.IntFunction;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 
 /// Probes the addresses of the other unfenced nodes, so that a network fault between any two nodes
 /// is visible whichever node evaluates the cluster's health.

@@ -2,6 +2,7 @@
 package dev.weir.broker.operations.diagnostics.status;
 
 import dev.weir.broker.foundation.security.core.Visibility;
+
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.Map;

@@ -3,6 +3,7 @@ package dev.weir.broker.operations.diagnostics.status;
 
 import dev.weir.broker.foundation.error.ApiError;
 import dev.weir.broker.foundation.error.ApiException;
+
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;

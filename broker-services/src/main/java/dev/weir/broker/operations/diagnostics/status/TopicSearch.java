@@ -7,6 +7,7 @@ import dev.weir.common.TopicIdPartition;
 import dev.weir.common.validation.TopicNameValidator;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.TopicImage;
+
 import java.util.Comparator;
 import java.util.List;
 import java.util.OptionalLong;

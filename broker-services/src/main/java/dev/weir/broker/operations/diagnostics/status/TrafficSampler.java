@@ -3,6 +3,7 @@ package dev.weir.broker.operations.diagnostics.status;
 
 import dev.weir.broker.operations.diagnostics.status.core.NodeReport.TrafficSample;
 import dev.weir.time.Scheduler;
+
 import java.util.ArrayDeque;
 import java.util.List;
 import java.util.function.LongSupplier;

@@ -5,6 +5,7 @@ import dev.weir.broker.foundation.security.core.Visibility;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.record.PartitionState;
+
 import java.util.Comparator;
 import java.util.Map;
 import java.util.Optional;

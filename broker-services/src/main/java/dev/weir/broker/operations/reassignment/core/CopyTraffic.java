@@ -4,6 +4,7 @@ package dev.weir.broker.operations.reassignment.core;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.config.CatchUpThrottleConfig;
 import dev.weir.metadata.record.PartitionState;
+
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalInt;

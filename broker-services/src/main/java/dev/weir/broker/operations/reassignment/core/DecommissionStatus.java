@@ -4,6 +4,7 @@ package dev.weir.broker.operations.reassignment.core;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.record.PartitionState;
+
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;

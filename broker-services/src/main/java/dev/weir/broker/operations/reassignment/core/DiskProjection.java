@@ -6,6 +6,7 @@ import dev.weir.common.config.ConfigKeys;
 import dev.weir.common.text.DisplayText;
 import dev.weir.metadata.config.ReassignmentConfig;
 import dev.weir.metadata.record.PartitionState;
+
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;

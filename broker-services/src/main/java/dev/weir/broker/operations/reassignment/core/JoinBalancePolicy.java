@@ -7,6 +7,7 @@ import dev.weir.metadata.image.BrokerState;
 import dev.weir.metadata.image.BrokersImage;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.record.BrokerMembership;
+
 import java.util.List;
 
 /// Decides when to start moving replicas automatically to nodes that have newly joined the cluster.

@@ -3,6 +3,7 @@ package dev.weir.broker.operations.reassignment.core;
 
 import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.record.PartitionState;
+
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;

@@ -2,6 +2,7 @@
 package dev.weir.broker.operations.reassignment.core;
 
 import dev.weir.common.TopicIdPartition;
+
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;

@@ -2,6 +2,7 @@
 package dev.weir.broker.operations.reassignment.core;
 
 import dev.weir.common.TopicIdPartition;
+
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;

@@ -6,6 +6,7 @@ import dev.weir.common.TopicIdPartition;
 import dev.weir.common.config.ConfigKeys;
 import dev.weir.metadata.config.TopicReplicationConfig;
 import dev.weir.metadata.record.PartitionState;
+
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;

@@ -6,6 +6,7 @@ import dev.weir.common.validation.TopicNameValidator;
 import dev.weir.metadata.controller.core.ReassignmentValidator;
 import dev.weir.metadata.image.BrokerState;
 import dev.weir.metadata.record.PartitionState;
+
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;

@@ -5,6 +5,7 @@ import dev.weir.common.TopicIdPartition;
 import dev.weir.common.text.DisplayText;
 import dev.weir.metadata.controller.core.ReassignmentStage;
 import dev.weir.metadata.record.PartitionState;
+
 import java.util.Comparator;
 import java.util.List;
 import java.util.OptionalLong;

@@ -4,6 +4,7 @@ package dev.weir.broker.operations.reassignment.core;
 import dev.weir.broker.foundation.security.core.Visibility;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.common.text.DisplayText;
+
 import java.util.Collection;
 
 /// Formats partitions and unavailable nodes for the messages about reassignments. Stateless.

@@ -3,6 +3,9 @@ package dev.weir.broker.operations.reassignment.core;
 
 import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.image.BrokerState;
+
+import org.jspecify.annotations.Nullable;
+
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
@@ -14,7 +17,6 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.ToIntFunction;
-import org.jspecify.annotations.Nullable;
 
 /// The planner's working copy of the assignment of replicas to nodes. It starts from each
 /// partition's final replicas, so reassignments in progress count as complete.

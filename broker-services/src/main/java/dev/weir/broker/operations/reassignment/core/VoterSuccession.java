@@ -4,6 +4,7 @@ package dev.weir.broker.operations.reassignment.core;
 import dev.weir.broker.service.admin.core.RackMap;
 import dev.weir.metadata.image.BrokerState;
 import dev.weir.metadata.image.BrokersImage;
+
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;

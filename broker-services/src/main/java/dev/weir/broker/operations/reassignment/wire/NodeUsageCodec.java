@@ -9,6 +9,7 @@ import dev.weir.broker.foundation.net.TopicRefs;
 import dev.weir.broker.foundation.security.RequestContext;
 import dev.weir.broker.operations.reassignment.core.NodeUsage;
 import dev.weir.common.TopicIdPartition;
+
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.Set;

@@ -2,6 +2,7 @@
 package dev.weir.broker.service.admin.core;
 
 import dev.weir.metadata.image.BrokersImage;
+
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;

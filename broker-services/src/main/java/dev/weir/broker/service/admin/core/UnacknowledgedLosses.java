@@ -5,6 +5,7 @@ import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.controller.core.ControllerCommand.AcknowledgeLoss;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.RecoveryAcknowledgement;
+
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;

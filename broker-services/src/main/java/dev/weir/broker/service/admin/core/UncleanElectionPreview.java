@@ -4,6 +4,7 @@ package dev.weir.broker.service.admin.core;
 import dev.weir.metadata.controller.core.ControllerCommand.LogEnd;
 import dev.weir.metadata.record.PartitionState;
 import dev.weir.replica.core.LogTail;
+
 import java.util.Comparator;
 import java.util.List;
 import java.util.OptionalInt;

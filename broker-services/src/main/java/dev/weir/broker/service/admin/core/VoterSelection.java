@@ -3,6 +3,7 @@ package dev.weir.broker.service.admin.core;
 
 import dev.weir.metadata.image.BrokerState;
 import dev.weir.metadata.image.BrokersImage;
+
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;

@@ -3,6 +3,7 @@ package dev.weir.broker.service.admin.core;
 
 import dev.weir.metadata.controller.core.CommittedVoters;
 import dev.weir.metadata.record.QuorumVoter;
+
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;

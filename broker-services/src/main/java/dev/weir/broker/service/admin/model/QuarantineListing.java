@@ -2,6 +2,7 @@
 package dev.weir.broker.service.admin.model;
 
 import dev.weir.common.TopicIdPartition;
+
 import java.util.List;
 import java.util.OptionalLong;
 

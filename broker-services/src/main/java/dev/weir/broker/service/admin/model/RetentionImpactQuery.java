@@ -4,6 +4,7 @@ package dev.weir.broker.service.admin.model;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.log.LogConfig;
 import dev.weir.log.RetentionPolicy;
+
 import java.util.Optional;
 
 /// A request to a partition's leader to estimate how many records stricter retention or compaction

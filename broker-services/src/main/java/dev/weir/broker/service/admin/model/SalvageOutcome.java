@@ -2,6 +2,7 @@
 package dev.weir.broker.service.admin.model;
 
 import dev.weir.log.salvage.SalvagePlan;
+
 import java.util.List;
 
 /// The result or preview of a salvage.

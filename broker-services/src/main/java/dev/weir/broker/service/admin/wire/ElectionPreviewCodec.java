@@ -14,6 +14,7 @@ import dev.weir.broker.service.admin.core.UncleanElectionPreview;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.log.epoch.LeaderEpochHistory;
 import dev.weir.replica.core.LogTail;
+
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

@@ -14,6 +14,7 @@ import dev.weir.broker.service.admin.model.RetentionImpactEstimate;
 import dev.weir.broker.service.admin.model.RetentionImpactQuery;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.log.RetentionPolicy;
+
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

@@ -2,6 +2,7 @@
 package dev.weir.broker.service.admin.wire;
 
 import com.google.protobuf.UnsafeByteOperations;
+
 import dev.weir.api.internal.v1.NodeStorageServiceGrpc;
 import dev.weir.api.v1.DiscardQuarantineRequest;
 import dev.weir.api.v1.ListQuarantineRequest;
@@ -17,6 +18,7 @@ import dev.weir.broker.service.admin.model.QuarantineListing;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.log.quarantine.QuarantineReader.Cursor;
 import dev.weir.log.quarantine.QuarantineReader.Page;
+
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.UUID;

@@ -12,6 +12,7 @@ import dev.weir.log.salvage.OffsetRange;
 import dev.weir.log.salvage.SalvagePlan;
 import dev.weir.replica.ReplicaSalvage;
 import dev.weir.time.Clock;
+
 import java.nio.ByteBuffer;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;

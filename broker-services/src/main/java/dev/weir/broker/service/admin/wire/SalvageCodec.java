@@ -2,6 +2,7 @@
 package dev.weir.broker.service.admin.wire;
 
 import com.google.protobuf.ByteString;
+
 import dev.weir.api.internal.v1.ReadIntactResponse;
 import dev.weir.api.internal.v1.RebuildReplicaRequest;
 import dev.weir.api.internal.v1.SalvagePiece;
@@ -17,6 +18,7 @@ import dev.weir.log.salvage.IntactOffsetsSummary;
 import dev.weir.log.salvage.OffsetRange;
 import dev.weir.log.salvage.SalvagePlan;
 import dev.weir.replica.ReplicaSalvage;
+
 import java.nio.ByteBuffer;
 
 /// Converts the scan results and plans of a partition salvage (rebuilding a replica from the intact

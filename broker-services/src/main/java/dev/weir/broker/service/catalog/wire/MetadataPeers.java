@@ -16,7 +16,9 @@ import dev.weir.broker.service.catalog.ReplicaDiskUsageService.ReplicaUsage;
 import dev.weir.metadata.quorum.QuorumStatus.Progress;
 import dev.weir.replica.Partition;
 import dev.weir.time.Clock;
+
 import io.grpc.MethodDescriptor;
+
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;

@@ -2,6 +2,7 @@
 package dev.weir.broker.service.coordinator.core;
 
 import dev.weir.metadata.image.ClusterImage;
+
 import java.util.List;
 
 /// The deterministic state machine of one partition of a coordinator's topic, for one leader epoch.

@@ -3,6 +3,7 @@ package dev.weir.broker.service.coordinator.core;
 
 import dev.weir.common.ResourceOwner;
 import dev.weir.log.DiskHeadroom;
+
 import java.util.HashMap;
 import java.util.Map;
 

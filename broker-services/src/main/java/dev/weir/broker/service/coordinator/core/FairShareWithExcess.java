@@ -3,6 +3,7 @@ package dev.weir.broker.service.coordinator.core;
 
 import dev.weir.common.FairShare;
 import dev.weir.common.ResourceOwner;
+
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

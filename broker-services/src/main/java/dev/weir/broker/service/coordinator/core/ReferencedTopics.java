@@ -3,6 +3,7 @@ package dev.weir.broker.service.coordinator.core;
 
 import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.image.ClusterImage;
+
 import java.util.HashSet;
 import java.util.Set;
 import java.util.UUID;

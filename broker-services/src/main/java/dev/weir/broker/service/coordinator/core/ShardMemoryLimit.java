@@ -3,6 +3,7 @@ package dev.weir.broker.service.coordinator.core;
 
 import dev.weir.metadata.config.TopicReplicationConfig;
 import dev.weir.metadata.image.ClusterImage;
+
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;

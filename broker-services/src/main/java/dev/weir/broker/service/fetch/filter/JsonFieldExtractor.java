@@ -5,11 +5,13 @@ import com.google.gson.Strictness;
 import com.google.gson.stream.JsonReader;
 import com.google.gson.stream.JsonToken;
 import com.google.gson.stream.JsonWriter;
+
+import org.jspecify.annotations.Nullable;
+
 import java.io.IOException;
 import java.io.StringReader;
 import java.io.StringWriter;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
 
 /// Extracts one field from a JSON text without building a tree, which would take many times the
 /// memory of the text. Stateless.

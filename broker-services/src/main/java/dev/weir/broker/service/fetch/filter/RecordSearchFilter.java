@@ -2,18 +2,21 @@
 package dev.weir.broker.service.fetch.filter;
 
 import com.google.re2j.Pattern;
+
 import dev.weir.broker.foundation.error.ApiError;
 import dev.weir.broker.foundation.error.ApiException;
 import dev.weir.broker.foundation.limits.core.BoundedRegex;
 import dev.weir.broker.foundation.limits.core.PatternCompileResult;
 import dev.weir.record.Record;
+
+import org.jspecify.annotations.Nullable;
+
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.function.Predicate;
-import org.jspecify.annotations.Nullable;
 
 /// A filter for record searches that matches records by words, a regular expression or a field
 /// comparison. Thread-safe.

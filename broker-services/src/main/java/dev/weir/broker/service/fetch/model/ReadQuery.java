@@ -6,6 +6,7 @@ import dev.weir.broker.foundation.error.ApiError;
 import dev.weir.broker.foundation.error.ApiException;
 import dev.weir.record.Record;
 import dev.weir.replica.core.IsolationLevel;
+
 import java.util.List;
 
 /// The parameters of a single read of decoded records.

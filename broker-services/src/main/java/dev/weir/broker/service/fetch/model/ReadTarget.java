@@ -2,6 +2,7 @@
 package dev.weir.broker.service.fetch.model;
 
 import dev.weir.broker.foundation.security.RequestedTopic;
+
 import java.util.OptionalInt;
 
 /// The topic and partition that a read request names, before the node has authorized the request

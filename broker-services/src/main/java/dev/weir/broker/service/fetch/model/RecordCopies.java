@@ -3,10 +3,12 @@ package dev.weir.broker.service.fetch.model;
 
 import dev.weir.record.Record;
 import dev.weir.record.RecordHeader;
+
+import org.jspecify.annotations.Nullable;
+
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
-import org.jspecify.annotations.Nullable;
 
 /// Copies records out of their batches, for clients that read individual records instead of raw
 /// batches. Stateless.

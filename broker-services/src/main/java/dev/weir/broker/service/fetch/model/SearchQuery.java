@@ -5,6 +5,7 @@ import dev.weir.broker.foundation.error.ApiError;
 import dev.weir.broker.foundation.error.ApiException;
 import dev.weir.broker.service.fetch.filter.RecordSearchFilter;
 import dev.weir.replica.core.IsolationLevel;
+
 import java.util.List;
 import java.util.OptionalLong;
 

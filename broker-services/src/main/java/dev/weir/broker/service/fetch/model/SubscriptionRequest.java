@@ -6,6 +6,7 @@ import dev.weir.broker.foundation.error.ApiError;
 import dev.weir.broker.foundation.error.ApiException;
 import dev.weir.broker.foundation.error.ErrorReason;
 import dev.weir.replica.core.IsolationLevel;
+
 import java.util.OptionalInt;
 
 /// A consumer's request to subscribe to one partition on a `FetchStream`.

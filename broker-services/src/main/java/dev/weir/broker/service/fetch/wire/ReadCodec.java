@@ -12,6 +12,7 @@ import dev.weir.broker.foundation.net.TopicRefs;
 import dev.weir.broker.foundation.security.RequestContext;
 import dev.weir.broker.service.fetch.model.ReadBounds;
 import dev.weir.broker.service.fetch.model.ReadQuery;
+
 import java.util.concurrent.CompletableFuture;
 
 /// Converts single reads to and from the `Read` RPC.

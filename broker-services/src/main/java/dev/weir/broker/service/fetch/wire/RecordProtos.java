@@ -3,6 +3,7 @@ package dev.weir.broker.service.fetch.wire;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
+
 import dev.weir.api.v1.FoundRecord;
 import dev.weir.api.v1.Header;
 import dev.weir.api.v1.StoredRecord;
@@ -10,9 +11,11 @@ import dev.weir.broker.foundation.net.WritableBytes;
 import dev.weir.broker.service.fetch.model.RecordCopies;
 import dev.weir.record.Record;
 import dev.weir.record.RecordHeader;
+
+import org.jspecify.annotations.Nullable;
+
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
-import org.jspecify.annotations.Nullable;
 
 /// Converts individual records to and from protobuf messages. Stateless.
 public final class RecordProtos {

@@ -11,10 +11,12 @@ import dev.weir.client.net.TransferProgress;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.replica.core.IsolationLevel;
 import dev.weir.time.Clock;
+
 import io.grpc.CallOptions;
 import io.grpc.ClientInterceptors;
 import io.grpc.stub.ClientCalls;
 import io.grpc.stub.StreamObserver;
+
 import java.nio.ByteBuffer;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;

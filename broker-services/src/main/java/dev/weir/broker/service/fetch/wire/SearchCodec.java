@@ -10,6 +10,7 @@ import dev.weir.broker.foundation.net.PeerClient;
 import dev.weir.broker.foundation.net.TopicRefs;
 import dev.weir.broker.foundation.security.RequestContext;
 import dev.weir.broker.service.fetch.model.SearchQuery;
+
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 

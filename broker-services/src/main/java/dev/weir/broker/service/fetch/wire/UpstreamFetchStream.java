@@ -20,11 +20,17 @@ import dev.weir.broker.service.fetch.model.ReadBounds;
 import dev.weir.client.net.SingleCopyMarshaller;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.replica.core.IsolationLevel;
+
 import io.grpc.CallOptions;
 import io.grpc.MethodDescriptor;
 import io.grpc.stub.ClientCallStreamObserver;
 import io.grpc.stub.ClientCalls;
 import io.grpc.stub.ClientResponseObserver;
+
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
 import java.nio.ByteBuffer;
 import java.util.HashMap;
 import java.util.List;
@@ -32,9 +38,6 @@ import java.util.Map;
 import java.util.OptionalInt;
 import java.util.concurrent.Executor;
 import java.util.function.LongSupplier;
-import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /// A fetch stream from this node to a remote leader, opened on behalf of one client's fetch stream.
 /// It buffers at most one response and requests the next only after that one has been consumed.

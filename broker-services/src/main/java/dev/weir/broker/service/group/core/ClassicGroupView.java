@@ -5,6 +5,7 @@ import dev.weir.broker.service.group.classic.core.ClassicGroupSnapshot;
 import dev.weir.broker.service.group.classic.core.ClassicMember;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.image.ClusterImage;
+
 import java.util.List;
 import java.util.SortedSet;
 import java.util.TreeMap;

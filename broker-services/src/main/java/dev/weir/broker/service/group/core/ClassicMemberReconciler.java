@@ -7,6 +7,7 @@ import dev.weir.broker.service.group.classic.core.ClassicGroupState;
 import dev.weir.broker.service.group.classic.core.OpaqueBytes;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.TopicImage;
+
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;

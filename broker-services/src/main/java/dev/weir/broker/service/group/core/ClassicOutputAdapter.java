@@ -5,6 +5,7 @@ import dev.weir.broker.service.group.classic.core.ClassicGroupOutput;
 import dev.weir.broker.service.group.classic.core.ClassicMember;
 import dev.weir.broker.service.group.classic.core.ClassicResponse;
 import dev.weir.broker.service.group.classic.core.Generation;
+
 import java.util.function.LongConsumer;
 
 /// Passes the output of a classic group's state machine (records to append and responses to send)

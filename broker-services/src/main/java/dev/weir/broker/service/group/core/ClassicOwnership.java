@@ -7,6 +7,9 @@ import dev.weir.broker.service.group.classic.core.ClassicGroupState;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.TopicImage;
+
+import org.jspecify.annotations.Nullable;
+
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -15,7 +18,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import org.jspecify.annotations.Nullable;
 
 /// Tracks the partitions that classic members may still be reading in a group that also has members
 /// with server-side assignment (KIP-848), so that no other member is assigned them.

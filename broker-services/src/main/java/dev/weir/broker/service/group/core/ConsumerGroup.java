@@ -6,6 +6,7 @@ import dev.weir.broker.service.group.classic.core.ClassicGroup;
 import dev.weir.broker.service.group.classic.core.ClassicRequest;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.image.ClusterImage;
+
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;

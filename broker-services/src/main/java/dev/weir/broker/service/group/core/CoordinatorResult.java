@@ -6,6 +6,7 @@ import dev.weir.broker.service.coordinator.core.CoordinatorTimestamp;
 import dev.weir.common.ResourceOwner;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.replica.core.TransactionMessage;
+
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;

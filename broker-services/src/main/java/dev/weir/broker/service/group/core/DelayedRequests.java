@@ -2,6 +2,7 @@
 package dev.weir.broker.service.group.core;
 
 import dev.weir.broker.service.group.core.GroupCoordinatorShard.Input;
+
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashMap;

@@ -11,6 +11,7 @@ import dev.weir.common.ResourceOwner;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.TopicImage;
+
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;

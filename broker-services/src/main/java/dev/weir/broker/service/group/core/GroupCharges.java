@@ -2,12 +2,14 @@
 package dev.weir.broker.service.group.core;
 
 import dev.weir.common.ResourceOwner;
+
+import org.jspecify.annotations.Nullable;
+
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.function.ObjLongConsumer;
-import org.jspecify.annotations.Nullable;
 
 /// Tracks which owners (users or clients) are charged for the memory of one consumer group.
 ///

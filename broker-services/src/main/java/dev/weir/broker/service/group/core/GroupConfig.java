@@ -5,6 +5,7 @@ import dev.weir.common.config.ConfigKey;
 import dev.weir.common.config.ConfigScope;
 import dev.weir.common.config.GroupConfigKeys;
 import dev.weir.metadata.image.ConfigsImage;
+
 import java.util.Map;
 
 /// The effective session timeout, heartbeat interval and assignment interval of one group, in

@@ -7,6 +7,7 @@ import dev.weir.common.config.GroupConfigKeys;
 import dev.weir.metadata.config.ConfigResolver;
 import dev.weir.metadata.config.TopicDefaults;
 import dev.weir.metadata.image.ClusterImage;
+
 import java.util.Map;
 
 /// A node's timeouts and limits for consumer groups.

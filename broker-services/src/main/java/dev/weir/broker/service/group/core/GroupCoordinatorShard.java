@@ -13,6 +13,9 @@ import dev.weir.metadata.image.BrokerState;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.ConfigsImage;
 import dev.weir.replica.core.TransactionMessage;
+
+import org.jspecify.annotations.Nullable;
+
 import java.util.List;
 import java.util.SortedMap;
 import java.util.SortedSet;
@@ -22,7 +25,6 @@ import java.util.UUID;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
-import org.jspecify.annotations.Nullable;
 
 /// The deterministic state machine for all consumer groups stored in one `__consumer_offsets`
 /// partition, valid for one leader epoch. It turns events into records to append and responses to

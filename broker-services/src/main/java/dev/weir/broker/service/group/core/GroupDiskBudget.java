@@ -4,9 +4,11 @@ package dev.weir.broker.service.group.core;
 import dev.weir.broker.service.coordinator.core.DiskReserveShare;
 import dev.weir.common.ResourceOwner;
 import dev.weir.metadata.image.ClusterImage;
+
+import org.jspecify.annotations.Nullable;
+
 import java.util.HashMap;
 import java.util.Map;
-import org.jspecify.annotations.Nullable;
 
 /// Counts the writes to one partition of `__consumer_offsets` against each client's share of the
 /// remaining disk space ([DiskReserveShare]), so that one client cannot use up a nearly full disk.

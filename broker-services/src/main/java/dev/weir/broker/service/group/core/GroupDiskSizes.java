@@ -4,6 +4,7 @@ package dev.weir.broker.service.group.core;
 import dev.weir.broker.service.group.classic.core.ClassicMember;
 import dev.weir.broker.service.group.classic.core.ClassicRequest;
 import dev.weir.broker.service.group.classic.core.OpaqueBytes;
+
 import java.util.Collection;
 
 /// Estimates the size of a group's records in the log, in bytes, for [GroupDiskBudget]. Stateless.

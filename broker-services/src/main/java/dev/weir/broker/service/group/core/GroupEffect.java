@@ -7,6 +7,7 @@ import dev.weir.broker.service.group.classic.core.ClassicResponse;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.replica.core.TransactionMessage;
 import dev.weir.replica.core.TransactionRejection;
+
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;

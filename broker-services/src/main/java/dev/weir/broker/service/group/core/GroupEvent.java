@@ -5,6 +5,7 @@ import dev.weir.broker.service.group.classic.core.ClassicRequest;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.replica.core.ProducerIdentity;
 import dev.weir.replica.core.TransactionMessage;
+
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.SortedSet;

@@ -7,9 +7,11 @@ import dev.weir.common.ResourceOwner;
 import dev.weir.common.ResourceUsage;
 import dev.weir.common.validation.TopicNameValidator;
 import dev.weir.metadata.image.ClusterImage;
+
+import org.jspecify.annotations.Nullable;
+
 import java.util.HashMap;
 import java.util.Map;
-import org.jspecify.annotations.Nullable;
 
 /// Limits the estimated heap usage of the consumer groups in one partition of `__consumer_offsets`,
 /// and divides it among their owners with a [FairShareWithExcess].

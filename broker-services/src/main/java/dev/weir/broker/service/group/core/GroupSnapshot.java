@@ -5,6 +5,7 @@ import dev.weir.broker.service.group.classic.core.ClassicGroupSnapshot;
 import dev.weir.broker.service.group.classic.core.ClassicGroupState;
 import dev.weir.broker.service.group.classic.core.Generation;
 import dev.weir.common.TopicIdPartition;
+
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;

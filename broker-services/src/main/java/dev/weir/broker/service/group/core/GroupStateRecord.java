@@ -5,6 +5,7 @@ import dev.weir.broker.service.group.classic.core.ClassicMember;
 import dev.weir.broker.service.group.classic.core.Generation;
 import dev.weir.common.ResourceOwner;
 import dev.weir.common.TopicIdPartition;
+
 import java.util.List;
 import java.util.Optional;
 

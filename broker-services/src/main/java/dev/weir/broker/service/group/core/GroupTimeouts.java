@@ -3,6 +3,7 @@ package dev.weir.broker.service.group.core;
 
 import dev.weir.broker.service.coordinator.core.CoordinatorTimestamp;
 import dev.weir.broker.service.coordinator.core.DeadlineIndex;
+
 import java.util.Collection;
 import java.util.Map;
 import java.util.SortedSet;

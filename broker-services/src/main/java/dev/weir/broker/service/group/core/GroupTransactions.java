@@ -14,6 +14,9 @@ import dev.weir.replica.core.TransactionMessage;
 import dev.weir.replica.core.TransactionParticipant;
 import dev.weir.replica.core.TransactionRejection;
 import dev.weir.replica.core.TransactionalProducerIds;
+
+import org.jspecify.annotations.Nullable;
+
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -25,7 +28,6 @@ import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /// Tracks the transactions that commit offsets for the groups in one partition of
 /// `__consumer_offsets`. A [TransactionParticipant] exchanges the messages with their coordinators.

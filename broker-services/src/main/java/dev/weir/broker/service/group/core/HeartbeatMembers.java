@@ -3,6 +3,7 @@ package dev.weir.broker.service.group.core;
 
 import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.image.ClusterImage;
+
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;

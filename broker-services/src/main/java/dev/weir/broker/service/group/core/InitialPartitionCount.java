@@ -2,6 +2,7 @@
 package dev.weir.broker.service.group.core;
 
 import dev.weir.metadata.image.TopicImage;
+
 import java.util.Optional;
 import java.util.UUID;
 

@@ -2,6 +2,7 @@
 package dev.weir.broker.service.group.core;
 
 import dev.weir.metadata.image.ClusterImage;
+
 import java.util.ArrayList;
 import java.util.Set;
 import java.util.TreeSet;

@@ -3,6 +3,7 @@ package dev.weir.broker.service.group.core;
 
 import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.image.TopicImage;
+
 import java.util.List;
 import java.util.SortedSet;
 import java.util.TreeSet;

@@ -3,6 +3,7 @@ package dev.weir.broker.service.group.core;
 
 import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.image.TopicImage;
+
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.HashMap;

@@ -9,6 +9,7 @@ import dev.weir.broker.service.group.classic.core.ClassicRequest.MemberIdentity;
 import dev.weir.broker.service.group.classic.core.ClassicResponse;
 import dev.weir.common.FeatureLevels;
 import dev.weir.metadata.image.ClusterImage;
+
 import java.util.HashSet;
 import java.util.Optional;
 

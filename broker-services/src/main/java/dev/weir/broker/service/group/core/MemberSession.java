@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.service.group.core;
 
+import org.jspecify.annotations.Nullable;
+
 import java.util.Optional;
 import java.util.function.Predicate;
-import org.jspecify.annotations.Nullable;
 
 /// The connection state and timeouts of one member of a group with server-side assignment. This
 /// state is kept only in memory, so a new coordinator starts without it.

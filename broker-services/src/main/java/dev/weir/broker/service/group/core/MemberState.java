@@ -2,6 +2,7 @@
 package dev.weir.broker.service.group.core;
 
 import dev.weir.common.TopicIdPartition;
+
 import java.util.Collections;
 import java.util.SortedMap;
 import java.util.SortedSet;

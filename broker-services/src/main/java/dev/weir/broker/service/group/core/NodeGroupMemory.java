@@ -3,6 +3,7 @@ package dev.weir.broker.service.group.core;
 
 import dev.weir.broker.service.coordinator.core.ShardMemoryLimit;
 import dev.weir.common.ResourceUsage;
+
 import java.util.Comparator;
 import java.util.List;
 import java.util.stream.Stream;

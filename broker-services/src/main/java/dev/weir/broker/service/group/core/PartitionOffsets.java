@@ -2,10 +2,12 @@
 package dev.weir.broker.service.group.core;
 
 import dev.weir.common.TopicIdPartition;
+
+import org.jspecify.annotations.Nullable;
+
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import org.jspecify.annotations.Nullable;
 
 /// A group's committed offset for one partition, and the offsets that open transactions have sent
 /// for it. Immutable.

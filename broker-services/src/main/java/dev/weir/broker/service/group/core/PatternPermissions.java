@@ -3,11 +3,13 @@ package dev.weir.broker.service.group.core;
 
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.TopicImage;
+
+import org.jspecify.annotations.Nullable;
+
 import java.util.Collection;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Predicate;
-import org.jspecify.annotations.Nullable;
 
 /// Limits the topics that a member's pattern matches to those that the member may describe
 /// (KAFKA-18813). Topics that a member subscribes to by name are authorized with its request.

@@ -2,6 +2,9 @@
 package dev.weir.broker.service.group.core;
 
 import dev.weir.common.TopicIdPartition;
+
+import org.jspecify.annotations.Nullable;
+
 import java.util.Collection;
 import java.util.Collections;
 import java.util.List;
@@ -10,7 +13,6 @@ import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Consumer;
-import org.jspecify.annotations.Nullable;
 
 /// The state of a consumer group that is rebuilt from its log records: members, partition owners,
 /// and committed and pending offsets.

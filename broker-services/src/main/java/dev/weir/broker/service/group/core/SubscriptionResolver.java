@@ -5,6 +5,7 @@ import dev.weir.broker.foundation.limits.core.BoundedRegex;
 import dev.weir.common.validation.TopicNameValidator;
 import dev.weir.metadata.image.TopicImage;
 import dev.weir.metadata.image.TopicsImage;
+
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;

@@ -4,6 +4,7 @@ package dev.weir.broker.service.group.core;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.TopicImage;
+
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;

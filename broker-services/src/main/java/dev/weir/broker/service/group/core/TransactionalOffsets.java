@@ -6,6 +6,7 @@ import dev.weir.broker.service.group.classic.core.ClassicGroupError;
 import dev.weir.common.FeatureLevels;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.image.ClusterImage;
+
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;

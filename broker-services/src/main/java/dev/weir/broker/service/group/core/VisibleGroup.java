@@ -5,6 +5,7 @@ import dev.weir.broker.service.group.classic.core.ClassicGroupSnapshot;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.TopicImage;
+
 import java.util.HashMap;
 import java.util.Map;
 import java.util.TreeMap;

@@ -2,6 +2,7 @@
 package dev.weir.broker.service.group.model;
 
 import dev.weir.common.TopicIdPartition;
+
 import java.util.OptionalInt;
 
 /// A committed offset and the name of its topic.

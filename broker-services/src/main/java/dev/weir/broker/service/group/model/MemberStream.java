@@ -5,6 +5,7 @@ import dev.weir.broker.foundation.error.ApiError;
 import dev.weir.broker.service.group.core.GroupEffect;
 import dev.weir.broker.service.group.core.GroupSubscription;
 import dev.weir.broker.service.group.core.MemberClientInfo;
+
 import java.util.List;
 import java.util.Optional;
 

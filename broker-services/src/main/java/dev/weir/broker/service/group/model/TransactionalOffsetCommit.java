@@ -3,6 +3,7 @@ package dev.weir.broker.service.group.model;
 
 import dev.weir.broker.service.group.classic.core.ClassicRequest.MemberIdentity;
 import dev.weir.replica.core.ProducerIdentity;
+
 import java.util.List;
 
 /// A request to commit a group's offsets if a transaction commits.

@@ -2,6 +2,7 @@
 package dev.weir.broker.service.group.wire;
 
 import com.google.protobuf.ByteString;
+
 import dev.weir.api.internal.v1.ClassicMemberValue;
 import dev.weir.api.internal.v1.ClassicProtocolValue;
 import dev.weir.api.internal.v1.GenerationValue;

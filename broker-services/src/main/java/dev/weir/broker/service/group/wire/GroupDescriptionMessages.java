@@ -15,6 +15,7 @@ import dev.weir.broker.service.group.model.GroupDetails;
 import dev.weir.broker.service.group.model.GroupDetails.Member;
 import dev.weir.broker.service.group.model.GroupDetails.PartitionProgress;
 import dev.weir.broker.service.group.model.GroupProtocolInfo;
+
 import java.util.OptionalLong;
 import java.util.TreeSet;
 

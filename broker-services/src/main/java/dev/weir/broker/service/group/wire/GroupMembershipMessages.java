@@ -2,6 +2,7 @@
 package dev.weir.broker.service.group.wire;
 
 import com.google.protobuf.ByteString;
+
 import dev.weir.api.v1.AssignedPartition;
 import dev.weir.api.v1.Assignment;
 import dev.weir.api.v1.CommitResult;
@@ -29,6 +30,7 @@ import dev.weir.broker.service.group.model.MemberStream;
 import dev.weir.broker.service.group.model.OffsetToSet;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.codec.MetadataProtoConverter;
+
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;

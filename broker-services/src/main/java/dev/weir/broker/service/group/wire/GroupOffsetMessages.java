@@ -9,6 +9,7 @@ import dev.weir.broker.service.group.model.FetchedOffset;
 import dev.weir.broker.service.group.model.TransactionalOffsetCommit;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.replica.core.ProducerIdentity;
+
 import java.util.List;
 import java.util.Map;
 

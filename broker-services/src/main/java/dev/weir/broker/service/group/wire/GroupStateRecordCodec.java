@@ -3,6 +3,7 @@ package dev.weir.broker.service.group.wire;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
+
 import dev.weir.api.internal.v1.GrantValue;
 import dev.weir.api.internal.v1.GroupKey;
 import dev.weir.api.internal.v1.GroupPartitionKey;
@@ -25,6 +26,9 @@ import dev.weir.broker.service.group.core.TopicSelector;
 import dev.weir.common.ResourceOwner;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.replica.core.ProducerIdentity;
+
+import org.jspecify.annotations.Nullable;
+
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Optional;
@@ -33,7 +37,6 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.UUID;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /// Encodes and decodes [GroupStateRecord]s as the keys and values of `__consumer_offsets`. The
 /// schema is `weir/internal/v1/groups.proto`.

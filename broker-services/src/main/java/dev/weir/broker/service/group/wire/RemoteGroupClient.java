@@ -25,7 +25,9 @@ import dev.weir.broker.service.group.model.MemberStream;
 import dev.weir.broker.service.group.model.TransactionalOffsetCommit;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.time.Clock;
+
 import io.grpc.stub.StreamObserver;
+
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;

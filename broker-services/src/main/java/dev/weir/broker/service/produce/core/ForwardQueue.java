@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.service.produce.core;
 
+import org.jspecify.annotations.Nullable;
+
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Predicate;
-import org.jspecify.annotations.Nullable;
 
 /// Queues one producer's forwarded batches for one partition, releases them to the leader in
 /// arrival order, and decides which of them may be sent again. Its caller finds the leader.

@@ -2,6 +2,7 @@
 package dev.weir.broker.service.produce.wire;
 
 import com.google.protobuf.UnsafeByteOperations;
+
 import dev.weir.api.v1.ProduceRequest;
 import dev.weir.api.v1.ProduceResponse;
 import dev.weir.api.v1.ProduceServiceGrpc;
@@ -10,11 +11,14 @@ import dev.weir.broker.foundation.net.TopicRefs;
 import dev.weir.replica.core.Acks;
 import dev.weir.replica.core.Durability;
 import dev.weir.replica.core.ProduceReceipt;
+
 import io.grpc.Channel;
 import io.grpc.stub.ClientCallStreamObserver;
 import io.grpc.stub.ClientResponseObserver;
-import java.util.concurrent.atomic.AtomicLong;
+
 import org.jspecify.annotations.Nullable;
+
+import java.util.concurrent.atomic.AtomicLong;
 
 /// Forwards produced batches to a leader on another node over a gRPC produce stream.
 ///

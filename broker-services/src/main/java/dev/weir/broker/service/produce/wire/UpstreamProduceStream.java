@@ -7,6 +7,7 @@ import dev.weir.broker.foundation.security.RequestContext;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.replica.core.Acks;
 import dev.weir.replica.core.ProduceReceipt;
+
 import java.nio.ByteBuffer;
 import java.util.Optional;
 

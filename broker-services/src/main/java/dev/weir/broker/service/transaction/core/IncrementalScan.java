@@ -2,11 +2,13 @@
 package dev.weir.broker.service.transaction.core;
 
 import dev.weir.broker.service.transaction.core.TransactionalIdTable.Entry;
+
+import org.jspecify.annotations.Nullable;
+
 import java.util.ArrayList;
 import java.util.NavigableMap;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
-import org.jspecify.annotations.Nullable;
 
 /// Applies an action to the matching transactional ids in one partition of `__transaction_state`, a
 /// limited number at a time.

@@ -6,6 +6,7 @@ import dev.weir.broker.service.transaction.core.TransactionState.Phase;
 import dev.weir.common.FeatureLevels;
 import dev.weir.replica.core.TransactionMessage;
 import dev.weir.replica.core.TransactionRejection;
+
 import java.util.Optional;
 import java.util.OptionalLong;
 

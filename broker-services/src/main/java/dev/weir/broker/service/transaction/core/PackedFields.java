@@ -3,6 +3,7 @@ package dev.weir.broker.service.transaction.core;
 
 import dev.weir.common.TopicIdPartition;
 import dev.weir.replica.core.ProducerIdentity;
+
 import java.util.Arrays;
 import java.util.Optional;
 import java.util.UUID;

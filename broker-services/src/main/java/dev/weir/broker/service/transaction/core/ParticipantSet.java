@@ -6,6 +6,9 @@ import dev.weir.common.TopicIdPartition;
 import dev.weir.replica.core.OutcomeRun;
 import dev.weir.replica.core.ParticipantRegistration;
 import dev.weir.replica.core.TransactionMessage;
+
+import org.jspecify.annotations.Nullable;
+
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SortedMap;
@@ -13,7 +16,6 @@ import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.ToLongFunction;
-import org.jspecify.annotations.Nullable;
 
 /// Tracks the *participants* of one transactional id: the partitions and group coordinators that
 /// must be told whether its transactions commit or abort.

@@ -10,6 +10,7 @@ import dev.weir.metadata.image.ClusterImage;
 import dev.weir.replica.core.TransactionMessage;
 import dev.weir.replica.core.TransactionRejection;
 import dev.weir.replica.core.TransactionalProducerIds;
+
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;

@@ -9,6 +9,7 @@ import dev.weir.common.ResourceOwner;
 import dev.weir.common.ResourceUsage;
 import dev.weir.common.validation.TopicNameValidator;
 import dev.weir.metadata.image.ClusterImage;
+
 import java.util.Optional;
 import java.util.function.Predicate;
 import java.util.stream.Stream;

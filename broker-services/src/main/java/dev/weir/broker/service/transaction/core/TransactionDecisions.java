@@ -6,6 +6,7 @@ import dev.weir.broker.service.transaction.core.TransactionState.Phase;
 import dev.weir.replica.core.OutcomeRun;
 import dev.weir.replica.core.ProducerIdentity;
 import dev.weir.replica.core.TransactionMessage;
+
 import java.util.Optional;
 import java.util.OptionalLong;
 

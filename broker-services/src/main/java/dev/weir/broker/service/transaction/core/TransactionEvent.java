@@ -5,6 +5,7 @@ import dev.weir.common.ResourceOwner;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.replica.core.ProducerIdentity;
 import dev.weir.replica.core.TransactionMessage;
+
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;

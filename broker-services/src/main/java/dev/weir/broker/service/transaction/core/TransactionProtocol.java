@@ -3,6 +3,7 @@ package dev.weir.broker.service.transaction.core;
 
 import dev.weir.replica.core.TransactionMessage;
 import dev.weir.replica.core.TransactionRejection;
+
 import java.util.Optional;
 import java.util.OptionalLong;
 

@@ -12,6 +12,9 @@ import dev.weir.metadata.image.ClusterImage;
 import dev.weir.replica.core.ParticipantRegistration;
 import dev.weir.replica.core.TransactionMessage;
 import dev.weir.replica.core.TransactionRejection;
+
+import org.jspecify.annotations.Nullable;
+
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -23,7 +26,6 @@ import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import java.util.stream.StreamSupport;
-import org.jspecify.annotations.Nullable;
 
 /// The deterministic state machine for all transactional ids in one partition of
 /// `__transaction_state`, valid for one leader epoch. It routes events to the

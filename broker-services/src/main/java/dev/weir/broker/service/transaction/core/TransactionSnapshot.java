@@ -2,6 +2,7 @@
 package dev.weir.broker.service.transaction.core;
 
 import dev.weir.common.TopicIdPartition;
+
 import java.util.List;
 import java.util.OptionalLong;
 

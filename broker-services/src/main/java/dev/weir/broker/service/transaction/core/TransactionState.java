@@ -4,6 +4,7 @@ package dev.weir.broker.service.transaction.core;
 import dev.weir.common.ResourceOwner;
 import dev.weir.replica.core.OutcomeRun;
 import dev.weir.replica.core.ProducerIdentity;
+
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;

@@ -2,6 +2,7 @@
 package dev.weir.broker.service.transaction.core;
 
 import dev.weir.common.ResourceOwner;
+
 import java.util.Optional;
 
 /// Aggregate statistics about the transactional ids in one or more partitions of

@@ -6,6 +6,7 @@ import dev.weir.common.ResourceOwner;
 import dev.weir.replica.core.ProducerIdentity;
 import dev.weir.replica.core.TransactionMessage;
 import dev.weir.replica.core.TransactionRejection;
+
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;

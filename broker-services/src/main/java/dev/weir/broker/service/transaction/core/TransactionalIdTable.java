@@ -3,6 +3,9 @@ package dev.weir.broker.service.transaction.core;
 
 import dev.weir.broker.service.coordinator.core.DeadlineIndex;
 import dev.weir.common.ResourceOwner;
+
+import org.jspecify.annotations.Nullable;
+
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -13,7 +16,6 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.Function;
-import org.jspecify.annotations.Nullable;
 
 /// Stores and indexes the transactional ids in one partition of `__transaction_state`, and accounts
 /// for their memory.

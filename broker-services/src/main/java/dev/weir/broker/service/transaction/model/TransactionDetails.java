@@ -5,6 +5,7 @@ import dev.weir.broker.service.transaction.core.TransactionSnapshot;
 import dev.weir.broker.service.transaction.core.TransactionState;
 import dev.weir.common.StableConstants;
 import dev.weir.replica.core.ProducerIdentity;
+
 import java.util.List;
 import java.util.OptionalLong;
 

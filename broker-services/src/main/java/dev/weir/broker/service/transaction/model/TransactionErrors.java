@@ -7,6 +7,7 @@ import dev.weir.broker.foundation.error.ErrorReason;
 import dev.weir.broker.foundation.error.MessageSanitizer;
 import dev.weir.broker.service.transaction.core.TransactionResult;
 import dev.weir.broker.service.transaction.core.TransactionSettings;
+
 import java.time.Instant;
 
 /// Validates the fields of transaction requests, and builds the API errors for them.

@@ -3,6 +3,7 @@ package dev.weir.broker.service.transaction.model;
 
 import dev.weir.broker.foundation.error.ApiException;
 import dev.weir.broker.service.transaction.core.TransactionResult;
+
 import java.util.List;
 import java.util.function.LongPredicate;
 

@@ -17,6 +17,7 @@ import dev.weir.replica.core.ProduceReceipt;
 import dev.weir.replica.core.ProducerIdentity;
 import dev.weir.time.Clock;
 import dev.weir.time.Scheduler;
+
 import java.nio.ByteBuffer;
 import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;

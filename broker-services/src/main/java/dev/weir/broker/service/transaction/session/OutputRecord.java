@@ -3,9 +3,11 @@ package dev.weir.broker.service.transaction.session;
 
 import dev.weir.broker.foundation.limits.ParsedRequestLimits;
 import dev.weir.record.RecordHeader;
+
+import org.jspecify.annotations.Nullable;
+
 import java.nio.ByteBuffer;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
 
 /// A record that a gRPC client has asked the node to write in a transaction. The node encodes it
 /// into a batch on the client's behalf.

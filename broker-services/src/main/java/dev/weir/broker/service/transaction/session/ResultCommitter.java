@@ -2,18 +2,21 @@
 package dev.weir.broker.service.transaction.session;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+
 import dev.weir.broker.foundation.error.ApiError;
 import dev.weir.broker.foundation.error.ApiException;
 import dev.weir.broker.foundation.limits.ParsedRequestLimits;
 import dev.weir.replica.core.ProducerIdentity;
 import dev.weir.time.Clock;
+
+import org.jspecify.annotations.Nullable;
+
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
-import org.jspecify.annotations.Nullable;
 
 /// Provides exactly-once processing on a gRPC `Consume` stream. The client sends back *results*,
 /// the output records for the input that it has processed. This class writes each result and

@@ -8,6 +8,7 @@ import dev.weir.broker.foundation.error.Failures;
 import dev.weir.broker.foundation.limits.ApiLimits;
 import dev.weir.time.Clock;
 import dev.weir.time.Scheduler;
+
 import java.time.Duration;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;

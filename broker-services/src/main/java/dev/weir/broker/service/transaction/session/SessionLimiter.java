@@ -2,14 +2,17 @@
 package dev.weir.broker.service.transaction.session;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+
 import dev.weir.broker.foundation.error.ApiError;
 import dev.weir.broker.foundation.limits.MemoryBudget;
 import dev.weir.broker.foundation.limits.OverloadErrors;
 import dev.weir.broker.foundation.limits.Throttle;
 import dev.weir.broker.foundation.metrics.RequestMeters;
+
+import org.jspecify.annotations.Nullable;
+
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import org.jspecify.annotations.Nullable;
 
 /// Applies backpressure to a gRPC stream that writes in transactions. Its requests must fit the
 /// node's memory budget for produce requests, a limit for the stream, and the client's produce

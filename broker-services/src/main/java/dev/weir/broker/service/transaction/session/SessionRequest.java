@@ -8,6 +8,7 @@ import dev.weir.broker.service.group.model.OffsetToSet;
 import dev.weir.broker.service.transaction.model.TransactionErrors;
 import dev.weir.record.Compression;
 import dev.weir.replica.core.ProducerIdentity;
+
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;

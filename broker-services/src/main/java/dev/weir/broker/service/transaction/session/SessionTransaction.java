@@ -4,9 +4,11 @@ package dev.weir.broker.service.transaction.session;
 import dev.weir.broker.foundation.error.ApiError;
 import dev.weir.broker.foundation.error.ApiException;
 import dev.weir.replica.core.ProducerIdentity;
+
+import org.jspecify.annotations.Nullable;
+
 import java.util.concurrent.CompletableFuture;
 import java.util.function.LongConsumer;
-import org.jspecify.annotations.Nullable;
 
 /// Tracks the record writes and consumer offsets of the transaction that a [TransactionSession]
 /// currently has open. Offsets are stored in order, and in parallel with the writes.

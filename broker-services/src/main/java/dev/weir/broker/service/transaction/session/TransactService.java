@@ -13,6 +13,7 @@ import dev.weir.broker.service.transaction.TransactionService;
 import dev.weir.common.security.QuotaKey;
 import dev.weir.time.Clock;
 import dev.weir.time.Scheduler;
+
 import java.util.UUID;
 import java.util.concurrent.Executor;
 import java.util.function.ToIntFunction;

@@ -7,6 +7,7 @@ import dev.weir.broker.service.transaction.core.TransactionResult;
 import dev.weir.replica.core.ProducerIdentity;
 import dev.weir.time.Clock;
 import dev.weir.time.Scheduler;
+
 import java.nio.ByteBuffer;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;

@@ -6,6 +6,9 @@ import dev.weir.broker.foundation.error.ErrorReason;
 import dev.weir.broker.foundation.error.Failures;
 import dev.weir.mailbox.SerialExecutor;
 import dev.weir.replica.core.ProducerIdentity;
+
+import org.jspecify.annotations.Nullable;
+
 import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Optional;
@@ -15,7 +18,6 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 
 /// Acts as a transactional producer on behalf of one gRPC client stream, and runs its transactions
 /// one after the other. Each transaction has its own *identity*, a producer id and epoch.

@@ -21,6 +21,7 @@ import dev.weir.broker.service.transaction.model.TransactionFilter;
 import dev.weir.broker.service.transaction.model.TransactionListMemory;
 import dev.weir.replica.core.ProducerIdentity;
 import dev.weir.time.Clock;
+
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;

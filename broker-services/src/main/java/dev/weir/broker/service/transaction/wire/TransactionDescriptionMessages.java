@@ -6,6 +6,7 @@ import dev.weir.api.v1.TransactionDescription;
 import dev.weir.api.v1.TransactionState;
 import dev.weir.broker.service.transaction.model.TransactionDetails;
 import dev.weir.replica.core.ProducerIdentity;
+
 import java.util.Arrays;
 import java.util.List;
 import java.util.OptionalLong;

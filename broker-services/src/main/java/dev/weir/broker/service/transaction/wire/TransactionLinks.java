@@ -2,6 +2,7 @@
 package dev.weir.broker.service.transaction.wire;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+
 import dev.weir.api.internal.v1.SendMessagesResponse;
 import dev.weir.api.internal.v1.TransactionCoordinatorServiceGrpc;
 import dev.weir.api.internal.v1.TransactionEnvelope;
@@ -10,15 +11,18 @@ import dev.weir.broker.foundation.net.PeerClient;
 import dev.weir.broker.foundation.security.RequestContext;
 import dev.weir.replica.core.TransactionMessage;
 import dev.weir.time.Clock;
+
 import io.grpc.stub.ClientCallStreamObserver;
 import io.grpc.stub.ClientResponseObserver;
+
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
-import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /// Sends [TransactionMessage]s to other nodes, on one gRPC stream per node that is opened on first
 /// use. Messages wait while their stream is not ready, and are dropped if it breaks or too many

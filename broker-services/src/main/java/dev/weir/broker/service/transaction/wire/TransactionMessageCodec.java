@@ -11,6 +11,7 @@ import dev.weir.api.internal.v1.TransactionQueryResponse;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.replica.core.TransactionMessage;
 import dev.weir.replica.core.TransactionRejection;
+
 import java.util.Arrays;
 import java.util.Optional;
 import java.util.OptionalLong;

@@ -3,6 +3,7 @@ package dev.weir.broker.service.transaction.wire;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
+
 import dev.weir.api.internal.v1.TransactionEndValue;
 import dev.weir.api.internal.v1.TransactionInstanceValue;
 import dev.weir.api.internal.v1.TransactionKey;
@@ -14,9 +15,11 @@ import dev.weir.broker.service.transaction.core.ProducerInstance;
 import dev.weir.broker.service.transaction.core.TransactionRecord;
 import dev.weir.broker.service.transaction.core.TransactionState;
 import dev.weir.common.ResourceOwner;
+
+import org.jspecify.annotations.Nullable;
+
 import java.nio.ByteBuffer;
 import java.util.Optional;
-import org.jspecify.annotations.Nullable;
 
 /// Encodes and decodes [TransactionRecord]s as the keys and values of `__transaction_state`. The
 /// schema is `weir/internal/v1/transactions.proto`.

@@ -8,11 +8,13 @@ import dev.weir.broker.cluster.formation.core.FormationState.Formed;
 import dev.weir.broker.cluster.formation.core.FormationState.Unformed;
 import dev.weir.common.Endpoint;
 import dev.weir.metadata.record.QuorumVoter;
+
+import org.junit.jupiter.api.Test;
+
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.UUID;
-import org.junit.jupiter.api.Test;
 
 class FormationRulesTest {
     private static final UUID CLUSTER = new UUID(1, 1);

@@ -7,6 +7,7 @@ import static dev.weir.broker.cluster.lifecycle.core.LifecycleFixture.NODE;
 import static dev.weir.broker.cluster.lifecycle.core.LifecycleFixture.TOPIC;
 import static dev.weir.broker.cluster.lifecycle.core.LifecycleFixture.call;
 import static dev.weir.broker.cluster.lifecycle.core.LifecycleFixture.of;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.common.TopicIdPartition;
@@ -21,11 +22,13 @@ import dev.weir.metadata.record.BrokerRemoved;
 import dev.weir.metadata.record.BrokerUnfenced;
 import dev.weir.metadata.record.DirectoryFailed;
 import dev.weir.metadata.record.PartitionChanged;
+
+import org.junit.jupiter.api.Test;
+
 import java.util.List;
 import java.util.OptionalInt;
 import java.util.TreeMap;
 import java.util.UUID;
-import org.junit.jupiter.api.Test;
 
 /// Tests registration, heartbeats, fencing and fault reports in the [BrokerLifecycle] state
 /// machine, through a [LifecycleFixture].

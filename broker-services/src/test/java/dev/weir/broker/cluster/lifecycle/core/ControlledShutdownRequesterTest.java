@@ -5,6 +5,7 @@ import static dev.weir.broker.cluster.lifecycle.core.LifecycleFixture.INCARNATIO
 import static dev.weir.broker.cluster.lifecycle.core.LifecycleFixture.NODE;
 import static dev.weir.broker.cluster.lifecycle.core.LifecycleFixture.call;
 import static dev.weir.broker.cluster.lifecycle.core.LifecycleFixture.of;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.broker.cluster.lifecycle.core.LifecycleEffect.LeadersMoved;
@@ -14,10 +15,12 @@ import dev.weir.metadata.controller.core.ControllerCommand;
 import dev.weir.metadata.record.BrokerFenced;
 import dev.weir.metadata.record.BrokerUnfenced;
 import dev.weir.metadata.record.PartitionChanged;
+
+import org.junit.jupiter.api.Test;
+
 import java.util.List;
 import java.util.OptionalInt;
 import java.util.UUID;
-import org.junit.jupiter.api.Test;
 
 /// Tests when a controlled shutdown retries its request to the controller and when it completes.
 class ControlledShutdownRequesterTest {

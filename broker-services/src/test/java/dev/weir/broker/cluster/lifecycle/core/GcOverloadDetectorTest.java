@@ -4,8 +4,10 @@ package dev.weir.broker.cluster.lifecycle.core;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.metadata.controller.core.GcPressure;
-import java.util.ArrayList;
+
 import org.junit.jupiter.api.Test;
+
+import java.util.ArrayList;
 
 /// Tests the thresholds and recovery times of [GcOverloadDetector] with simulated garbage
 /// collection pauses.

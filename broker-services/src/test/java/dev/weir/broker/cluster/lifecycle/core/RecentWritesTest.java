@@ -5,10 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.controller.core.Heartbeat;
+
+import org.junit.jupiter.api.Test;
+
 import java.util.List;
 import java.util.UUID;
 import java.util.function.IntUnaryOperator;
-import org.junit.jupiter.api.Test;
 
 /// Tests which partitions a broker's heartbeat reports to the controller as recently written.
 class RecentWritesTest {

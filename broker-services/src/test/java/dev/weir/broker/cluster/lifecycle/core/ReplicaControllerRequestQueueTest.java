@@ -6,6 +6,7 @@ import static dev.weir.broker.cluster.lifecycle.core.LifecycleFixture.NODE;
 import static dev.weir.broker.cluster.lifecycle.core.LifecycleFixture.TOPIC;
 import static dev.weir.broker.cluster.lifecycle.core.LifecycleFixture.call;
 import static dev.weir.broker.cluster.lifecycle.core.LifecycleFixture.of;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.broker.cluster.lifecycle.core.LifecycleEffect.CompleteIsrProposal;
@@ -17,12 +18,14 @@ import dev.weir.metadata.controller.core.ControllerCommand;
 import dev.weir.metadata.record.PartitionState;
 import dev.weir.replica.core.AlterIsrOutcome;
 import dev.weir.replica.core.ReplicaEffect;
+
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
 import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeSet;
 import java.util.UUID;
-import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Test;
 
 /// Tests how the broker lifecycle queues ISR proposals and fsync confirmations and sends them to
 /// the controller.

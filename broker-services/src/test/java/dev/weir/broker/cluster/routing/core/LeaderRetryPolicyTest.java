@@ -4,6 +4,7 @@ package dev.weir.broker.cluster.routing.core;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.broker.cluster.routing.core.LeaderRetryPolicy.Step;
+
 import org.junit.jupiter.api.Test;
 
 /// Tests when [LeaderRetryPolicy] sends a request to a partition's leader, waits or gives up.

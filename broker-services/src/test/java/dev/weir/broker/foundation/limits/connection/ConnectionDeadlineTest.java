@@ -6,10 +6,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.weir.broker.foundation.metrics.ConnectionRefusals;
 import dev.weir.broker.foundation.metrics.NodeMetrics;
 import dev.weir.broker.foundation.security.authn.AuthenticationService;
+
 import io.netty.channel.embedded.EmbeddedChannel;
-import java.util.concurrent.TimeUnit;
+
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+
+import java.util.concurrent.TimeUnit;
 
 /// Tests how long a connection may stay open without sending anything.
 class ConnectionDeadlineTest {

@@ -7,11 +7,13 @@ import dev.weir.broker.foundation.security.Principal;
 import dev.weir.broker.foundation.security.authn.LoginResult.Login;
 import dev.weir.broker.foundation.security.authn.LoginResult.Rejected;
 import dev.weir.time.Clock;
+
+import org.junit.jupiter.api.Test;
+
 import java.util.Comparator;
 import java.util.PriorityQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.Test;
 
 /// Tests the order of logins and the back-off, on a simulated clock.
 class LoginQueueTest {

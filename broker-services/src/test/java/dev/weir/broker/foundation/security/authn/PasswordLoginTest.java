@@ -3,19 +3,13 @@ package dev.weir.broker.foundation.security.authn;
 
 import static dev.weir.broker.foundation.security.authn.TestAuthentication.outcome;
 import static dev.weir.broker.foundation.security.authn.TestAuthentication.send;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.broker.foundation.security.AuditEvent;
 import dev.weir.broker.foundation.security.authn.LoginResult.Login;
 import dev.weir.broker.foundation.security.authn.LoginResult.Rejected;
-import java.nio.charset.StandardCharsets;
-import java.time.Duration;
-import java.util.Base64;
-import java.util.List;
-import java.util.Map;
-import java.util.concurrent.CompletableFuture;
-import java.util.function.UnaryOperator;
-import javax.security.sasl.SaslException;
+
 import org.apache.kafka.common.security.scram.internals.ScramFormatter;
 import org.apache.kafka.common.security.scram.internals.ScramMessages.ClientFinalMessage;
 import org.apache.kafka.common.security.scram.internals.ScramMessages.ClientFirstMessage;
@@ -25,6 +19,16 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.Base64;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.UnaryOperator;
+
+import javax.security.sasl.SaslException;
 
 /// Tests SCRAM, PLAIN and Basic without a network.
 class PasswordLoginTest {

@@ -8,6 +8,10 @@ import dev.weir.broker.foundation.security.CertificateUserMapper;
 import dev.weir.broker.foundation.security.authn.LoginResult.Login;
 import dev.weir.broker.foundation.security.authn.LoginResult.Rejected;
 import dev.weir.broker.foundation.security.authn.SaslExchange.Step;
+
+import org.apache.kafka.common.security.scram.ScramCredential;
+import org.jspecify.annotations.Nullable;
+
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
@@ -19,8 +23,6 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
-import org.apache.kafka.common.security.scram.ScramCredential;
-import org.jspecify.annotations.Nullable;
 
 /// An [AuthenticationService] whose users are in a map instead of the metadata.
 final class TestAuthentication implements StoredPasswords.Source, AutoCloseable {

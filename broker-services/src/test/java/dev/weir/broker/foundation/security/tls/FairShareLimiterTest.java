@@ -3,11 +3,12 @@ package dev.weir.broker.foundation.security.tls;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.net.InetAddress;
-import java.util.HashMap;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+
+import java.net.InetAddress;
+import java.util.HashMap;
 
 class FairShareLimiterTest {
     private static final InetAddress A = InetAddress.ofLiteral("10.0.0.1");

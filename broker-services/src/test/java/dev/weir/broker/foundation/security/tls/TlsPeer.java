@@ -4,6 +4,7 @@ package dev.weir.broker.foundation.security.tls;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.client.tls.ReloadingTls;
+
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -12,6 +13,7 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.util.Arrays;
+
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLException;

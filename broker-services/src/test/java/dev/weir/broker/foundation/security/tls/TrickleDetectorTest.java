@@ -4,8 +4,10 @@ package dev.weir.broker.foundation.security.tls;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.time.Clock;
-import java.util.concurrent.TimeUnit;
+
 import org.junit.jupiter.api.Test;
+
+import java.util.concurrent.TimeUnit;
 
 class TrickleDetectorTest {
     private long nowMs;

@@ -6,10 +6,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.weir.broker.operations.diagnostics.status.core.NodeReport.Directory;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.log.disk.WritePriority;
+
+import org.junit.jupiter.api.Test;
+
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
-import org.junit.jupiter.api.Test;
 
 /// Tests that [DiskShareAdmission] keeps appends from using up a disk's reserved space between two
 /// measurements of the free space.

@@ -4,12 +4,14 @@ package dev.weir.broker.operations.diagnostics.status;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.broker.operations.diagnostics.status.core.NodeReport.Directory;
+
+import org.junit.jupiter.api.Test;
+
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
-import org.junit.jupiter.api.Test;
 
 /// Tests that a hung file system does not block [DiskSpaceReader].
 class DiskSpaceReaderTest {

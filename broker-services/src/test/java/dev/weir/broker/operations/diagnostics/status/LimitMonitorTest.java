@@ -9,8 +9,10 @@ import dev.weir.common.FairShare;
 import dev.weir.common.LimitUsage;
 import dev.weir.common.ResourceOwner;
 import dev.weir.common.ResourceUsage;
-import java.util.concurrent.atomic.AtomicLong;
+
 import org.junit.jupiter.api.Test;
+
+import java.util.concurrent.atomic.AtomicLong;
 
 /// Tests when the health report warns that a node is close to one of its limits.
 class LimitMonitorTest {

@@ -9,12 +9,14 @@ import dev.weir.metadata.record.MetadataRecord;
 import dev.weir.metadata.record.PartitionCreated;
 import dev.weir.metadata.record.PartitionState;
 import dev.weir.metadata.record.TopicCreated;
+
+import org.junit.jupiter.api.Test;
+
 import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalInt;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
-import org.junit.jupiter.api.Test;
 
 /// Tests how [OutageStartTracker] applies metadata snapshots.
 class OutageStartTrackerTest {

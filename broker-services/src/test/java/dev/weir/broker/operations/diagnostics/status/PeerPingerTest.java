@@ -9,18 +9,21 @@ import dev.weir.api.internal.v1.PingResponse;
 import dev.weir.broker.foundation.net.PeerClient;
 import dev.weir.broker.operations.diagnostics.status.wire.PeerPinger;
 import dev.weir.mailbox.StreamTimer;
+
 import io.grpc.ManagedChannel;
 import io.grpc.Server;
 import io.grpc.inprocess.InProcessChannelBuilder;
 import io.grpc.inprocess.InProcessServerBuilder;
 import io.grpc.stub.StreamObserver;
+
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Test;
 
 /// Tests when [PeerPinger] reuses its stream.
 class PeerPingerTest {

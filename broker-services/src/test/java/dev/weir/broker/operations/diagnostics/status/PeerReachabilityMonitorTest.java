@@ -2,6 +2,7 @@
 package dev.weir.broker.operations.diagnostics.status;
 
 import static dev.weir.testkit.Await.await;
+
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 
@@ -14,13 +15,15 @@ import dev.weir.metadata.record.BrokerRegistered;
 import dev.weir.metadata.record.BrokerRegistration;
 import dev.weir.metadata.record.BrokerUnfenced;
 import dev.weir.metadata.record.MetadataRecord;
+
+import org.junit.jupiter.api.Test;
+
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
-import org.junit.jupiter.api.Test;
 
 /// Tests which unreachable client addresses [PeerReachabilityMonitor] reports.
 class PeerReachabilityMonitorTest {

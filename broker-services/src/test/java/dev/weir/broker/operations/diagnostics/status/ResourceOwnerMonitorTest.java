@@ -2,6 +2,7 @@
 package dev.weir.broker.operations.diagnostics.status;
 
 import static dev.weir.broker.operations.diagnostics.status.ResourceOwnerMonitor.REPORTED_POINTS;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.broker.foundation.limits.MemoryBudget;
@@ -11,8 +12,10 @@ import dev.weir.broker.foundation.problem.core.Severity;
 import dev.weir.common.FairShare;
 import dev.weir.common.ResourceOwner;
 import dev.weir.common.ResourceUsage;
-import java.util.Optional;
+
 import org.junit.jupiter.api.Test;
+
+import java.util.Optional;
 
 /// Tests when the health report names a user or client that has used up its share of a memory
 /// limit.

@@ -4,6 +4,7 @@ package dev.weir.broker.operations.diagnostics.status;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.broker.foundation.security.core.Visibility;
+
 import org.junit.jupiter.api.Test;
 
 /// Tests that a cached result reaches only the callers who may see the same as its first caller.

@@ -20,6 +20,7 @@ import dev.weir.metadata.record.PartitionCreated;
 import dev.weir.metadata.record.PartitionState;
 import dev.weir.metadata.record.ReplicasChanged;
 import dev.weir.metadata.record.TopicCreated;
+
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;

@@ -5,8 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.broker.operations.reassignment.core.JoinBalancePolicy.Decision;
 import dev.weir.metadata.record.BrokerMembership;
-import java.util.List;
+
 import org.junit.jupiter.api.Test;
+
+import java.util.List;
 
 /// Tests when the cluster is balanced for joining nodes.
 class JoinBalancePolicyTest {

@@ -2,10 +2,15 @@
 package dev.weir.broker.operations.reassignment.core;
 
 import static dev.weir.broker.operations.reassignment.core.ClusterModel.MB;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.broker.operations.reassignment.core.PlacementPlan.NodeChange;
 import dev.weir.metadata.controller.core.ReassignmentValidator;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
@@ -14,8 +19,6 @@ import java.util.Random;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /// Checks the invariants of reassignment plans for random clusters. `-Dplanner.seeds=N` runs more
 /// of them.

@@ -4,6 +4,7 @@ package dev.weir.broker.operations.reassignment.core;
 import static dev.weir.broker.operations.reassignment.core.ClusterModel.GB;
 import static dev.weir.broker.operations.reassignment.core.ClusterModel.MB;
 import static dev.weir.broker.operations.reassignment.core.ClusterModel.nodes;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.broker.foundation.security.core.Visibility;
@@ -11,12 +12,14 @@ import dev.weir.broker.operations.reassignment.core.PlacementPlan.DiskChange;
 import dev.weir.broker.operations.reassignment.core.PlacementPlan.NodeChange;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.record.BrokerMembership;
-import java.util.List;
-import java.util.TreeMap;
-import java.util.stream.Collectors;
+
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+
+import java.util.List;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
 
 /// Tests the plans for explicit targets, replication factor changes, balances and decommissions.
 class ReassignmentPlannerTest {

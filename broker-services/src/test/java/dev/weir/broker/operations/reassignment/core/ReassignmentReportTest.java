@@ -3,14 +3,17 @@ package dev.weir.broker.operations.reassignment.core;
 
 import static dev.weir.broker.operations.reassignment.core.ClusterModel.GB;
 import static dev.weir.broker.operations.reassignment.core.ClusterModel.MB;
+
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 
 import dev.weir.broker.operations.reassignment.core.ReassignmentReport.Entry;
 import dev.weir.broker.operations.reassignment.core.ReassignmentReport.State;
 import dev.weir.common.TopicIdPartition;
-import java.util.List;
+
 import org.junit.jupiter.api.Test;
+
+import java.util.List;
 
 /// Tests the progress of reassignments and decommissions, and the conditions that they wait for.
 class ReassignmentReportTest {

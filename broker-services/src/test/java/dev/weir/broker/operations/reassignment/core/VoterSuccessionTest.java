@@ -3,8 +3,9 @@ package dev.weir.broker.operations.reassignment.core;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.util.List;
 import org.junit.jupiter.api.Test;
+
+import java.util.List;
 
 /// Tests the choice of the voters that remain after a decommission.
 class VoterSuccessionTest {

@@ -9,9 +9,11 @@ import dev.weir.broker.service.admin.core.UncleanElectionPreview.Replica;
 import dev.weir.broker.service.admin.core.UncleanElectionPreview.Reported;
 import dev.weir.log.epoch.LeaderEpochHistory;
 import dev.weir.replica.core.LogTail;
+
+import org.junit.jupiter.api.Test;
+
 import java.util.List;
 import java.util.OptionalInt;
-import org.junit.jupiter.api.Test;
 
 /// Tests the predicted leader and loss of an unclean election.
 class UncleanElectionPreviewTest {

@@ -10,13 +10,15 @@ import dev.weir.metadata.record.BrokerRegistered;
 import dev.weir.metadata.record.BrokerRegistration;
 import dev.weir.metadata.record.BrokerUnfenced;
 import dev.weir.metadata.record.MetadataRecord;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 
 /// Tests the voters that are proposed for a cluster with racks.
 class VoterSelectionTest {

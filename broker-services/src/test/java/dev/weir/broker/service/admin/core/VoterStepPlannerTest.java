@@ -7,15 +7,17 @@ import dev.weir.broker.service.admin.core.VoterStepPlanner.Plan;
 import dev.weir.common.Endpoint;
 import dev.weir.metadata.controller.core.CommittedVoters;
 import dev.weir.metadata.record.QuorumVoter;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.UUID;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 
 /// Tests the steps by which the voters are changed. Node 1 is the leader, and `3'` stands for node
 /// 3 with a new directory.

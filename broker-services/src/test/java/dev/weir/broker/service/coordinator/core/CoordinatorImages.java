@@ -6,6 +6,7 @@ import dev.weir.metadata.record.MetadataRecord;
 import dev.weir.metadata.record.PartitionCreated;
 import dev.weir.metadata.record.PartitionState;
 import dev.weir.metadata.record.TopicCreated;
+
 import java.util.ArrayList;
 import java.util.OptionalInt;
 import java.util.UUID;

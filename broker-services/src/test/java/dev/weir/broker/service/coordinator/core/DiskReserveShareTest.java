@@ -4,6 +4,7 @@ package dev.weir.broker.service.coordinator.core;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.common.ResourceOwner;
+
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;

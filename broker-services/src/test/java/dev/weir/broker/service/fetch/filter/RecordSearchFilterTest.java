@@ -9,15 +9,17 @@ import dev.weir.broker.foundation.error.ErrorReason;
 import dev.weir.record.Record;
 import dev.weir.record.RecordHeader;
 import dev.weir.testkit.Latency;
-import java.math.BigDecimal;
-import java.nio.ByteBuffer;
-import java.nio.charset.StandardCharsets;
-import java.util.List;
+
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
+
+import java.math.BigDecimal;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
 
 /// Tests the syntax and matching of [RecordSearchFilter], and its limits on expensive filters and
 /// records.

@@ -2,12 +2,18 @@
 package dev.weir.broker.service.group.core;
 
 import static dev.weir.broker.service.group.core.GroupFixture.partition;
+
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatNoException;
 
 import dev.weir.common.config.ConfigScope;
 import dev.weir.metadata.config.TopicDefaults;
 import dev.weir.metadata.record.ConfigSet;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
@@ -15,9 +21,6 @@ import java.util.OptionalLong;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.UUID;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 
 /// Tests assignment, offset commits, expiry and coordinator failover for groups whose members use
 /// gRPC streams, through a [GroupFixture].

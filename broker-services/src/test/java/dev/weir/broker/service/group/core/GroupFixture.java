@@ -21,6 +21,9 @@ import dev.weir.metadata.record.PartitionCreated;
 import dev.weir.metadata.record.PartitionState;
 import dev.weir.metadata.record.TopicCreated;
 import dev.weir.metadata.record.TopicDeleted;
+
+import org.jspecify.annotations.Nullable;
+
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashSet;
@@ -33,7 +36,6 @@ import java.util.TreeSet;
 import java.util.UUID;
 import java.util.function.LongFunction;
 import java.util.function.Predicate;
-import org.jspecify.annotations.Nullable;
 
 /// Drives a [GroupCoordinatorShard] with a manual clock and an in-memory log. Records are committed
 /// immediately, or by [#commitLog] if `isLogSlow` is set.

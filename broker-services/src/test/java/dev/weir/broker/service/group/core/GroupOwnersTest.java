@@ -4,6 +4,7 @@ package dev.weir.broker.service.group.core;
 import static dev.weir.broker.service.group.core.GroupFixture.GROUP;
 import static dev.weir.broker.service.group.core.GroupFixture.partition;
 import static dev.weir.broker.service.group.core.TransactionFixture.NO_MEMBER;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.broker.service.group.classic.core.ClassicGroupError;
@@ -16,6 +17,12 @@ import dev.weir.common.FairShare;
 import dev.weir.common.ResourceOwner;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.replica.core.ProducerIdentity;
+
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -26,10 +33,6 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.IntConsumer;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
 
 /// Tests that the memory for consumer groups is divided among the users and clients that use them.
 class GroupOwnersTest {

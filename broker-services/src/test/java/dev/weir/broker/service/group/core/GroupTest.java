@@ -2,6 +2,7 @@
 package dev.weir.broker.service.group.core;
 
 import static dev.weir.broker.service.group.core.GroupFixture.partition;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.broker.service.group.classic.core.ClassicGroupError;
@@ -12,6 +13,9 @@ import dev.weir.broker.service.group.classic.core.ClassicRequest;
 import dev.weir.broker.service.group.classic.core.ClassicResponse;
 import dev.weir.broker.service.group.classic.core.ConsumerProtocolParser;
 import dev.weir.broker.service.group.classic.core.OpaqueBytes;
+
+import org.junit.jupiter.api.Test;
+
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
@@ -19,7 +23,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import org.junit.jupiter.api.Test;
 
 /// Tests behavior that spans the group protocols: switching between the classic and consumer
 /// protocols, commits by non-members, and group expiry.

@@ -5,6 +5,7 @@ import static dev.weir.broker.service.group.core.DelayedRequests.MAX_DELAY_MS;
 import static dev.weir.broker.service.group.core.GroupFixture.partition;
 import static dev.weir.broker.service.group.core.TransactionFixture.NO_MEMBER;
 import static dev.weir.broker.service.group.core.TransactionFixture.TIMEOUT_MS;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.common.TopicIdPartition;
@@ -12,13 +13,15 @@ import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.record.PartitionCreated;
 import dev.weir.metadata.record.PartitionState;
 import dev.weir.metadata.record.TopicCreated;
-import java.util.List;
-import java.util.Optional;
-import java.util.UUID;
+
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
 
 /// Tests a group coordinator that learns the outcome of a transaction while its node is the only
 /// in-sync replica of its `__consumer_offsets` partition.

@@ -6,6 +6,7 @@ import static dev.weir.broker.service.group.core.GroupFixture.GROUP;
 import static dev.weir.broker.service.group.core.GroupFixture.partition;
 import static dev.weir.broker.service.group.core.GroupTransactions.ABORT_DELAY_MS;
 import static dev.weir.broker.service.group.core.TransactionFixture.NO_MEMBER;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.broker.service.coordinator.core.CoordinatorShard;
@@ -23,6 +24,12 @@ import dev.weir.metadata.record.TopicCreated;
 import dev.weir.replica.core.ProducerIdentity;
 import dev.weir.replica.core.TransactionMessage;
 import dev.weir.replica.core.TransactionRejection;
+
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -36,10 +43,6 @@ import java.util.TreeSet;
 import java.util.UUID;
 import java.util.function.LongFunction;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /// Tests how the group coordinator handles transactional offset commits, with a scripted
 /// transaction coordinator.

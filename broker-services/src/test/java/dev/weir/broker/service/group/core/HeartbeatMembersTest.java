@@ -2,16 +2,19 @@
 package dev.weir.broker.service.group.core;
 
 import static dev.weir.broker.service.group.core.GroupFixture.partition;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.broker.service.group.classic.core.ClassicGroupError;
 import dev.weir.broker.service.group.classic.core.ClassicRequest;
 import dev.weir.broker.service.group.classic.core.ClassicResponse;
 import dev.weir.common.TopicIdPartition;
+
+import org.junit.jupiter.api.Test;
+
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
-import org.junit.jupiter.api.Test;
 
 /// Tests group members that use heartbeat requests (KIP-848) instead of a gRPC stream.
 class HeartbeatMembersTest {

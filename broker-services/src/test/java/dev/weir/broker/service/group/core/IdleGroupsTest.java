@@ -6,12 +6,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.weir.broker.service.coordinator.core.CoordinatorImages;
 import dev.weir.common.ResourceOwner;
 import dev.weir.common.validation.TopicNameValidator;
-import java.util.Map;
-import java.util.TreeMap;
-import java.util.TreeSet;
+
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.TreeSet;
 
 /// Tests that groups without members still react to the changes that concern them, although the
 /// coordinator skips them in its periodic checks and for most metadata changes.

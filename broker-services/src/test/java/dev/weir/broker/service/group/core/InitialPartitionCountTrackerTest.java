@@ -3,9 +3,10 @@ package dev.weir.broker.service.group.core;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import org.junit.jupiter.api.Test;
+
 import java.util.List;
 import java.util.UUID;
-import org.junit.jupiter.api.Test;
 
 /// Tests which partitions are marked as created after the group subscribed. Consumers read those
 /// partitions from the first record.

@@ -12,6 +12,7 @@ import dev.weir.broker.service.group.classic.core.ClassicResponse;
 import dev.weir.broker.service.group.classic.core.ConsumerProtocolParser;
 import dev.weir.broker.service.group.classic.core.OpaqueBytes;
 import dev.weir.common.TopicIdPartition;
+
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;

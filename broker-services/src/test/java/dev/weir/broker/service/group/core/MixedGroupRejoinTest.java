@@ -4,6 +4,7 @@ package dev.weir.broker.service.group.core;
 import static dev.weir.broker.service.group.core.GroupFixture.partition;
 import static dev.weir.broker.service.group.core.KafkaMemberFixture.Protocol.CONSUMER;
 import static dev.weir.broker.service.group.core.KafkaMemberFixture.Protocol.EAGER;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.broker.service.group.classic.core.ClassicGroupError;
@@ -14,13 +15,15 @@ import dev.weir.broker.service.group.classic.core.ClassicRequest;
 import dev.weir.broker.service.group.classic.core.OpaqueBytes;
 import dev.weir.broker.service.group.core.KafkaMemberFixture.Protocol;
 import dev.weir.common.FeatureLevels;
-import java.util.ArrayList;
-import java.util.List;
-import java.util.Optional;
+
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
 
 /// Tests members that rejoin with their member id or instance id, in a group that has both classic
 /// members and members with server-side assignment.

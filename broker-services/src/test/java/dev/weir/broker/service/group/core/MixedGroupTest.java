@@ -5,6 +5,7 @@ import static dev.weir.broker.service.group.core.GroupFixture.partition;
 import static dev.weir.broker.service.group.core.KafkaMemberFixture.Protocol.CONSUMER;
 import static dev.weir.broker.service.group.core.KafkaMemberFixture.Protocol.COOPERATIVE;
 import static dev.weir.broker.service.group.core.KafkaMemberFixture.Protocol.EAGER;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.broker.service.group.classic.core.ClassicGroupError;
@@ -15,18 +16,20 @@ import dev.weir.broker.service.group.core.KafkaMemberFixture.Protocol;
 import dev.weir.common.FeatureLevels;
 import dev.weir.common.ResourceOwner;
 import dev.weir.common.TopicIdPartition;
-import java.util.ArrayList;
-import java.util.List;
-import java.util.Optional;
-import java.util.Random;
-import java.util.concurrent.atomic.AtomicInteger;
-import java.util.stream.IntStream;
+
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Random;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
 
 /// Tests groups that have both classic members and members with server-side assignment. Every step
 /// of a member checks that no two members read the same partition.

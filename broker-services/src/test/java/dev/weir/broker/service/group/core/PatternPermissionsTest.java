@@ -2,13 +2,16 @@
 package dev.weir.broker.service.group.core;
 
 import static dev.weir.broker.service.group.core.GroupFixture.partition;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.common.TopicIdPartition;
-import java.util.List;
-import java.util.function.Predicate;
+
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+
+import java.util.List;
+import java.util.function.Predicate;
 
 /// Tests that a member is neither assigned nor told about a topic that it may not describe.
 class PatternPermissionsTest {

@@ -2,6 +2,7 @@
 package dev.weir.broker.service.group.core;
 
 import static dev.weir.broker.service.group.core.GroupFixture.partition;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.broker.service.group.classic.core.ClassicMember;
@@ -12,12 +13,14 @@ import dev.weir.broker.service.group.classic.core.OpaqueBytes;
 import dev.weir.common.ResourceOwner;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.replica.core.ProducerIdentity;
+
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
-import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Test;
 
 /// Tests the memory limits for the offsets of open transactions, at the default heap size.
 class PendingOffsetMemoryTest {

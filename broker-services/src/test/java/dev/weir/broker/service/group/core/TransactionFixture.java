@@ -8,6 +8,7 @@ import dev.weir.replica.core.ProducerIdentity;
 import dev.weir.replica.core.TransactionMessage;
 import dev.weir.replica.core.TransactionRejection;
 import dev.weir.replica.core.TransactionalProducerIds;
+
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;

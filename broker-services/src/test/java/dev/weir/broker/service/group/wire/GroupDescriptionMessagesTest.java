@@ -11,12 +11,14 @@ import dev.weir.broker.service.group.model.GroupDetails.Member;
 import dev.weir.broker.service.group.model.GroupDetails.PartitionProgress;
 import dev.weir.broker.service.group.model.GroupProtocolInfo;
 import dev.weir.replica.core.LogBounds;
-import java.util.List;
-import java.util.OptionalLong;
-import java.util.TreeSet;
+
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+
+import java.util.List;
+import java.util.OptionalLong;
+import java.util.TreeSet;
 
 /// Tests the conversion of group summaries and descriptions to and from protobuf messages.
 class GroupDescriptionMessagesTest {

@@ -4,6 +4,7 @@ package dev.weir.broker.service.group.wire;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.InvalidProtocolBufferException;
+
 import dev.weir.api.internal.v1.GroupValue;
 import dev.weir.broker.service.group.classic.core.ClassicMember;
 import dev.weir.broker.service.group.classic.core.ClassicProtocol;
@@ -20,6 +21,11 @@ import dev.weir.broker.service.group.core.PendingOffset;
 import dev.weir.common.ResourceOwner;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.replica.core.ProducerIdentity;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Map;
@@ -29,9 +35,6 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.UUID;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.MethodSource;
 
 /// Checks that group records survive a round trip through [GroupStateRecordCodec].
 class GroupStateRecordCodecTest {

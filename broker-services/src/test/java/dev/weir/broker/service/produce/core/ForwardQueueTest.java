@@ -4,6 +4,7 @@ package dev.weir.broker.service.produce.core;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.broker.service.produce.core.ForwardQueue.Rejection;
+
 import org.junit.jupiter.api.Test;
 
 /// Tests the ordering and outcome rules of forwarded produce batches, one event at a time.

@@ -11,13 +11,15 @@ import dev.weir.common.TopicIdPartition;
 import dev.weir.common.validation.TopicNameValidator;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.replica.core.ProducerIdentity;
+
+import org.junit.jupiter.api.Test;
+
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.Test;
 
 /// Tests that the memory for one partition of `__transaction_state` is divided among the users and
 /// clients that create transactional ids.

@@ -15,6 +15,7 @@ import dev.weir.replica.core.ProducerIdentity;
 import dev.weir.replica.core.TransactionMessage;
 import dev.weir.replica.core.TransactionParticipant;
 import dev.weir.replica.core.TransactionRejection;
+
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashMap;

@@ -7,6 +7,7 @@ import static dev.weir.broker.service.transaction.core.TransactionProtocolFixtur
 import static dev.weir.broker.service.transaction.core.TransactionProtocolFixture.TIMEOUT_MS;
 import static dev.weir.broker.service.transaction.core.TransactionProtocolFixture.endRequest;
 import static dev.weir.broker.service.transaction.core.TransactionProtocolFixture.initRequest;
+
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.entry;
 
@@ -16,12 +17,14 @@ import dev.weir.replica.core.ProducerIdentity;
 import dev.weir.replica.core.TransactionMessage;
 import dev.weir.replica.core.TransactionRejection;
 import dev.weir.replica.core.TransactionalProducerIds;
-import java.util.List;
-import java.util.Optional;
-import java.util.stream.IntStream;
+
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.IntStream;
 
 /// Tests the rules of the transaction protocol, with the coordinator and the participating
 /// partitions running together.

@@ -13,11 +13,13 @@ import dev.weir.metadata.record.TopicCreated;
 import dev.weir.replica.core.ParticipantRegistration;
 import dev.weir.replica.core.TransactionMessage;
 import dev.weir.replica.core.TransactionalProducerIds;
+
+import org.junit.jupiter.api.Test;
+
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.UUID;
-import org.junit.jupiter.api.Test;
 
 /// Tests that the transaction coordinator's memory for one partition of `__transaction_state` stays
 /// bounded, and that it recovers after reaching the limit.

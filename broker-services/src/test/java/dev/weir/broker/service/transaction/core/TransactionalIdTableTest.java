@@ -12,12 +12,14 @@ import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.record.FeatureLevelSet;
 import dev.weir.replica.core.ParticipantRegistration;
 import dev.weir.replica.core.TransactionMessage;
+
+import org.junit.jupiter.api.Test;
+
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
 import java.util.UUID;
-import org.junit.jupiter.api.Test;
 
 /// Tests that the state of a transactional id is unchanged by conversion to its compact in-memory
 /// form and back.

@@ -4,9 +4,11 @@ package dev.weir.broker.service.transaction.core;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.replica.core.ProducerIdentity;
+
+import org.junit.jupiter.api.Test;
+
 import java.lang.management.ManagementFactory;
 import java.time.Duration;
-import org.junit.jupiter.api.Test;
 
 /// Tests transactions that span so many partitions that the coordinator does not scan them all
 /// after every message.

@@ -6,10 +6,12 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.weir.broker.foundation.error.ApiException;
 import dev.weir.replica.core.ProducerIdentity;
+
+import org.junit.jupiter.api.Test;
+
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.concurrent.atomic.AtomicLong;
-import org.junit.jupiter.api.Test;
 
 /// Tests the reservation of memory for lists of transactional ids.
 class TransactionListMemoryTest {

@@ -3,14 +3,17 @@ package dev.weir.broker.service.transaction.session;
 
 import static dev.weir.broker.service.transaction.session.ScriptedBackend.offsets;
 import static dev.weir.broker.service.transaction.session.ScriptedBackend.write;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.broker.foundation.error.ApiError;
 import dev.weir.broker.foundation.error.ErrorReason;
 import dev.weir.broker.foundation.limits.QuotaEnforcer;
+
+import org.junit.jupiter.api.Test;
+
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import org.junit.jupiter.api.Test;
 
 class ResultCommitterTest {
 

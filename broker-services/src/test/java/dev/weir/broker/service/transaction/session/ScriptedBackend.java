@@ -21,6 +21,7 @@ import dev.weir.replica.core.ProducerIdentity;
 import dev.weir.replica.core.TransactionalProducerIds;
 import dev.weir.time.Clock;
 import dev.weir.time.Scheduler;
+
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;

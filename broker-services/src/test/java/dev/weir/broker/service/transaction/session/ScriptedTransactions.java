@@ -2,11 +2,13 @@
 package dev.weir.broker.service.transaction.session;
 
 import static dev.weir.testkit.Await.await;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.broker.foundation.error.ErrorReason;
 import dev.weir.broker.foundation.limits.MemoryBudget;
 import dev.weir.broker.foundation.limits.QuotaEnforcer;
+
 import java.util.List;
 
 /// Provides real [ResultCommitter]s on a [ScriptedBackend] to tests in which another thread starts

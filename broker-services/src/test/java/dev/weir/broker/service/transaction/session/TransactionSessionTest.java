@@ -4,6 +4,7 @@ package dev.weir.broker.service.transaction.session;
 import static dev.weir.broker.service.transaction.session.ScriptedBackend.epoch;
 import static dev.weir.broker.service.transaction.session.ScriptedBackend.offsets;
 import static dev.weir.broker.service.transaction.session.ScriptedBackend.write;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.broker.foundation.error.ApiError;
@@ -12,12 +13,14 @@ import dev.weir.broker.foundation.error.StreamErrors;
 import dev.weir.broker.foundation.limits.ApiLimits;
 import dev.weir.broker.foundation.limits.QuotaEnforcer;
 import dev.weir.replica.core.ProducerIdentity;
-import java.util.ArrayList;
-import java.util.List;
-import java.util.Optional;
+
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
 
 class TransactionSessionTest implements TransactionSession.Listener {
 

@@ -17,6 +17,9 @@ import dev.weir.replica.core.ProducerIdentity;
 import dev.weir.replica.core.TransactionMessage;
 import dev.weir.replica.core.TransactionRejection;
 import dev.weir.replica.core.TransactionalProducerIds;
+
+import org.junit.jupiter.api.Test;
+
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -24,7 +27,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.UUID;
-import org.junit.jupiter.api.Test;
 
 /// Tests the encoding of the transaction coordinator's records and messages.
 class TransactionCodecsTest {

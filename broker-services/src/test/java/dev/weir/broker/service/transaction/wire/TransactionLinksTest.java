@@ -11,19 +11,22 @@ import dev.weir.common.TopicIdPartition;
 import dev.weir.replica.core.ParticipantRegistration;
 import dev.weir.replica.core.TransactionMessage;
 import dev.weir.time.Clock;
+
 import io.grpc.CallOptions;
 import io.grpc.Channel;
 import io.grpc.ClientCall;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
+
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
-import org.jspecify.annotations.Nullable;
-import org.junit.jupiter.api.Test;
 
 /// Tests the queue and the reconnects of the streams that carry transaction messages.
 class TransactionLinksTest {

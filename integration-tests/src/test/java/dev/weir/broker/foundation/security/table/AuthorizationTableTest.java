@@ -6,10 +6,12 @@ import static dev.weir.broker.foundation.security.table.SecretTopicCluster.OPEN;
 import static dev.weir.broker.foundation.security.table.SecretTopicCluster.SECRET;
 import static dev.weir.broker.foundation.security.table.SecretTopicCluster.SECRET_TEXT;
 import static dev.weir.broker.foundation.security.table.SecretTopicCluster.USER;
+
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.DynamicTest.dynamicTest;
 
 import com.google.protobuf.TextFormat;
+
 import dev.weir.broker.GeneratedDocChecker;
 import dev.weir.broker.foundation.net.ContextHeader;
 import dev.weir.broker.foundation.net.TopicRefs;
@@ -23,7 +25,18 @@ import dev.weir.broker.kafka.KafkaUuids;
 import dev.weir.broker.kafka.protocol.KafkaApi;
 import dev.weir.common.security.Acl;
 import dev.weir.common.security.AclPermission;
+
 import io.grpc.Metadata;
+
+import org.apache.kafka.common.protocol.Errors;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.DynamicTest;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestFactory;
+import org.junit.jupiter.api.io.TempDir;
+
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -36,14 +49,6 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.UUID;
 import java.util.stream.Stream;
-import org.apache.kafka.common.protocol.Errors;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.DynamicTest;
-import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.TestFactory;
-import org.junit.jupiter.api.io.TempDir;
 
 /// Sends every gRPC method and every Kafka API as a user who may do everything except use one
 /// topic. Each request goes to the leader, to a follower, and to a Kafka gateway that has no

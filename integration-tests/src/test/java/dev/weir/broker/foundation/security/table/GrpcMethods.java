@@ -6,8 +6,10 @@ import com.google.protobuf.TextFormat;
 import com.google.protobuf.TypeRegistry;
 import com.google.rpc.ErrorInfo;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
+
 import io.grpc.ServiceDescriptor;
 import io.grpc.protobuf.ProtoServiceDescriptorSupplier;
+
 import java.util.Map;
 import java.util.TreeMap;
 

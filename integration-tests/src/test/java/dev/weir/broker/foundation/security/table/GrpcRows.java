@@ -8,6 +8,7 @@ import static dev.weir.broker.foundation.security.table.Row.Trait.ROUTED;
 
 import com.google.protobuf.Message;
 import com.google.protobuf.TextFormat;
+
 import dev.weir.api.v1.AdminServiceGrpc;
 import dev.weir.api.v1.AuditServiceGrpc;
 import dev.weir.api.v1.ClusterStatusServiceGrpc;
@@ -20,7 +21,9 @@ import dev.weir.api.v1.ReassignmentServiceGrpc;
 import dev.weir.api.v1.SecurityServiceGrpc;
 import dev.weir.api.v1.TransactionServiceGrpc;
 import dev.weir.broker.foundation.net.TopicRefs;
+
 import io.grpc.MethodDescriptor;
+
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;

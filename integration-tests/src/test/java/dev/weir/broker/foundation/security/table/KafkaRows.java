@@ -9,11 +9,7 @@ import dev.weir.broker.kafka.KafkaUuids;
 import dev.weir.broker.kafka.RecordRequestFactory;
 import dev.weir.broker.kafka.protocol.KafkaApi;
 import dev.weir.record.Compression;
-import java.util.List;
-import java.util.Set;
-import java.util.function.Consumer;
-import java.util.function.Function;
-import java.util.stream.Stream;
+
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.AddOffsetsToTxnRequestData;
 import org.apache.kafka.common.message.AddPartitionsToTxnRequestData;
@@ -96,6 +92,12 @@ import org.apache.kafka.common.message.WriteTxnMarkersRequestData.WritableTxnMar
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.SimpleRecord;
+
+import java.util.List;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.stream.Stream;
 
 /// The requests that [AuthorizationTableTest] sends to the Kafka APIs, one [Row] for each. A row
 /// uses the newest version of its API unless it names another.

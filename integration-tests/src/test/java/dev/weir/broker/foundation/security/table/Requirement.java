@@ -6,6 +6,7 @@ import dev.weir.common.security.Acl;
 import dev.weir.common.security.AclOperation;
 import dev.weir.common.security.AclPermission;
 import dev.weir.common.security.AclResourceType;
+
 import java.util.List;
 import java.util.Locale;
 import java.util.stream.Stream;

@@ -2,6 +2,7 @@
 package dev.weir.broker.foundation.security.table;
 
 import dev.weir.broker.kafka.protocol.KafkaApi;
+
 import java.util.List;
 import java.util.stream.Stream;
 

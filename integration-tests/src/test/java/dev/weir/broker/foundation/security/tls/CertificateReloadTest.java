@@ -9,6 +9,13 @@ import dev.weir.broker.foundation.metrics.RefusalCause;
 import dev.weir.broker.foundation.security.Principal;
 import dev.weir.client.tls.TlsMaterial;
 import dev.weir.testkit.FreePorts;
+
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -20,11 +27,6 @@ import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 
 /// Tests that a running node reloads its certificates when their files are replaced. Its `tls.dir`
 /// has the layout of a Kubernetes secret.

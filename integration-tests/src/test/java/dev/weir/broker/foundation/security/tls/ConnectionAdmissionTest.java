@@ -5,10 +5,12 @@ import static dev.weir.broker.foundation.security.tls.Http2Peer.DATA;
 import static dev.weir.broker.foundation.security.tls.Http2Peer.END_HEADERS;
 import static dev.weir.broker.foundation.security.tls.Http2Peer.frame;
 import static dev.weir.broker.foundation.security.tls.Http2Peer.healthCheck;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnknownFieldSet;
+
 import dev.weir.api.v1.SecurityServiceGrpc;
 import dev.weir.api.v1.WhoAmIRequest;
 import dev.weir.api.v1.WhoAmIResponse;
@@ -16,6 +18,7 @@ import dev.weir.broker.foundation.metrics.RefusalCause;
 import dev.weir.broker.kafka.RawKafkaClient;
 import dev.weir.broker.kafka.protocol.KafkaApi;
 import dev.weir.testkit.FreePorts;
+
 import io.grpc.Channel;
 import io.grpc.ClientInterceptors;
 import io.grpc.ManagedChannel;
@@ -25,6 +28,18 @@ import io.grpc.health.v1.HealthCheckRequest;
 import io.grpc.health.v1.HealthCheckResponse.ServingStatus;
 import io.grpc.health.v1.HealthGrpc;
 import io.grpc.stub.MetadataUtils;
+
+import org.apache.kafka.common.message.SaslAuthenticateRequestData;
+import org.apache.kafka.common.message.SaslAuthenticateResponseData;
+import org.apache.kafka.common.message.SaslHandshakeRequestData;
+import org.apache.kafka.common.message.SaslHandshakeResponseData;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.Socket;
@@ -38,17 +53,8 @@ import java.util.Map;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.stream.IntStream;
+
 import javax.net.ssl.SSLSocket;
-import org.apache.kafka.common.message.SaslAuthenticateRequestData;
-import org.apache.kafka.common.message.SaslAuthenticateResponseData;
-import org.apache.kafka.common.message.SaslHandshakeRequestData;
-import org.apache.kafka.common.message.SaslHandshakeResponseData;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 
 /// Tests which resources a client can hold before it logs in, and which clients can still connect
 /// when a listener is at its connection limit.

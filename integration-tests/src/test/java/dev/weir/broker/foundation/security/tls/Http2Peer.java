@@ -7,6 +7,7 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.stream.IntStream;
+
 import javax.net.ssl.SSLSocket;
 
 /// An HTTP/2 client that writes raw frames.

@@ -3,9 +3,11 @@ package dev.weir.broker.foundation.security.tls;
 
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.AppenderBase;
+
+import org.slf4j.LoggerFactory;
+
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
-import org.slf4j.LoggerFactory;
 
 /// Collects what one class logs, until it is closed.
 final class LogLines extends AppenderBase<ILoggingEvent> implements AutoCloseable {

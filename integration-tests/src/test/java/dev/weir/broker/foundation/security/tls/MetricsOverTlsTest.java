@@ -13,6 +13,13 @@ import dev.weir.broker.TestCertificates;
 import dev.weir.broker.console.HttpListener;
 import dev.weir.broker.foundation.metrics.RefusalCause;
 import dev.weir.testkit.FreePorts;
+
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
 import java.io.IOException;
 import java.net.Socket;
 import java.net.URI;
@@ -25,11 +32,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 
 /// Tests the metrics listener of a node that has TLS, but whose client listener also accepts
 /// clients without credentials.

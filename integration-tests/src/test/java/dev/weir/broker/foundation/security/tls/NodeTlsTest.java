@@ -16,7 +16,12 @@ import dev.weir.broker.foundation.problem.core.Severity;
 import dev.weir.broker.foundation.security.Principal;
 import dev.weir.client.tls.TlsException;
 import dev.weir.time.Clock;
+
 import io.netty.pkitesting.CertificateBuilder;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -25,8 +30,6 @@ import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.Map;
 import java.util.UUID;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 
 /// Checks the validation of a node's certificates, and the reports about their expiry.
 class NodeTlsTest {

@@ -2,6 +2,7 @@
 package dev.weir.broker.foundation.security.tls;
 
 import static dev.weir.testkit.Await.await;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.broker.foundation.limits.MemoryBudget;
@@ -12,11 +13,7 @@ import dev.weir.client.NewTopic;
 import dev.weir.client.ProducerConfig;
 import dev.weir.client.ProducerRecord;
 import dev.weir.record.Compression;
-import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.Map;
-import java.util.concurrent.Executors;
-import java.util.concurrent.Future;
+
 import org.apache.kafka.common.message.ApiVersionsRequestData;
 import org.apache.kafka.common.message.ApiVersionsResponseData;
 import org.apache.kafka.common.message.ProduceResponseData;
@@ -24,6 +21,12 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Map;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 
 /// Tests that producers with TLS hold little memory under backpressure, and lose nothing. The test
 /// fills the node's budgets itself.

@@ -11,11 +11,13 @@ import dev.weir.broker.foundation.metrics.RefusalCause;
 import dev.weir.client.ConnectionConfig;
 import dev.weir.client.WeirClient;
 import dev.weir.testkit.Await;
+
+import org.awaitility.core.ConditionTimeoutException;
+
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
 import java.util.function.BooleanSupplier;
-import org.awaitility.core.ConditionTimeoutException;
 
 /// A test fixture for a single node with TLS. It holds the node's certificate authority and a super
 /// user's credentials, and has assertions for refused connections and metrics.

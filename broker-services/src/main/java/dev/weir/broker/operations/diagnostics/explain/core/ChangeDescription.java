@@ -36,6 +36,7 @@ import dev.weir.metadata.record.ReplicasChanged;
 import dev.weir.metadata.record.SecurityRecord;
 import dev.weir.metadata.record.TopicCreated;
 import dev.weir.metadata.record.TopicDeleted;
+
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;

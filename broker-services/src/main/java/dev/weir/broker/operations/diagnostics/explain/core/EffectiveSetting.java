@@ -2,6 +2,7 @@
 package dev.weir.broker.operations.diagnostics.explain.core;
 
 import dev.weir.metadata.config.ConfigResolver;
+
 import java.util.Locale;
 
 /// A configuration key, with its effective value and source, that is cited in a [Finding] as part

@@ -7,6 +7,7 @@ import dev.weir.broker.service.group.core.GroupSnapshot;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.replica.core.LogBounds;
+
 import java.util.Map;
 
 /// A snapshot of a consumer group and of its partitions' offsets, from which [GroupFindings]

@@ -4,6 +4,7 @@ package dev.weir.broker.operations.diagnostics.explain.core;
 import dev.weir.broker.operations.diagnostics.explain.core.Finding.Measure;
 import dev.weir.broker.service.group.core.PendingOffset;
 import dev.weir.common.text.DisplayText;
+
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;

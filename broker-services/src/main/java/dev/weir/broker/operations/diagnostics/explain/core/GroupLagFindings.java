@@ -6,11 +6,13 @@ import dev.weir.broker.service.group.core.CommittedOffset;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.common.text.DisplayText;
 import dev.weir.metadata.image.TopicImage;
+
+import org.jspecify.annotations.Nullable;
+
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
-import org.jspecify.annotations.Nullable;
 
 /// Diagnoses a consumer group's lag: finds partitions that are lagging, have no consumer, are
 /// unavailable, or lost records before the group consumed them.

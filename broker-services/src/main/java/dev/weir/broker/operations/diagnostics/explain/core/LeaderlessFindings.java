@@ -2,6 +2,7 @@
 package dev.weir.broker.operations.diagnostics.explain.core;
 
 import dev.weir.common.text.DisplayText;
+
 import java.util.ArrayList;
 import java.util.List;
 

@@ -8,6 +8,7 @@ import dev.weir.broker.service.group.core.SubscriptionResolver;
 import dev.weir.broker.service.group.core.VisibleGroup;
 import dev.weir.common.text.DisplayText;
 import dev.weir.metadata.image.TopicImage;
+
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;

@@ -6,6 +6,7 @@ import dev.weir.common.text.DisplayText;
 import dev.weir.replica.core.BlockingTransaction;
 import dev.weir.replica.core.ReplicaDiagnostics;
 import dev.weir.replica.core.TransactionalProducerIds;
+
 import java.util.List;
 import java.util.Optional;
 

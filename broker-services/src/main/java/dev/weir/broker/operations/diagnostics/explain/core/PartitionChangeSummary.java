@@ -9,6 +9,7 @@ import dev.weir.metadata.record.MetadataRecord;
 import dev.weir.metadata.record.PartitionChanged;
 import dev.weir.metadata.record.PartitionState;
 import dev.weir.metadata.record.ReplicasChanged;
+
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;

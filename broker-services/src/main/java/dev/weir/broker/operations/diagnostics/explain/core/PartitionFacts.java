@@ -7,6 +7,7 @@ import dev.weir.metadata.config.ConfigResolver;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.TopicImage;
 import dev.weir.metadata.record.PartitionState;
+
 import java.util.List;
 
 /// A snapshot of a partition's metadata and its leader's state, from which [PartitionFindings]

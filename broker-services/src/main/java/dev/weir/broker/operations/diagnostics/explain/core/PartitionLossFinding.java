@@ -3,6 +3,7 @@ package dev.weir.broker.operations.diagnostics.explain.core;
 
 import dev.weir.common.FeatureLevels;
 import dev.weir.metadata.image.ClusterImage;
+
 import java.util.List;
 import java.util.Optional;
 

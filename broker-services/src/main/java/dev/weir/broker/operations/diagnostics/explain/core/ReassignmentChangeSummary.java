@@ -6,6 +6,7 @@ import dev.weir.metadata.image.MetadataHistoryEntry;
 import dev.weir.metadata.image.TopicImage;
 import dev.weir.metadata.record.PartitionState;
 import dev.weir.metadata.record.ReplicasChanged;
+
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;

@@ -5,6 +5,7 @@ import dev.weir.common.TopicIdPartition;
 import dev.weir.common.text.DisplayText;
 import dev.weir.metadata.controller.core.ReassignmentStage;
 import dev.weir.metadata.image.ClusterImage;
+
 import java.util.List;
 import java.util.Optional;
 

@@ -7,6 +7,7 @@ import dev.weir.common.text.DisplayText;
 import dev.weir.replica.core.OffsetInspection;
 import dev.weir.replica.core.ReplicaDiagnostics;
 import dev.weir.replica.core.ReplicaProgress;
+
 import java.util.ArrayList;
 import java.util.List;
 

@@ -5,6 +5,7 @@ import dev.weir.broker.operations.diagnostics.explain.core.Finding.Measure;
 import dev.weir.common.text.DisplayText;
 import dev.weir.replica.core.ReplicaDiagnostics;
 import dev.weir.replica.core.ReplicaProgress;
+
 import java.util.List;
 import java.util.Optional;
 

@@ -15,6 +15,7 @@ import dev.weir.metadata.record.SecurityRecord.CredentialRemoved;
 import dev.weir.metadata.record.SecurityRecord.CredentialSet;
 import dev.weir.metadata.record.SecurityRecord.QuotaRemoved;
 import dev.weir.metadata.record.SecurityRecord.QuotaSet;
+
 import java.util.List;
 import java.util.Locale;
 import java.util.stream.Collectors;

@@ -3,6 +3,7 @@ package dev.weir.broker.operations.diagnostics.explain.model;
 
 import dev.weir.broker.operations.diagnostics.explain.core.Finding;
 import dev.weir.broker.service.group.model.GroupDetails;
+
 import java.util.List;
 import java.util.Optional;
 

@@ -6,6 +6,7 @@ import dev.weir.broker.service.admin.core.UncleanElectionPreview;
 import dev.weir.metadata.record.PartitionState;
 import dev.weir.replica.core.OffsetInspection;
 import dev.weir.replica.core.ReplicaProgress;
+
 import java.util.List;
 import java.util.Optional;
 

@@ -26,6 +26,7 @@ import dev.weir.metadata.config.ConfigResolver.Source;
 import dev.weir.metadata.record.PartitionState;
 import dev.weir.replica.core.OffsetInspection;
 import dev.weir.replica.core.ReplicaProgress;
+
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;

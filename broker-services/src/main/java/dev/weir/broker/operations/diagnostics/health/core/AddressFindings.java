@@ -7,6 +7,7 @@ import dev.weir.broker.operations.diagnostics.status.core.NodeDiagnostics.Listen
 import dev.weir.common.Endpoint;
 import dev.weir.common.text.DisplayText;
 import dev.weir.metadata.image.BrokerState;
+
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;

@@ -7,6 +7,7 @@ import dev.weir.broker.operations.diagnostics.explain.core.ReassignmentFindings;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.common.text.DisplayText;
 import dev.weir.metadata.image.ClusterImage;
+
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;

@@ -13,6 +13,7 @@ import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.TopicImage;
 import dev.weir.metadata.record.BrokerMembership;
 import dev.weir.metadata.record.PartitionState;
+
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;

@@ -2,6 +2,7 @@
 package dev.weir.broker.operations.diagnostics.health.core;
 
 import dev.weir.common.StableConstants;
+
 import java.util.List;
 import java.util.Optional;
 

@@ -6,6 +6,7 @@ import dev.weir.common.text.DisplayText;
 import dev.weir.metadata.image.BrokerState;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.record.BrokerMembership;
+
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;

@@ -4,6 +4,7 @@ package dev.weir.broker.operations.diagnostics.health.core;
 import dev.weir.broker.operations.diagnostics.status.core.NodeDiagnostics.Voter;
 import dev.weir.broker.service.admin.core.RackMap;
 import dev.weir.metadata.image.BrokerState;
+
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

@@ -6,6 +6,7 @@ import dev.weir.broker.foundation.problem.core.Severity;
 import dev.weir.broker.operations.diagnostics.health.core.ClusterFinding.Subject;
 import dev.weir.broker.operations.diagnostics.health.core.ClusterHealth.Status;
 import dev.weir.common.text.DisplayText;
+
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.EnumSet;

@@ -9,6 +9,7 @@ import dev.weir.broker.operations.diagnostics.status.core.LagTrend;
 import dev.weir.broker.operations.diagnostics.status.core.NodeReport.GroupReport;
 import dev.weir.common.text.DisplayText;
 import dev.weir.metadata.image.TopicImage;
+
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;

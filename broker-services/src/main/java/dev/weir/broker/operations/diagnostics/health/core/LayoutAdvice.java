@@ -10,6 +10,7 @@ import dev.weir.broker.service.admin.core.VoterSelection;
 import dev.weir.common.FeatureLevels;
 import dev.weir.common.text.DisplayText;
 import dev.weir.metadata.image.BrokerState;
+
 import java.util.ArrayList;
 import java.util.List;
 

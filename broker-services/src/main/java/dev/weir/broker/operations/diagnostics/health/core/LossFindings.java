@@ -8,6 +8,7 @@ import dev.weir.broker.operations.diagnostics.health.core.ClusterFinding.Subject
 import dev.weir.broker.service.admin.core.UnacknowledgedLosses;
 import dev.weir.common.text.DisplayText;
 import dev.weir.metadata.image.ClusterImage;
+
 import java.util.ArrayList;
 import java.util.List;
 

@@ -9,6 +9,7 @@ import dev.weir.broker.operations.diagnostics.status.core.NodeDiagnostics.Replic
 import dev.weir.broker.operations.diagnostics.status.core.NodeReport;
 import dev.weir.broker.operations.diagnostics.status.core.NodeReport.Directory;
 import dev.weir.common.text.DisplayText;
+
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;

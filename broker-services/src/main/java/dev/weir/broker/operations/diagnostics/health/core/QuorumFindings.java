@@ -5,6 +5,7 @@ import dev.weir.broker.foundation.problem.core.HealthCode;
 import dev.weir.broker.operations.diagnostics.health.core.ClusterFinding.Subject;
 import dev.weir.broker.operations.diagnostics.status.core.NodeDiagnostics.Voter;
 import dev.weir.metadata.image.BrokerState;
+
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;

@@ -7,6 +7,7 @@ import dev.weir.broker.operations.diagnostics.status.core.NodeDiagnostics.Voter;
 import dev.weir.broker.operations.diagnostics.status.core.NodeReport;
 import dev.weir.metadata.image.BrokerState;
 import dev.weir.metadata.image.ClusterImage;
+
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;

@@ -4,6 +4,7 @@ package dev.weir.broker.operations.diagnostics.health.core;
 import dev.weir.broker.foundation.security.core.Visibility;
 import dev.weir.common.text.DisplayText;
 import dev.weir.metadata.record.PartitionState;
+
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;

@@ -3,6 +3,7 @@ package dev.weir.broker.operations.diagnostics.health.core;
 
 import dev.weir.common.text.DisplayText;
 import dev.weir.metadata.config.TopicReplicationConfig;
+
 import java.util.ArrayList;
 import java.util.TreeMap;
 

@@ -8,6 +8,7 @@ import dev.weir.common.text.DisplayText;
 import dev.weir.common.validation.TopicNameValidator;
 import dev.weir.metadata.image.BrokerState;
 import dev.weir.metadata.image.TopicImage;
+
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;

@@ -10,11 +10,13 @@ import dev.weir.broker.operations.diagnostics.health.core.ClusterFinding.Subject
 import dev.weir.common.text.DisplayText;
 import dev.weir.metadata.image.TopicImage;
 import dev.weir.metadata.record.PartitionState;
+
+import org.jspecify.annotations.Nullable;
+
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
-import org.jspecify.annotations.Nullable;
 
 /// Checks cluster health for partitions that are offline, below `min.insync.replicas` or
 /// under-replicated. Each category is reported as one finding, because it may contain thousands of

@@ -4,6 +4,7 @@ package dev.weir.broker.operations.diagnostics.status.core;
 import dev.weir.broker.operations.diagnostics.status.core.GroupLag.RecordPosition;
 import dev.weir.broker.operations.diagnostics.status.core.NodeReport.LedPartition;
 import dev.weir.common.TopicIdPartition;
+
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;

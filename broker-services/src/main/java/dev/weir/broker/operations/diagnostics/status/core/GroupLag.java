@@ -6,6 +6,9 @@ import dev.weir.broker.operations.diagnostics.status.core.NodeReport.LedPartitio
 import dev.weir.broker.service.group.core.GroupSummary;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.replica.core.LogBounds;
+
+import org.jspecify.annotations.Nullable;
+
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -13,7 +16,6 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.UUID;
-import org.jspecify.annotations.Nullable;
 
 /// The lag of a consumer group, in records and in time, in total and per partition. Immutable.
 ///

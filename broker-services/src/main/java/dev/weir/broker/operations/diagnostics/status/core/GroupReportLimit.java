@@ -4,6 +4,7 @@ package dev.weir.broker.operations.diagnostics.status.core;
 import dev.weir.broker.operations.diagnostics.status.core.NodeReport.GroupReport;
 import dev.weir.common.validation.TopicNameValidator;
 import dev.weir.metadata.image.ClusterImage;
+
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;

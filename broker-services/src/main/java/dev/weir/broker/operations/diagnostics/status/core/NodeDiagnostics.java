@@ -4,6 +4,7 @@ package dev.weir.broker.operations.diagnostics.status.core;
 import dev.weir.broker.foundation.problem.core.NodeProblem;
 import dev.weir.common.StableConstants;
 import dev.weir.common.TopicIdPartition;
+
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;

@@ -6,6 +6,7 @@ import dev.weir.broker.service.group.core.GroupSummary;
 import dev.weir.common.LimitUsage;
 import dev.weir.common.ResourceUsage;
 import dev.weir.common.TopicIdPartition;
+
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;

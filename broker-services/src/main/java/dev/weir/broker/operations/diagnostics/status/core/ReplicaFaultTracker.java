@@ -3,6 +3,7 @@ package dev.weir.broker.operations.diagnostics.status.core;
 
 import dev.weir.broker.operations.diagnostics.status.core.NodeDiagnostics.ReplicaFault;
 import dev.weir.common.TopicIdPartition;
+
 import java.util.Collection;
 import java.util.EnumMap;
 import java.util.HashMap;

@@ -2,6 +2,7 @@
 package dev.weir.broker.operations.diagnostics.status.core;
 
 import dev.weir.broker.operations.diagnostics.status.core.NodeDiagnostics.FailingRequests;
+
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

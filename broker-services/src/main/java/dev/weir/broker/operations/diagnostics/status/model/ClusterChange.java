@@ -3,6 +3,7 @@ package dev.weir.broker.operations.diagnostics.status.model;
 
 import dev.weir.broker.operations.diagnostics.explain.core.ChangeDescription;
 import dev.weir.metadata.record.MetadataChangeAuthor;
+
 import java.util.Optional;
 
 /// One entry of the metadata history.

@@ -2,6 +2,7 @@
 package dev.weir.broker.operations.diagnostics.status.model;
 
 import dev.weir.broker.foundation.net.ClientConnection;
+
 import java.util.List;
 
 /// The oldest connections that match a query.

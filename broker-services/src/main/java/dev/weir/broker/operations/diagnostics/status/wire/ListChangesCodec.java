@@ -12,6 +12,7 @@ import dev.weir.broker.operations.diagnostics.status.model.ChangePage;
 import dev.weir.broker.operations.diagnostics.status.model.ChangeQuery;
 import dev.weir.broker.operations.diagnostics.status.model.ClusterChange;
 import dev.weir.metadata.record.MetadataChangeAuthor;
+
 import java.util.Locale;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;

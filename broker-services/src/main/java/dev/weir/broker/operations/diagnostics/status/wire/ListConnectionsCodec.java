@@ -9,6 +9,7 @@ import dev.weir.broker.foundation.net.PeerClient;
 import dev.weir.broker.foundation.security.RequestContext;
 import dev.weir.broker.operations.diagnostics.status.model.ConnectionListing;
 import dev.weir.broker.operations.diagnostics.status.model.ConnectionQuery;
+
 import java.util.concurrent.CompletableFuture;
 
 /// Converts lists of client connections to and from the `ListConnections` RPC.

@@ -2,6 +2,7 @@
 package dev.weir.broker.operations.diagnostics.status.wire;
 
 import com.google.protobuf.ByteString;
+
 import dev.weir.api.internal.v1.CoordinatedGroup;
 import dev.weir.api.internal.v1.Diagnostics;
 import dev.weir.api.internal.v1.GroupPosition;
@@ -38,6 +39,7 @@ import dev.weir.broker.operations.diagnostics.status.core.NodeReport.ProcessInfo
 import dev.weir.broker.service.group.core.CommittedOffset;
 import dev.weir.broker.service.group.wire.GroupDescriptionMessages;
 import dev.weir.common.TopicIdPartition;
+
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;

@@ -8,16 +8,19 @@ import dev.weir.broker.foundation.net.PeerClient;
 import dev.weir.broker.foundation.security.RequestContext;
 import dev.weir.time.Clock;
 import dev.weir.time.Scheduler;
+
 import io.grpc.CallOptions;
 import io.grpc.Channel;
 import io.grpc.ClientCall;
 import io.grpc.Metadata;
 import io.grpc.Status;
+
+import org.jspecify.annotations.Nullable;
+
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import org.jspecify.annotations.Nullable;
 
 /// Checks that other nodes respond at their internal addresses.
 ///

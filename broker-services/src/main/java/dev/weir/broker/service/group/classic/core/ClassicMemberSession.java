@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.service.group.classic.core;
 
+import org.jspecify.annotations.Nullable;
+
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Predicate;
-import org.jspecify.annotations.Nullable;
 
 /// Tracks the pending JoinGroup and SyncGroup requests and the session deadline of one classic
 /// group member. This state is kept only in memory and is lost when the coordinator changes.

@@ -15,12 +15,14 @@ import dev.weir.metadata.record.PartitionChanged;
 import dev.weir.metadata.record.PartitionCreated;
 import dev.weir.metadata.record.TopicCreated;
 import dev.weir.metadata.record.TopicDeleted;
+
+import org.junit.jupiter.api.Test;
+
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.UUID;
-import org.junit.jupiter.api.Test;
 
 /// Tests the text that [ChangeDescription] produces for entries of the metadata history.
 class ChangeDescriptionTest {

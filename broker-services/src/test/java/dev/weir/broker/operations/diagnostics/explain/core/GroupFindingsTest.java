@@ -2,6 +2,7 @@
 package dev.weir.broker.operations.diagnostics.explain.core;
 
 import static dev.weir.broker.service.group.core.GroupFixture.partition;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.broker.foundation.security.core.Visibility;
@@ -13,11 +14,13 @@ import dev.weir.common.TopicIdPartition;
 import dev.weir.common.text.DisplayText;
 import dev.weir.metadata.config.ConfigResolver.Source;
 import dev.weir.replica.core.LogBounds;
+
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Test;
 
 /// Tests the findings of `weir explain group`, using group snapshots from a real coordinator state
 /// machine.

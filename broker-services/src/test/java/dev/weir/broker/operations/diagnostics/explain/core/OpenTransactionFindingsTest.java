@@ -6,10 +6,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.weir.replica.core.BlockingTransaction;
 import dev.weir.replica.core.OffsetInspection;
 import dev.weir.replica.core.ProducerIdentity;
+
+import org.junit.jupiter.api.Test;
+
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
-import org.junit.jupiter.api.Test;
 
 /// Tests what `weir explain` says about the transaction that readers wait for.
 class OpenTransactionFindingsTest {

@@ -9,10 +9,12 @@ import dev.weir.metadata.config.ConfigResolver.Source;
 import dev.weir.replica.core.Durability;
 import dev.weir.replica.core.FlushActivity;
 import dev.weir.replica.core.ReplicaRole;
+
+import org.junit.jupiter.api.Test;
+
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import org.junit.jupiter.api.Test;
 
 /// Tests the findings of `weir explain partition`. Each test introduces a fault into a healthy
 /// [PartitionScenario].

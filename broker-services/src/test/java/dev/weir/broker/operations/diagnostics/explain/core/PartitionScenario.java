@@ -24,6 +24,7 @@ import dev.weir.replica.core.FlushActivity;
 import dev.weir.replica.core.ReplicaDiagnostics;
 import dev.weir.replica.core.ReplicaProgress;
 import dev.weir.replica.core.ReplicaRole;
+
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

@@ -3,8 +3,9 @@ package dev.weir.broker.operations.diagnostics.explain.core;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.util.List;
 import org.junit.jupiter.api.Test;
+
+import java.util.List;
 
 /// Tests `weir explain partition` for a partition that is being reassigned from node 3 to node 4.
 class ReassignmentFindingsTest {

@@ -19,12 +19,14 @@ import dev.weir.metadata.record.PartitionChanged;
 import dev.weir.metadata.record.PartitionCreated;
 import dev.weir.metadata.record.PartitionState;
 import dev.weir.metadata.record.ReplicasChanged;
+
+import org.junit.jupiter.api.Test;
+
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.UUID;
-import org.junit.jupiter.api.Test;
 
 /// Tests the history entries for reassignments and decommissions of a topic with two partitions.
 class ReassignmentHistoryTest {

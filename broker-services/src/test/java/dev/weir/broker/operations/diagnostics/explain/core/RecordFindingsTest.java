@@ -7,9 +7,11 @@ import dev.weir.broker.operations.diagnostics.explain.core.Finding.Measure;
 import dev.weir.common.config.ConfigScope;
 import dev.weir.metadata.config.ConfigResolver.Source;
 import dev.weir.replica.core.OffsetInspection;
+
+import org.junit.jupiter.api.Test;
+
 import java.util.List;
 import java.util.Map;
-import org.junit.jupiter.api.Test;
 
 /// Tests the findings of `weir explain record` for each state that an offset can be in.
 class RecordFindingsTest {

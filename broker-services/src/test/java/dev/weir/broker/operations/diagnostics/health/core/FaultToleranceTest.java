@@ -11,8 +11,10 @@ import dev.weir.broker.operations.diagnostics.health.core.FaultTolerance.Impact;
 import dev.weir.common.FeatureLevels;
 import dev.weir.metadata.record.BrokerMembership;
 import dev.weir.metadata.record.FeatureLevelSet;
-import java.util.List;
+
 import org.junit.jupiter.api.Test;
+
+import java.util.List;
 
 /// Tests whether health reports that the cluster survives the loss of a node or a rack, and the
 /// commands that it recommends.

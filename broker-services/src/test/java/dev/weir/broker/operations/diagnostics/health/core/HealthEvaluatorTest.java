@@ -13,10 +13,12 @@ import dev.weir.broker.operations.diagnostics.status.core.NodeDiagnostics.Replic
 import dev.weir.broker.operations.diagnostics.status.core.NodeDiagnostics.ReplicaFault.Kind;
 import dev.weir.broker.operations.diagnostics.status.core.NodeDiagnostics.UnreachablePeer;
 import dev.weir.common.Endpoint;
+
+import org.junit.jupiter.api.Test;
+
 import java.util.List;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
-import org.junit.jupiter.api.Test;
 
 /// Tests the status, findings and [SafeToStopResult] that result from each kind of fault. Each test
 /// introduces faults into a healthy [ClusterFactsBuilder].

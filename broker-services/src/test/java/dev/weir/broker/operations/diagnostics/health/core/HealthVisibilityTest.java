@@ -8,9 +8,11 @@ import dev.weir.broker.foundation.problem.core.NodeProblem;
 import dev.weir.broker.foundation.problem.core.Severity;
 import dev.weir.broker.foundation.security.core.Visibility;
 import dev.weir.broker.operations.diagnostics.status.core.NodeDiagnostics.ReplicaFault;
+
+import org.junit.jupiter.api.Test;
+
 import java.util.List;
 import java.util.OptionalInt;
-import org.junit.jupiter.api.Test;
 
 /// Tests that hiding topics and groups from a caller changes the text of the cluster's health, but
 /// never its verdict.

@@ -9,9 +9,11 @@ import dev.weir.metadata.record.LossAcknowledged;
 import dev.weir.metadata.record.PartitionCreated;
 import dev.weir.metadata.record.PartitionState;
 import dev.weir.metadata.record.TopicCreated;
+
+import org.junit.jupiter.api.Test;
+
 import java.util.List;
 import java.util.UUID;
-import org.junit.jupiter.api.Test;
 
 /// Tests that a possible loss of records degrades the cluster's health until an operator
 /// acknowledges it.

@@ -11,10 +11,12 @@ import dev.weir.metadata.record.BrokerMembership;
 import dev.weir.metadata.record.FeatureLevelSet;
 import dev.weir.metadata.record.PartitionCreated;
 import dev.weir.metadata.record.PartitionState;
+
+import org.junit.jupiter.api.Test;
+
 import java.util.List;
 import java.util.OptionalInt;
 import java.util.UUID;
-import org.junit.jupiter.api.Test;
 
 /// Tests health, notices and [SafeToStopResult] during reassignments, decommissions and upgrades,
 /// in a cluster with three voters and the observer node 4.

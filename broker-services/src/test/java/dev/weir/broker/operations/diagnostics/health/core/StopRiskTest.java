@@ -3,8 +3,9 @@ package dev.weir.broker.operations.diagnostics.health.core;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.util.List;
 import org.junit.jupiter.api.Test;
+
+import java.util.List;
 
 /// Tests what [StopRisk] reports for a cluster of three voters with one partition.
 class StopRiskTest {

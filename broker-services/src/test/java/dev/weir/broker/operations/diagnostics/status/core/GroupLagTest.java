@@ -9,12 +9,14 @@ import dev.weir.broker.operations.diagnostics.status.core.NodeReport.LedPartitio
 import dev.weir.broker.service.group.core.CommittedOffset;
 import dev.weir.broker.service.group.core.GroupSummary;
 import dev.weir.common.TopicIdPartition;
+
+import org.junit.jupiter.api.Test;
+
 import java.util.HashMap;
 import java.util.Map;
 import java.util.OptionalLong;
 import java.util.TreeSet;
 import java.util.UUID;
-import org.junit.jupiter.api.Test;
 
 /// Tests how [GroupLag] computes a group's lag from its committed offsets and the log bounds.
 class GroupLagTest {

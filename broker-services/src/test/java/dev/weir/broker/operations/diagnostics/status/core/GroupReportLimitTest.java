@@ -9,13 +9,15 @@ import dev.weir.broker.service.group.core.CommittedOffset;
 import dev.weir.broker.service.group.core.GroupSummary;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.common.validation.TopicNameValidator;
+
+import org.junit.jupiter.api.Test;
+
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeSet;
 import java.util.UUID;
-import org.junit.jupiter.api.Test;
 
 /// Tests which consumer groups a coordinator includes in its status report when the requesting node
 /// has too little memory for all of them.

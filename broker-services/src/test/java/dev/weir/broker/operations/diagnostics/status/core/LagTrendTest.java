@@ -4,9 +4,11 @@ package dev.weir.broker.operations.diagnostics.status.core;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.broker.service.group.core.GroupSummary;
+
+import org.junit.jupiter.api.Test;
+
 import java.util.List;
 import java.util.OptionalLong;
-import org.junit.jupiter.api.Test;
 
 /// Tests how [LagTrend] samples a group's lag and detects that it is growing.
 class LagTrendTest {

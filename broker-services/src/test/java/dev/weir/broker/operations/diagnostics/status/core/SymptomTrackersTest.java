@@ -8,10 +8,12 @@ import dev.weir.broker.operations.diagnostics.status.core.NodeDiagnostics.Replic
 import dev.weir.broker.operations.diagnostics.status.core.NodeDiagnostics.ReplicaFault.Kind;
 import dev.weir.broker.operations.diagnostics.status.core.ReplicaFaultTracker.Observation;
 import dev.weir.common.TopicIdPartition;
+
+import org.junit.jupiter.api.Test;
+
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
-import org.junit.jupiter.api.Test;
 
 /// Tests how [ReplicaFaultTracker] and [RequestFailureTracker] measure the duration of a fault.
 class SymptomTrackersTest {

@@ -4,12 +4,14 @@ package dev.weir.broker.service.group.classic.core;
 import static dev.weir.broker.service.group.classic.core.ClassicGroupFixture.bytes;
 import static dev.weir.broker.service.group.classic.core.ClassicGroupFixture.member;
 import static dev.weir.broker.service.group.classic.core.ClassicGroupFixture.rejected;
+
 import static org.assertj.core.api.Assertions.assertThat;
+
+import org.junit.jupiter.api.Test;
 
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import org.junit.jupiter.api.Test;
 
 /// Tests the state machine of Kafka's classic rebalance protocol, [ClassicGroup], through a
 /// [ClassicGroupFixture].
