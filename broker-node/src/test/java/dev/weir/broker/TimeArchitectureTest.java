@@ -43,6 +43,9 @@ class TimeArchitectureTest {
                         .withImportOption(location -> !location.contains("/v1/"))
                         .importPackages(
                                 "dev.weir.time",
+                                "dev.weir.address",
+                                "dev.weir.common",
+                                "dev.weir.file",
                                 "dev.weir.log",
                                 "dev.weir.mailbox",
                                 "dev.weir.metadata",
