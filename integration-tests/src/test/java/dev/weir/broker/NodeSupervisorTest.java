@@ -144,7 +144,24 @@ class NodeSupervisorTest {
         awaitRestart();
     }
 
-    private Path startWithFullExtraDirectory() throws Exception {
+    @Test
+void hungFirstAppendCountsAsAHungFlush() {
+cluster = TestCluster.builder(directory).format();
+supervise();
+run("topic create " + TOPIC + " --partitions 2").succeeded();
+var directories = supervisor.node().directories();
+disk.segmentGate = new CompletableFuture<>();
+
+var written = CompletableFuture.runAsync(this::write, Thread::startVirtualThread);
+try {
+await("the append is reported").until(() -> directories.oldestFlushMs() > 500);
+} finally { disk.segmentGate.complete(null); }
+
+written.join();
+assertRecordsAndWrites();
+}
+
+private Path startWithFullExtraDirectory() throws Exception {
         var extra = directory.resolve("extra");
         cluster =
                 TestCluster.builder(directory)
@@ -273,6 +290,7 @@ class NodeSupervisorTest {
         volatile Path withoutMarkers;
         volatile Path withoutFlushes;
         volatile IOException flushError;
+volatile CompletableFuture<Void> segmentGate = CompletableFuture.completedFuture(null);
         volatile CompletableFuture<Void> flushGate = CompletableFuture.completedFuture(null);
 
         FullDisk() {
@@ -295,6 +313,7 @@ class NodeSupervisorTest {
 
         @Override
         public DiskFile create(Path file) {
+if (file.toString().endsWith(".log")) { segmentGate.join(); }
             if (fails(file, withoutWrites)
                     || (file.endsWith(DiskFailureMarker.UNVERIFIED_FILE)
                             && fails(file, withoutMarkers))) {
