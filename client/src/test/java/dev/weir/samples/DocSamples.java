@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.samples;
 
+import dev.weir.client.AdminResults;
+
 import com.google.gson.Gson;
 
 import dev.weir.client.AlterMode;
@@ -217,7 +219,7 @@ public final class DocSamples {
         admin.resetOffsets("billing", partitions, StartPosition.EARLIEST, /* dryRun= */ false);
         for (var each : admin.describeGroup("billing").getPartitionsList()) {
             if (each.hasLag()) {
-                System.out.println(each.getPartition() + " has lag " + each.getLag());
+                System.out.println(AdminResults.topicPartition(each) + " has lag " + each.getLag());
             }
         }
     }
