@@ -25,7 +25,7 @@ import java.util.function.Predicate;
 /// same bytes.
 ///
 /// It calls Jib as a library, because Jib's Maven plugin lays out an application for a base image
-/// that has a JVM, and cannot set the owner of a file without an extension.
+/// that has a JVM, and cannot set the owner of a file without a plugin extension.
 ///
 /// Arguments: the base image, the version, the commit, and the timestamp of all files. The working
 /// directory is `packaging`.

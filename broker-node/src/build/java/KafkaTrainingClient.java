@@ -10,8 +10,8 @@ import java.util.List;
 import java.util.Map;
 
 /// Produces and consumes with Kafka's Java client, so that `train.sh` records the classes that a
-/// node needs for Kafka's protocol. Without them in the AOT cache, the first requests to a
-/// restarted node block an event loop while it loads them.
+/// node needs for Kafka's protocol. If those classes are not in the JVM's ahead-of-time (AOT)
+/// cache, a restarted node loads them during its first requests, which blocks an event loop.
 ///
 /// Runs from source with the arguments `BOOTSTRAP TOPIC`. The topic must be empty.
 final class KafkaTrainingClient {

@@ -9,7 +9,7 @@ import java.util.List;
 
 /// A build tool that copies the server's jars and JVM options into the resources of the test
 /// library: `BundleServer BROKER_NODE_TARGET DIRECTORY`. The file `index` has a line with the name,
-/// size in bytes and SHA-256 hash of each.
+/// size in bytes and SHA-256 hash of each copied file.
 final class BundleServer {
 
     private BundleServer() {}

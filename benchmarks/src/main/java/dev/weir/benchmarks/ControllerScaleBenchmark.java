@@ -29,12 +29,13 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/// Measures the controller, the metadata image and the planner on a [SimulatedCluster], and prints
-/// one line per operation. Fails if an operation has a wrong result.
+/// Measures the controller, the metadata image and the reassignment planner on a
+/// [SimulatedCluster], and prints one line per operation. Fails if an operation has a wrong result.
 ///
 /// Usage: `ControllerScaleBenchmark [BROKERS TOPICS PARTITIONS_PER_TOPIC]`, with at least three
 /// brokers. The default is 100 brokers and 10,000 topics of 50 partitions, which needs a heap of
-/// 1.5 GB. Every partition has three replicas, and about 150 on each broker are being written.
+/// 1.5 GB. Every partition has three replicas, and about 150 partitions on each broker receive
+/// writes.
 public final class ControllerScaleBenchmark {
     private static final int VICTIM = 1;
     private static final int WRITTEN_PER_BROKER = 150;

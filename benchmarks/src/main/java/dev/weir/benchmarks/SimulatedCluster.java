@@ -32,8 +32,8 @@ import java.util.TreeMap;
 import java.util.UUID;
 
 /// Runs the real controller and one copy of the metadata image on the calling thread, with brokers
-/// that only register and send heartbeats. Each batch is encoded, decoded and applied. There is no
-/// network, disk or Raft log, and the controller's clock is virtual.
+/// that only register and send heartbeats. Each batch of metadata records is encoded, decoded and
+/// applied. There is no network, disk or Raft log, and the controller's clock is virtual.
 final class SimulatedCluster {
     private static final int RACKS = 5;
     private static final int MAX_REPLICAS_PER_BROKER = 1_000_000;

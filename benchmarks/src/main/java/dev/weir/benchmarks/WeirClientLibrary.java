@@ -14,7 +14,8 @@ import java.util.List;
 import java.util.Locale;
 import java.util.function.Consumer;
 
-/// Weir's Java client, for `benchmarks/compare`, which loads this class by name.
+/// Creates the producers and consumers of a benchmark with Weir's Java client. The
+/// `benchmarks/compare` module loads this class by name.
 public final class WeirClientLibrary implements ClientLibrary {
     /// A poll of Weir's consumer returns one batch. Polls are combined up to Kafka's default
     /// `max.poll.records`, so that both clients commit equally often.

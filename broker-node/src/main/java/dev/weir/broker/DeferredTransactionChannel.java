@@ -7,8 +7,8 @@ import dev.weir.replica.core.TransactionMessage;
 /// A [TransactionChannel] whose destination is set after it has been created.
 ///
 /// Partitions need a channel for their messages to transaction coordinators, but a starting node
-/// creates them before the service that sends those messages. Messages are dropped until [#connect]
-/// supplies the real channel. Thread-safe.
+/// creates its partitions before the service that sends those messages. Messages are dropped until
+/// [#connect] supplies the real channel. Thread-safe.
 final class DeferredTransactionChannel implements TransactionChannel {
 
     private volatile TransactionChannel target = TransactionChannel.NONE;

@@ -10,8 +10,8 @@ import java.nio.file.Path;
 
 /// Derives the number of log segments that a node may map into memory.
 ///
-/// The JVM crashes when the process reaches `vm.max_map_count`, so segments get at most half of it.
-/// Further segments are read with ordinary file I/O. Stateless.
+/// The JVM crashes when the process reaches `vm.max_map_count`, so segments get at most half of
+/// that limit. Further segments are read with ordinary file I/O. Stateless.
 final class MappingLimit {
 
     private static final long KERNEL_DEFAULT = 65_530;

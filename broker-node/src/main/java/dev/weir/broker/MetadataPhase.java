@@ -23,7 +23,7 @@ import java.util.concurrent.TimeUnit;
 /// The startup phase that starts the event loops, and joins the metadata quorum as a voter or an
 /// observer. It does not wait for the metadata to be current.
 ///
-/// @param origins compares the data directories with the cluster's metadata
+/// @param origins the check that compares the data directories with the cluster's metadata
 record MetadataPhase(
         EventLoops loops,
         PeerSecurity peerSecurity,

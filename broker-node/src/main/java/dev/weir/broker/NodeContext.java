@@ -23,8 +23,9 @@ import org.jspecify.annotations.Nullable;
 ///
 /// @param halt called on a fatal error after which the node must not continue
 /// @param tls the node's certificates; null without `tls.dir`
-/// @param assignedOffset the metadata offset that has been applied to the replicas
-/// @param problems reported as findings of the cluster's health
+/// @param assignedOffset tracks the offset up to which metadata changes have been applied to this
+///   node's replicas
+/// @param problems collects this node's problems, which appear in the cluster's health report
 /// @param resourceUsage the registry in which every limited resource registers
 /// @param shutdown receives each component as soon as it is open, so that it is also closed if a
 ///   later step of the startup fails

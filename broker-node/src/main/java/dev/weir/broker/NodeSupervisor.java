@@ -19,9 +19,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
-/// Runs a [BrokerNode], and restarts it within the process when a data directory that is offline
-/// for lack of space has space again (ADR 0047). The new node recovers its logs and registers as
-/// after any other start.
+/// Runs a [BrokerNode], and restarts it within the process when space becomes available in a data
+/// directory that went offline because it was full (ADR 0047). The restarted node recovers its logs
+/// and registers as after any other start.
 ///
 /// One thread calls [#run]. Any thread may call the other methods.
 public final class NodeSupervisor implements AutoCloseable {

@@ -20,7 +20,7 @@ import java.util.function.Supplier;
 /// Lists the addresses that this node connects to, for the [PeerTlsMonitor]. Thread-safe; never
 /// blocks.
 ///
-/// @param member returns the node's quorum member, if it runs one
+/// @param member returns the node's Raft server, if the node runs one
 record PeerTlsTargets(
         BrokerConfig config, MetadataSource source, Supplier<Optional<MetadataQuorum>> member)
         implements Supplier<List<Target>> {

@@ -64,9 +64,9 @@ import java.util.function.Supplier;
 /// | Voter | running | its member |
 /// | [Suspended][VoterSuspension] for lack of disk space | none | a voter's feed |
 ///
-/// A running member can do no harm, but the quorum may depend on it. A member is therefore stopped
-/// only when the leader reports a committed configuration that is newer than the member's and does
-/// not contain it, or when it cannot write.
+/// Leaving a member running is harmless, whereas stopping one that the quorum depends on is not. A
+/// member is therefore stopped in only two cases: it cannot write to its disk, or the leader
+/// reports a newer committed configuration that does not include the member.
 ///
 /// Thread-safe. After [#start], the role changes only on the manager's own thread.
 final class QuorumRoleManager implements QuorumRoleAdmin, AutoCloseable {

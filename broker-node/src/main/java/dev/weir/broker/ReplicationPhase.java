@@ -22,7 +22,7 @@ import java.util.Optional;
 
 /// The startup phase that connects this node's replicas to the replicas on other nodes.
 ///
-/// @param loop the event loop that runs the timers of the transport
+/// @param loop the event loop that runs the timers of the replication transport
 /// @param peers the connections on which services call other nodes
 record ReplicationPhase(ReplicationTransport transport, EventLoop loop, PeerChannels peers) {
 

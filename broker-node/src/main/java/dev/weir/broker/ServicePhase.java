@@ -20,7 +20,8 @@ import java.time.Duration;
 /// The startup phase that creates the coordinators and the services. A new service is added to
 /// [ServiceWiring], and needs no change here.
 ///
-/// @param retention receives the metadata images from [RegistrationPhase]
+/// @param retention the monitor that raises retention warnings; [RegistrationPhase] passes it each
+///   metadata image
 record ServicePhase(ServiceWiring wiring, RetentionWarningMonitor retention) {
 
     static ServicePhase start(

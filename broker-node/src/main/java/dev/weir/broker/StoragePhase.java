@@ -17,8 +17,9 @@ import java.util.Optional;
 
 /// The startup phase that opens the data directories.
 ///
-/// Partitions send messages through three components that depend on the directories, and therefore
-/// do not exist yet. The partitions receive a relay for each, which a later phase connects.
+/// Partitions send messages through three components that cannot be created until the directories
+/// are open. In place of each component, the partitions therefore get a relay, which a later phase
+/// connects to the real component.
 ///
 /// @param links the relay to other replicas, connected by [ReplicationPhase]
 /// @param transactionChannel the relay to transaction coordinators, connected by [ServicePhase]

@@ -27,13 +27,13 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
-/// Passes calls of the internal gRPC services that only quorum voters provide to this node's Raft
-/// server, if it currently runs one. The services are registered on every node, because an observer
-/// can become a voter without a restart.
+/// Routes calls to the internal gRPC services that only quorum voters provide. A call goes to this
+/// node's Raft server, if the node currently runs one. The services are registered on every node,
+/// because an observer can become a voter without a restart.
 ///
 /// Thread-safe; no method blocks.
 ///
-/// @param member returns the quorum member, if the node runs one
+/// @param member returns the node's Raft server, if the node runs one
 record VoterServiceRouter(
         int nodeId, Supplier<Optional<VoterMetadataAccess>> member, MetadataSource source) {
 

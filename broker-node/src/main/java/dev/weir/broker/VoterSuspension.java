@@ -23,7 +23,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 /// (ADR 0047).
 ///
 /// Any thread may request a suspension or read the state. Only the thread of [QuorumRoleManager]
-/// begins and ends one.
+/// begins and ends a suspension.
 final class VoterSuspension {
     private static final Logger LOG = LoggerFactory.getLogger(VoterSuspension.class);
 

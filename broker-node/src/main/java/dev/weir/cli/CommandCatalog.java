@@ -39,8 +39,9 @@ import java.util.function.Supplier;
 
 /// The top-level commands of `weir`, under the headings of `weir --help`.
 ///
-/// The remote commands do not depend on the server's code. If one of them has a subcommand that
-/// does, such as `weir cluster init`, this class passes it in.
+/// The commands that talk to a running cluster do not depend on the server's code. Some of their
+/// subcommands, such as `weir cluster init`, do need that code, so this class passes those
+/// subcommands to their parent commands.
 final class CommandCatalog {
 
     private record Section(String heading, List<Entry> entries) {}

@@ -34,7 +34,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
 
 /// The entry point of the process that the `test-server` module starts. Unlike `weir dev`, it
-/// formats and runs a node in one JVM, which saves the start of a second one.
+/// formats and runs a node in one JVM, which avoids starting a second JVM.
 ///
 /// - The only argument is a temporary directory. Its file `request.properties` has the keys
 ///   `setting/KEY`, `topic/NAME` (the partition count) and `config/NAME/KEY`. This process locks
@@ -42,8 +42,8 @@ import java.util.stream.Collectors;
 /// - Standard output receives `ready ADDRESS` once the topics exist. After a failure, standard
 ///   error receives `error: REASON`.
 /// - When standard input ends, this process deletes the directory and exits. The operating system
-///   closes that pipe however the parent ends. Each input line is the id of another process to kill
-///   at that time.
+///   closes that pipe no matter how the parent process ends. Each line of standard input is the id
+///   of another process to kill when the input ends.
 public final class TestServerMain {
 
     private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(1);

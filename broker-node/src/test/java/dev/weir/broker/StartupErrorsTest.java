@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 
 import java.nio.file.AccessDeniedException;
 
-/// Tests the remedies that a failed start reports.
+/// Tests the advice in the error message of a node that fails to start.
 class StartupErrorsTest {
     @Test
     void unreadableKeyIsNotBlamedOnTheDataDirectories() {

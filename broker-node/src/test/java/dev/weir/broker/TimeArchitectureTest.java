@@ -25,7 +25,8 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
-/// Checks that the server modules declare no alternatives to [Clock] and [Scheduler].
+/// Checks that the server modules declare no interfaces for reading the time or scheduling tasks
+/// other than [Clock] and [Scheduler].
 class TimeArchitectureTest {
 
     private static final String TIME_NAME =

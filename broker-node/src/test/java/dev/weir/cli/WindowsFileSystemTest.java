@@ -16,8 +16,8 @@ import org.junit.jupiter.api.Test;
 
 import java.io.IOException;
 
-/// Forces the fallbacks for Windows with a file system that has no POSIX permissions and cannot
-/// open directories.
+/// Tests the fallback code for Windows by using a file system that has no POSIX permissions and
+/// cannot open directories.
 class WindowsFileSystemTest {
 
     @Test

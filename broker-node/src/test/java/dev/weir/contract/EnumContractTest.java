@@ -24,7 +24,8 @@ import java.util.TreeSet;
 /// Checks that the enum constants that are stored or sent by name or by ordinal stay the same, and
 /// that every such enum is annotated with [StableConstants].
 ///
-/// `contracts/enums.txt` lists the constants without their packages, so an enum can be moved.
+/// `contracts/enums.txt` lists the constants without their packages, so an enum can move to another
+/// package.
 class EnumContractTest {
 
     /// The enums that [EnumConversions] reports, although neither their names nor their ordinals

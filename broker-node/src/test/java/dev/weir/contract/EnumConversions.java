@@ -18,8 +18,8 @@ import java.util.regex.Pattern;
 /// Finds the enums that a class may convert from or to names or ordinals, by reading its bytecode.
 ///
 /// Code that turns a name or an ordinal into a constant needs the enum's `valueOf`, its `values()`
-/// or its class object. These uses count in every class. A call of `name()` counts only in codecs,
-/// because log messages and metrics call it too.
+/// or its class object. Any use of these three is treated as a conversion. A call of `name()` is
+/// treated as a conversion only in codec classes, because logging and metrics code calls it too.
 final class EnumConversions {
 
     private static final Pattern CODEC = Pattern.compile(".*(/wire/|/codec/|Codec).*");

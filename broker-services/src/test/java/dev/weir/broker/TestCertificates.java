@@ -16,8 +16,8 @@ import java.util.UUID;
 import java.util.function.UnaryOperator;
 
 /// A certificate authority for tests. It creates its certificates when the test runs, so they never
-/// expire in the repository. Each method writes a directory for `tls.dir` or a profile, replacing
-/// any files in it, and returns the directory.
+/// expire in the repository. Each method writes a directory for `tls.dir` or for a client profile,
+/// replacing any files in it, and returns the directory.
 public final class TestCertificates {
     private final X509Bundle authority;
 

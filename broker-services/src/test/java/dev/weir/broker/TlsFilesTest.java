@@ -23,7 +23,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
 
-/// Tests how the files of `tls.dir` are read and reloaded, and which principal they identify.
+/// Tests how the files in `tls.dir` are read and reloaded, and which principal they identify.
 class TlsFilesTest {
     private static final TestCertificates CA = new TestCertificates();
 

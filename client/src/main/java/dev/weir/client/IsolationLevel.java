@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.client;
 
-/// Determines which records of transactions a reader or consumer gets, like Kafka's
+/// Determines which transactional records a reader or consumer gets, like Kafka's
 /// `isolation.level`. The levels do not differ in a partition without transactions.
 public enum IsolationLevel {
     /// The default: no records of aborted transactions. Reading waits at the last stable offset,

@@ -16,11 +16,12 @@ import java.util.Map;
 /// Moves partition replicas between nodes. Obtain it from [Admin#reassignments].
 ///
 /// A method returns as soon as the cluster has stored the target replicas. The data is copied in
-/// the background, and [#list] shows the progress. With `validateOnly`, a method returns the same
-/// plan without changing anything.
+/// the background, and [#list] shows the progress. With `validateOnly`, a method returns the plan
+/// that it would carry out, and changes nothing.
 ///
 /// Thread-safe. Methods block, and throw a [ClientException] as those of [Admin] do. Changes are
-/// rejected with `FEATURE_LEVEL_TOO_LOW` until an upgraded cluster has been finalized.
+/// rejected with `FEATURE_LEVEL_TOO_LOW` in an upgraded cluster until the upgrade has been
+/// finalized.
 public interface ReassignmentAdmin {
 
     /// Sets the target replicas of partitions, replacing any previous targets. An invalid request

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.client;
 
-/// Whether [Admin#salvagePartition] only previews a salvage or carries it out.
+/// Whether [Admin#salvagePartition] only previews a salvage or carries it out. A salvage recovers a
+/// partition that is offline because its replicas have lost files.
 public enum SalvageMode {
     /// Reports the expected result without changing anything.
     PREVIEW,

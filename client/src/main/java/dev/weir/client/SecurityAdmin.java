@@ -21,10 +21,10 @@ import java.util.List;
 
 /// Manages users, ACLs and quotas. Obtain it from [Admin#security].
 ///
-/// Thread-safe. Methods block, and throw a [ClientException] as those of [Admin] do. Users and ACLs
-/// require `ALTER` on the cluster to change and `DESCRIBE` to list; quotas require `ALTER_CONFIGS`
-/// and `DESCRIBE_CONFIGS`. Changes are rejected with `FEATURE_LEVEL_TOO_LOW` until an upgraded
-/// cluster has been finalized.
+/// Thread-safe. Methods block, and throw a [ClientException] as those of [Admin] do. Changing users
+/// or ACLs requires `ALTER` on the cluster, and listing them requires `DESCRIBE`. Changing quotas
+/// requires `ALTER_CONFIGS`, and listing them requires `DESCRIBE_CONFIGS`. Changes are rejected
+/// with `FEATURE_LEVEL_TOO_LOW` in an upgraded cluster until the upgrade has been finalized.
 public interface SecurityAdmin {
 
     /// Returns the principal as which a node sees this client. Requires no permission.

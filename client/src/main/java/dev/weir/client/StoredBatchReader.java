@@ -5,13 +5,13 @@ import java.nio.ByteBuffer;
 
 /// Reads the committed record batches of one partition as they are stored, without decoding or
 /// validating them. Batches of aborted transactions are left out or replaced by empty batches;
-/// markers are included. It is the counterpart of [OffsetPreservingWriter], for tools that copy
-/// logs.
+/// transaction markers are included. This reader is the counterpart of [OffsetPreservingWriter],
+/// for tools that copy logs.
 ///
-/// The topic is addressed by its ID, so a topic that is deleted and created again fails with
-/// `UNKNOWN_TOPIC_ID`. Reads are not retried, because the log may have been truncated while its
-/// leader changed: after a failure, check the [#bounds] and [#seek] again. About 2 MiB plus one
-/// batch are buffered.
+/// The topic is addressed by its ID, so reads fail with `UNKNOWN_TOPIC_ID` if the topic is deleted
+/// and created again. Reads are not retried, because the log may have been truncated while its
+/// leader changed. After a failure, check the [#bounds], and then call [#seek] again. About 2 MiB
+/// plus one batch are buffered.
 ///
 /// Not thread-safe.
 public interface StoredBatchReader extends AutoCloseable {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.client;
 
-/// The application callback that fills a transaction for [Transactions#run].
+/// The application callback that does the work of one transaction for [Transactions#run].
 ///
 /// @param <E> the checked exception that the callback can throw
 @FunctionalInterface

@@ -11,8 +11,8 @@ import java.util.UUID;
 ///   restarts. An instance that starts fences all earlier ones with this id.
 /// @param timeout how long a transaction may stay open before the cluster aborts it (Kafka's
 ///   `transaction.timeout.ms`); at least 1 ms, and at most the nodes' limit
-/// @param retryTimeout the time from the call of [Transactions#run] after which an aborted
-///   transaction is not repeated; zero disables repetition
+/// @param retryTimeout how long [Transactions#run] keeps retrying an aborted transaction, measured
+///   from the start of the call; zero disables retries
 /// @param producer the settings for sending records; must be idempotent with [Acks#ALL]
 public record TransactionConfig(
         String transactionalId, Duration timeout, Duration retryTimeout, ProducerConfig producer) {

@@ -13,9 +13,9 @@ package dev.weir.client;
 /// }
 /// ```
 ///
-/// Records go directly to their partitions' leaders, as those of a [Producer] do. One further
-/// stream carries offsets, commits and aborts. If it breaks, for example because this process is
-/// killed, the cluster aborts the open transaction immediately.
+/// Records go directly to their partitions' leaders, as those of a [Producer] do. A separate gRPC
+/// stream carries offsets, commits and aborts. If that stream breaks, for example because this
+/// process is killed, the cluster aborts the open transaction immediately.
 ///
 /// Thread-safe. Concurrent calls of [#run] wait for each other.
 public interface Transactions extends AutoCloseable {

@@ -24,8 +24,8 @@ import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.ConcurrentLinkedQueue;
 
-/// A scriptable fake of the `Transact` stream, for one producer ID. Partitions get no markers;
-/// [#committedValues] filters their batches by epoch instead.
+/// A scriptable fake of the `Transact` stream, for one producer ID. It writes no transaction
+/// markers. Instead, [#committedValues] recognizes committed batches by their producer epoch.
 final class FakeTransactionCoordinator extends TransactionServiceGrpc.TransactionServiceImplBase {
 
     /// How to handle a commit.

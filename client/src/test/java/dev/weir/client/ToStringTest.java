@@ -11,7 +11,8 @@ import org.junit.jupiter.api.Test;
 import java.nio.ByteBuffer;
 import java.util.List;
 
-/// Checks that the client's values are readable in a log, and reveal no contents or secrets.
+/// Checks that `toString` of the client's value types is readable, and reveals no record contents
+/// or secrets.
 class ToStringTest {
 
     private static final TopicPartition PARTITION = new TopicPartition("orders", 2);

@@ -1,10 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.samples;
 
-import dev.weir.client.AdminResults;
-
 import com.google.gson.Gson;
 
+import dev.weir.client.AdminResults;
 import dev.weir.client.AlterMode;
 import dev.weir.client.ClientException;
 import dev.weir.client.ConnectionConfig;

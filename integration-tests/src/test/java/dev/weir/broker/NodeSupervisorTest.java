@@ -39,7 +39,8 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/// Tests that a node uses a data directory again by itself after a lack of space (ADR 0047).
+/// Tests that a node automatically resumes using a data directory that had run out of space (ADR
+/// 0047).
 @Tag("long")
 class NodeSupervisorTest {
 
@@ -145,23 +146,25 @@ class NodeSupervisorTest {
     }
 
     @Test
-void hungFirstAppendCountsAsAHungFlush() {
-cluster = TestCluster.builder(directory).format();
-supervise();
-run("topic create " + TOPIC + " --partitions 2").succeeded();
-var directories = supervisor.node().directories();
-disk.segmentGate = new CompletableFuture<>();
+    void hungFirstAppendCountsAsAHungFlush() {
+        cluster = TestCluster.builder(directory).format();
+        supervise();
+        run("topic create " + TOPIC + " --partitions 2").succeeded();
+        var directories = supervisor.node().directories();
+        disk.segmentGate = new CompletableFuture<>();
 
-var written = CompletableFuture.runAsync(this::write, Thread::startVirtualThread);
-try {
-await("the append is reported").until(() -> directories.oldestFlushMs() > 500);
-} finally { disk.segmentGate.complete(null); }
+        var written = CompletableFuture.runAsync(this::write, Thread::startVirtualThread);
+        try {
+            await("the append is reported").until(() -> directories.oldestFlushMs() > 500);
+        } finally {
+            disk.segmentGate.complete(null);
+        }
 
-written.join();
-assertRecordsAndWrites();
-}
+        written.join();
+        assertRecordsAndWrites();
+    }
 
-private Path startWithFullExtraDirectory() throws Exception {
+    private Path startWithFullExtraDirectory() throws Exception {
         var extra = directory.resolve("extra");
         cluster =
                 TestCluster.builder(directory)
@@ -290,7 +293,7 @@ private Path startWithFullExtraDirectory() throws Exception {
         volatile Path withoutMarkers;
         volatile Path withoutFlushes;
         volatile IOException flushError;
-volatile CompletableFuture<Void> segmentGate = CompletableFuture.completedFuture(null);
+        volatile CompletableFuture<Void> segmentGate = CompletableFuture.completedFuture(null);
         volatile CompletableFuture<Void> flushGate = CompletableFuture.completedFuture(null);
 
         FullDisk() {
@@ -313,7 +316,9 @@ volatile CompletableFuture<Void> segmentGate = CompletableFuture.completedFuture
 
         @Override
         public DiskFile create(Path file) {
-if (file.toString().endsWith(".log")) { segmentGate.join(); }
+            if (file.toString().endsWith(".log")) {
+                segmentGate.join();
+            }
             if (fails(file, withoutWrites)
                     || (file.endsWith(DiskFailureMarker.UNVERIFIED_FILE)
                             && fails(file, withoutMarkers))) {

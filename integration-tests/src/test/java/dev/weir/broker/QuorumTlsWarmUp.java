@@ -27,8 +27,8 @@ import javax.net.ssl.SSLException;
 /// Loads and compiles the code of a voter's TLS handshake, on the calling thread.
 ///
 /// All voters in a JVM share the event loops of Ratis, which also run the outgoing handshakes. On a
-/// busy machine, the first handshakes take seconds. The clusters of other tests would get no Raft
-/// heartbeats in that time, and elect new controllers.
+/// busy machine, the first handshakes take seconds. Without this warm-up, the clusters of other
+/// tests would get no Raft heartbeats in that time, and elect new controllers.
 final class QuorumTlsWarmUp {
 
     private static final int HANDSHAKES = 10;

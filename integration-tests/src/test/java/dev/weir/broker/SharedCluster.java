@@ -9,7 +9,8 @@ import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
 
 /// Injects a cluster with default settings that the test classes of a JVM share. A static field of
-/// type [TestNode] receives the single node, and one of type [TestCluster] the three nodes.
+/// type [TestNode] receives a shared single node. A static field of type [TestCluster] receives a
+/// shared cluster of three nodes.
 ///
 /// Other classes use the cluster at the same time. A class must therefore use names of topics,
 /// groups and transactional ids that no other class uses. It must not stop nodes, change

@@ -44,9 +44,9 @@ import java.util.stream.IntStream;
 
 /// Runs the nodes of a cluster in the test's JVM, on loopback. Thread-safe.
 ///
-/// The initial nodes have the ids from 1, and each is a broker and a quorum voter. A single node
-/// stores its data in the subdirectory `data`. Otherwise, node N uses `node-N` and has the rack
-/// `rack-N`. A test that needs no cluster of its own can use a [SharedCluster].
+/// The initial nodes are numbered from 1, and each is a broker and a quorum voter. In a cluster of
+/// one node, the node stores its data in the subdirectory `data`. Otherwise, node N uses `node-N`
+/// and has the rack `rack-N`. A test that needs no cluster of its own can use a [SharedCluster].
 public final class TestCluster implements AutoCloseable {
 
     private static final long START_TIMEOUT_SECONDS = 90;

@@ -8,7 +8,8 @@ import dev.weir.log.checkpoint.BootId;
 import dev.weir.log.disk.Disk;
 import dev.weir.metadata.HaltCallback;
 
-/// Starts and stops nodes for tests that simulate their machines, and so cannot use [TestCluster].
+/// Starts and stops nodes for tests that simulate the machines on which the nodes run, and so
+/// cannot use [TestCluster].
 public final class TestNodeLauncher {
 
     private TestNodeLauncher() {}

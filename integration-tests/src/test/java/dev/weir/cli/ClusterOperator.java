@@ -22,7 +22,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /// Administers a [TestCluster] as an operator would: edits the configuration files of its nodes,
-/// and runs `weir` commands. Closing the cluster fails if a node has asked to halt.
+/// and runs `weir` commands. Closing the cluster fails if a node has tried to halt its process.
 public final class ClusterOperator {
 
     private static final Pattern FINDING_CODE = Pattern.compile("(?m)^  ([A-Z_]+): ");

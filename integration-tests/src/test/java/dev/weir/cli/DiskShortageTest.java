@@ -43,7 +43,7 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.atomic.AtomicLong;
 
 /// Tests nodes whose disks another program fills (ADR 0047). Each node has a small tmpfs, so the
-/// tests need root. Closing the cluster fails if a node has asked to halt.
+/// tests need root. Closing the cluster fails if a node has tried to halt its process.
 @Tag("full-disks")
 class DiskShortageTest {
 

@@ -29,7 +29,7 @@ import java.util.stream.IntStream;
 ///
 /// By default, the examples run in order against a shared cluster of three nodes, which has the
 /// [#TOPICS] that they mention and the group `billing`. Commands that change the nodes of a cluster
-/// get their own.
+/// get a cluster of their own.
 final class HelpExampleScenario implements AutoCloseable {
 
     /// The value of every record.

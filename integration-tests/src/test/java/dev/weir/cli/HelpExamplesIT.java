@@ -19,7 +19,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
 /// Runs every example of every `--help` text against a cluster. If a new example presumes more than
-/// a cluster with some topics, add that to [HelpExampleScenario].
+/// a cluster with some topics, add the necessary setup to [HelpExampleScenario].
 ///
 /// `-Dhelp.commands=REGEX` selects commands, such as `topic.*`. The test needs `jq`, `protoc` and
 /// the default ports of `weir dev`.

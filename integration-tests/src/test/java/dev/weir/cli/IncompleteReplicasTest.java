@@ -37,8 +37,9 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.IntStream;
 
-/// Tests that logs are compared before a leader is chosen, after a power loss of three nodes that
-/// has damaged some of their disks. Node 1 is the only voter, so that it can return first.
+/// Tests that the logs of a partition's replicas are compared before a leader is chosen, after a
+/// power loss of three nodes that has damaged some of their disks. Node 1 is the only voter, so
+/// that it can restart before the other nodes.
 @Tag("long")
 class IncompleteReplicasTest {
 

@@ -22,8 +22,8 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 
-/// Tests that the records that an unclean election gives up are kept, reported and recoverable. All
-/// commands go through node 3, which has no replica.
+/// Tests that the records removed from a log by an unclean election are kept, reported and
+/// recoverable. All commands go through node 3, which has no replica.
 @Tag("long")
 class QuarantineTest {
 

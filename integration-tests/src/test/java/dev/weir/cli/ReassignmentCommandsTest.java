@@ -25,7 +25,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /// Tests the commands that reassign partitions, on a cluster of three voters and one other broker.
-/// A reassignment to a stopped node stays unfinished, so the tests use one to observe progress.
+/// A reassignment to a stopped node stays unfinished, so the tests use such a reassignment to
+/// observe progress.
 @Tag("long")
 @Timeout(180)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)

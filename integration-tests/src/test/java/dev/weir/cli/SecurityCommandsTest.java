@@ -20,8 +20,9 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 
-/// Tests `weir user`, `weir acl`, `weir quota` and their backup, with the procedures of
-/// `docs/guides/authorization.md`, against a node with `tls.dir`. Each test uses its own users.
+/// Tests `weir user`, `weir acl` and `weir quota`, and the backup of what these commands configure.
+/// It follows the procedures of `docs/guides/authorization.md`, against a node with `tls.dir`. Each
+/// test uses its own users.
 @Tag("long")
 @Timeout(120)
 class SecurityCommandsTest {

@@ -41,8 +41,8 @@ import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
-/// Tests the commands that copy or delete records on topics with transactions, between two
-/// single-node clusters. Each test uses its own topic.
+/// Tests how the commands that copy or delete records handle topics with transactions. There are
+/// two single-node clusters. Each test uses its own topic.
 @Tag("long")
 @Timeout(120)
 class TransactionToolsTest {

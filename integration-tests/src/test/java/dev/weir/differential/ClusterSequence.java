@@ -16,8 +16,8 @@ import java.util.concurrent.Phaser;
 import java.util.function.Function;
 
 /// Sends the requests of a [RequestSequence] to the right node of both a Kafka and a Weir cluster,
-/// and repeats them after the errors that every client retries. Closing it deletes its topics. Not
-/// thread-safe.
+/// and repeats them after the errors that every client retries. Closing the sequence deletes its
+/// topics. Not thread-safe.
 final class ClusterSequence implements AutoCloseable {
 
     static final List<Integer> NODES = List.of(1, 2, 3);

@@ -19,9 +19,9 @@ import java.util.function.Consumer;
 /// Runs generated request sequences against a Kafka and a Weir cluster to compare their responses.
 /// The sequences run concurrently, in rounds.
 ///
-/// A coordinator serves many sequences. The coordinators therefore move only when every unfinished
-/// sequence of the round has asked for it, so that the seed alone determines at which request a
-/// sequence sees the move.
+/// A sequence can ask for the coordinators to move to other nodes, but each coordinator serves many
+/// sequences. The move therefore happens only when every unfinished sequence of the round has asked
+/// for it. This way, the random seed alone determines at which request a sequence sees the move.
 final class ClusterSequenceRunner {
 
     private static final int ROUND_SEQUENCES = 40;

@@ -17,7 +17,7 @@ import java.util.HashMap;
 import java.util.function.Predicate;
 
 /// Moves the leaders of a topic in the Kafka or the Weir cluster of the differential test, and
-/// waits for the change. The responses to these requests are not compared.
+/// waits for the change. The responses to the requests that move the leaders are not compared.
 final class PartitionLeaders {
 
     private PartitionLeaders() {}

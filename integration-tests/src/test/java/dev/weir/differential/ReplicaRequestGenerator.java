@@ -8,8 +8,9 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 
 import org.apache.kafka.common.protocol.ApiKeys;
 
-/// Generates requests to leaders, followers and nodes without a replica while the leaders move, and
-/// requests that create topics automatically.
+/// Generates requests for the comparison of Weir with Kafka. While partition leaders change, the
+/// requests go to leaders, followers and nodes without a replica. Other requests create topics
+/// automatically.
 final class ReplicaRequestGenerator {
 
     /// A request field that marks a read from a node without a replica. The field is not sent.

@@ -14,7 +14,8 @@ import java.util.Map;
 
 /// Generates the requests of one transaction, in the legacy protocol or with KIP-890 part 2.
 ///
-/// The transaction has no records, because Kafka writes its markers some time after it responds.
+/// The transaction has no records, because Kafka writes the transaction markers only some time
+/// after it responds to EndTxn.
 final class TransactionRequestGenerator {
     /// The first version of EndTxn and TxnOffsetCommit with KIP-890 part 2.
     private static final int FIRST_WITHOUT_ADD_REQUESTS = 5;

@@ -26,7 +26,8 @@ import java.util.function.IntFunction;
 /// One instance of a transactional producer, which runs against both the Kafka and the Weir cluster
 /// of the differential test. Not thread-safe.
 ///
-/// Markers are written after the response to EndTxn, so each end waits for them.
+/// Transaction markers are written after the response to EndTxn, so this class waits for the
+/// markers after each commit or abort.
 final class TransactionalProducer {
 
     /// A request field that says why the producer may not continue: [#FENCED] or [#TIMED_OUT]. The

@@ -7,8 +7,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
 
-/// Generates overlapping transactions with records and offsets, and reads them in every state.
-/// Meanwhile producers reconnect, restart and time out, and leaders and coordinators move.
+/// Generates overlapping transactions with records and offsets, and reads them in every state of a
+/// transaction. Meanwhile producers reconnect, restart and time out, and leaders and coordinators
+/// move.
 final class TransactionalRecordGenerator {
 
     /// A request field with the last stable offset of the partition. The field is not sent.

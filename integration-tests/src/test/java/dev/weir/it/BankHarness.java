@@ -32,7 +32,8 @@ import java.util.stream.IntStream;
 /// rolling restart in the middle. Then checks that each transfer was applied exactly once, both for
 /// a reader that ran the whole time and in the files of every replica.
 ///
-/// The system property `weir.bank.seconds` sets the duration, and `weir.bank.seed` the faults.
+/// The system property `weir.bank.seconds` sets the duration, and `weir.bank.seed` sets the random
+/// seed that chooses the faults.
 final class BankHarness {
     private static final int PARTITIONS = 16;
     private static final int WORKERS = 4;

@@ -35,7 +35,7 @@ import java.util.stream.IntStream;
 
 /// The work of a well-behaved user, with a password and the default settings of Kafka's and Weir's
 /// clients: writes, reads, new groups and new transactions. Each new group and each new transaction
-/// has a new client, so its time includes the connections and logins.
+/// has a new client, so its measured time includes connecting and logging in.
 ///
 /// Only the test's thread may call the methods of this class.
 final class BystanderWorkload implements AutoCloseable {

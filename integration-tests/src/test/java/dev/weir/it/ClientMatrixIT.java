@@ -26,7 +26,7 @@ import java.util.stream.Stream;
 /// four kinds of application (*roles*) through six disruptions (*events*), such as a killed node.
 ///
 /// `docs/reference/client-compatibility.md` describes the matrix, and "Run the client matrix" in
-/// `CONTRIBUTING.md` the system properties.
+/// `CONTRIBUTING.md` describes the system properties.
 @Tag("client-matrix")
 class ClientMatrixIT {
     private static final int REPETITIONS = 3;

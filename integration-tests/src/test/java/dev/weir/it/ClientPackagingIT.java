@@ -20,8 +20,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 
-/// Builds the example of `docs/guides/clients.md` as a shaded jar, also with the library versions
-/// of older BOMs, and builds the stubs project of `docs/reference/protocol.md`.
+/// Builds the example of `docs/guides/clients.md` as a shaded jar, and repeats the build with the
+/// library versions of older BOMs. Also builds the project that generates gRPC stubs in
+/// `docs/reference/protocol.md`.
 @Tag("artifacts")
 @Order(1)
 @ResourceLock("local Maven repository")

@@ -42,7 +42,8 @@ import java.util.stream.IntStream;
 
 /// Tests the Java client's transactions, their example and their benchmark on node processes.
 ///
-/// `-Dtransactions.faults=12` kills and pauses each node in turn, instead of killing one.
+/// By default, one node is killed. With `-Dtransactions.faults=12`, each node is killed and paused
+/// in turn.
 @Tag("long")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class ClientTransactionsIT {

@@ -33,7 +33,8 @@ import java.util.OptionalInt;
 /// new node, a decommission and a replaced voter disk. No record may be lost or duplicated, and no
 /// client may see an error.
 ///
-/// The pauses are printed, but only checked against a limit that also holds on a busy machine.
+/// For each procedure, the test prints the longest time for which a partition made no progress. The
+/// limit for that time is generous, so that the test also passes on a busy machine.
 class ClusterLifecycleIT {
 
     private static final String TOPIC = "orders";

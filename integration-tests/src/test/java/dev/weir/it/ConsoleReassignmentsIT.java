@@ -23,9 +23,9 @@ import java.nio.file.Path;
 import java.util.Collections;
 import java.util.List;
 
-/// Tests the console's reassignments page and dialogs in a real browser, and what health reports
-/// meanwhile. The cluster has the nodes 1 to 3. Each test continues with the state that the
-/// previous one left.
+/// Tests the console's reassignments page and dialogs in a real browser. Also tests the cluster's
+/// health report during a reassignment. The cluster has the nodes 1 to 3. Each test continues with
+/// the state that the previous one left.
 @Tag("console")
 @ResourceLock("browser")
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)

@@ -72,10 +72,12 @@ import java.util.stream.Gatherers;
 import java.util.stream.IntStream;
 
 /// Tests that three nodes keep many transactional ids and groups of one client through the failure
-/// of a node and a restart of all. Each id commits a record, and each group an offset.
+/// of a node and a restart of all nodes. Each id commits a record, and each group commits an
+/// offset.
 ///
-/// The system property `capacity.ids` sets the number of ids, and `capacity.heap` the heap of the
-/// nodes. There is one group for every ten ids. The full size is 500000 with `2g`.
+/// The system property `capacity.ids` sets the number of ids, and `capacity.heap` sets the heap of
+/// the nodes. There is one group for every ten ids. A full-size run uses 500000 ids and a heap of
+/// `2g`.
 @Tag("transactions")
 @Timeout(value = 1, unit = TimeUnit.DAYS) // TEST_TIMEOUT applies instead.
 class CoordinatorCapacityIT {

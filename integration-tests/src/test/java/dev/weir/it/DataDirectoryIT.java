@@ -45,11 +45,12 @@ import java.util.stream.Stream;
 /// Starts the current binary on the checked-in data directory of each feature level, and checks
 /// everything that [DataDirectoryWriter] has stored in it.
 ///
-/// With `-Darchive.from=FILE`, that binary first writes the directory of its feature level.
+/// With `-Darchive.from=FILE`, the `weir` binary at `FILE` first writes the data directory for its
+/// own feature level.
 ///
 /// The results do not depend on the date. Records and offsets are kept forever, and a transaction's
-/// timeout starts again with the node. Transactional ids do not expire either, because a node
-/// suspends expiry for an hour after it has been down for more than an hour.
+/// timeout starts again when the node starts. Transactional ids do not expire either, because a
+/// node suspends expiry for an hour after it has been down for more than an hour.
 class DataDirectoryIT {
 
     private static final Path ARCHIVES = Path.of("src/test/resources/data-directories");

@@ -42,10 +42,10 @@ import java.util.zip.CRC32C;
 /// Lets a `weir` binary write the data directory that [DataDirectoryIT] checks.
 ///
 /// The node runs twice. The first run ends with a clean shutdown, which writes a metadata snapshot.
-/// The second adds entries to the metadata log, and ends as if the power had failed.
+/// The second run adds entries to the metadata log, and ends as if the power had failed.
 ///
-/// The checked-in directories never change, so neither may the content that this class defines. A
-/// later feature level can only add to it.
+/// The checked-in directories never change, so the content that this class defines must not change
+/// either. A later feature level can only add content.
 final class DataDirectoryWriter {
 
     static final String PASSWORD = "password-of-the-test";

@@ -14,7 +14,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /// A process that applies the bank transfers of the exactly-once test ([BankHarness]). It uses
-/// [Consumer#transform]. It handles no error, so any error that reaches the application fails the
+/// [Consumer#transform]. It handles no errors, so any error that reaches the application fails the
 /// test. Arguments: bootstrap servers and the worker's name.
 public final class GrpcBankWorker {
     private GrpcBankWorker() {}

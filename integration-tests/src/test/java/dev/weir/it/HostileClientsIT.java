@@ -86,7 +86,7 @@ import java.util.stream.Stream;
 
 /// Tests that clients with no credentials, no permissions or narrow permissions cannot stop the
 /// nodes of a secure cluster, block another user or gain a permission. Each test uses one kind of
-/// attack, and [TenantIsolationIT] combines them.
+/// attack, and [TenantIsolationIT] combines the attacks.
 @Tag("hostile-clients")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class HostileClientsIT {

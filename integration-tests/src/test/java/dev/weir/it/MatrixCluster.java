@@ -41,7 +41,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /// Three nodes of Weir or Kafka for the client compatibility test, [ClientMatrixIT]. Each node
-/// advertises a proxy, so that a test can close the connections of one client.
+/// advertises the address of a proxy, so that a test can close the connections of one client.
 ///
 /// Only one thread may start and stop nodes. The other methods are thread-safe.
 abstract class MatrixCluster implements AutoCloseable {

@@ -24,7 +24,8 @@ import java.util.stream.Stream;
 ///
 /// The process gets the bootstrap servers as its last argument. It reads lines of the form
 /// `INSTANCE COMMAND ARGUMENT...`, and responds to each with `INSTANCE ok VALUE...` or `INSTANCE
-/// error MESSAGE`. Instances run concurrently, with one command each. The commands are:
+/// error MESSAGE`. Instances run concurrently, but each runs one command at a time. The commands
+/// are:
 ///
 /// - `version` returns the library's version.
 /// - `open ROLE TOPIC GROUP TRANSACTIONAL_ID METADATA_AGE_MS SESSION_TIMEOUT_MS` creates the

@@ -17,7 +17,8 @@ import java.util.List;
 import java.util.Map;
 
 /// Runs the binary of this build for the client compatibility test, [ClientMatrixIT]. Weir has no
-/// setting for the expiry of producer states, so libfaketime controls the nodes' wall clock.
+/// setting for the expiry of producer states, so the test makes them expire by advancing the nodes'
+/// wall clock with libfaketime.
 final class MatrixWeirCluster extends MatrixCluster {
     private static final Duration FIRST_JUMP = Duration.ofHours(2);
 

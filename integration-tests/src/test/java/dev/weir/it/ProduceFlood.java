@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.Map;
 
 /// Kafka producers that each keep one small record in flight to each of many partitions. That costs
-/// the partitions' leader much more CPU time than it costs them.
+/// the partitions' leader much more CPU time than it costs the producers.
 final class ProduceFlood implements AutoCloseable {
     private static final int PRODUCERS = 48;
 

@@ -40,9 +40,9 @@ import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManager;
 
-/// Sets up a user and ACLs with Kafka's tools, and tests that this user gets the same decisions
-/// from every kind of client and credential. Node 1 serves the console, and node 3 is a Kafka
-/// gateway. Needs kcat, and the Python of the examples.
+/// Sets up a user and ACLs with Kafka's tools, and tests that this user gets the same authorization
+/// decisions with every kind of client and credential. Node 1 serves the console, and node 3 is a
+/// Kafka gateway. Needs kcat, and the Python installation that the examples use.
 @Tag("clients")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class SameDecisionsIT {

@@ -69,8 +69,9 @@ import javax.net.ssl.TrustManager;
 import javax.security.auth.callback.Callback;
 import javax.security.auth.login.AppConfigurationEntry;
 
-/// Uses a known password, token and key on every path, with all nodes and commands logging at level
-/// `debug`, and then searches everything that they have printed or stored for them.
+/// Tests that secrets do not leak. It uses a known password, token and key wherever they are
+/// accepted, with all nodes and commands logging at level `debug`. It then searches for these
+/// secrets in everything that the nodes and commands have printed or stored.
 @Tag("long")
 class SecretsIT {
     private static final String PASSWORD = "canary-password-4711";

@@ -26,11 +26,11 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
-/// Tests that one tenant that exhausts all resources of a secure cluster at once does not take the
-/// cluster away from another user, also after a restart of all nodes.
+/// Tests that a user can still work while another user exhausts all resources of a secure cluster
+/// at once. This must also hold after a restart of all nodes.
 ///
 /// The system property `isolation.seconds` sets how long all resources stay exhausted, both before
-/// and after the restart, unless `isolation.restart.seconds` sets the latter.
+/// and after the restart. `isolation.restart.seconds` overrides the duration after the restart.
 /// `isolation.connections` sets `max.connections`, whose default would make the test spend most of
 /// its time on TLS handshakes.
 @Tag("isolation")

@@ -9,8 +9,8 @@ import java.util.Map;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 
-/// The Java client of [TransactionalUpgradeIT], which describes its arguments and output. It runs
-/// with several versions of Kafka's library.
+/// The Java client program that [TransactionalUpgradeIT] starts. That test's comment describes the
+/// arguments and the output. The program runs with several versions of Kafka's library.
 final class TransactionLoop {
     private TransactionLoop() {}
 

@@ -32,8 +32,8 @@ import java.util.stream.IntStream;
 /// topic's three partitions, and the client prints `n` after the commit. It stops at the end of its
 /// input, and exits with an error as soon as its library reports one.
 ///
-/// With `-Dupgrade.from=FILE`, the cluster starts with that earlier binary, which must have
-/// transactions.
+/// With `-Dupgrade.from=FILE`, the cluster starts with the earlier Weir binary in `FILE`, which
+/// must support transactions.
 ///
 /// The franz-go client takes part only if the environment variable `WEIR_TEST_FRANZ_GO` is `true`,
 /// because it needs Go 1.25 and Go's module proxy.

@@ -17,8 +17,9 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.Predicate;
 
-/// A real disk that can copy a directory between two operations, and that knows which bytes of each
-/// segment have not been flushed. Flushes are only recorded, which makes them fast. Thread-safe.
+/// A real disk that can copy a directory while no disk operation is in progress, to simulate a
+/// crash. It tracks which bytes of each segment have not been flushed. Flushes are only recorded,
+/// which makes them fast. Thread-safe.
 final class CrashableDisk extends ForwardingDisk {
     private static final long FLUSHED = Long.MAX_VALUE;
 

@@ -24,11 +24,12 @@ import java.util.function.Consumer;
 ///
 /// A crash copies the data directory between two disk operations, closes the node without a
 /// controlled shutdown, and puts the copy back. The metadata directory stays as the node left it,
-/// because other voters may have received its votes and acknowledgements after the copy. For the
-/// same reason, a node that stores records after the copy keeps its directory, and has then stopped
-/// cleanly.
+/// because other voters may have received its votes and acknowledgements after the copy. Likewise,
+/// if the node stores records after the copy was taken, the copy is not put back, and the result is
+/// a clean stop instead of a crash.
 ///
-/// One thread calls the methods. A node that halts crashes on a thread of its own.
+/// One thread calls the methods. If a node halts itself, its crash is simulated on a separate
+/// thread.
 final class Machine {
     private static final long CLOSE_TIMEOUT_SECONDS = 60;
 

@@ -9,7 +9,8 @@ import java.util.Locale;
 ///
 /// @param nodes the ids of the affected nodes
 /// @param startsNodes whether all stopped nodes are started after the step
-/// @param seed determines the details, such as the file and the order of the starts
+/// @param seed determines the details, such as which file is affected and in which order the nodes
+///   start
 record Mistake(Kind kind, List<Integer> nodes, boolean startsNodes, long seed) {
 
     enum Kind {

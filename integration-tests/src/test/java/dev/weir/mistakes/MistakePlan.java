@@ -22,13 +22,14 @@ import java.util.List;
 import java.util.SplittableRandom;
 import java.util.stream.IntStream;
 
-/// A cluster and a sequence of operator mistakes, which depend only on a seed.
+/// A cluster layout and a sequence of operator mistakes, both generated from a seed.
 ///
 /// Any step can follow any other, but most are chosen among those that interact with the previous
-/// one. A change of these choices gives every seed another meaning, including the fixed seeds of
+/// one. Changing how steps are chosen changes the plan for every seed, including the fixed seeds of
 /// [OperatorMistakesTest].
 ///
-/// @param voterCount the nodes 1 to `voterCount` form the cluster, and the others are observers
+/// @param voterCount the number of metadata voters. Nodes 1 to `voterCount` are the voters, and the
+///   other nodes are observers.
 record MistakePlan(
         long seed,
         int nodeCount,

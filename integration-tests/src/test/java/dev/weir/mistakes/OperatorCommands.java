@@ -18,8 +18,8 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /// Runs the `weir` commands of [OperatorMistakesTest]. The simulated operator confirms whatever a
-/// command asks, but never discards records or acknowledges a loss, because the checks expect both
-/// to remain.
+/// command asks, but never discards records or acknowledges a loss, because the checks expect the
+/// records to remain and the loss to stay reported.
 final class OperatorCommands {
     private static final Pattern REPAIR =
             Pattern.compile(

@@ -19,8 +19,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 import java.util.stream.LongStream;
 
-/// Runs random sequences of operator mistakes on real nodes, and checks that Weir destroys no last
-/// copy of a record and hides no loss. `CONTRIBUTING.md` describes the steps and the properties.
+/// Runs random sequences of operator mistakes on real nodes, and checks that Weir never destroys
+/// the last copy of a record and never hides a loss. `CONTRIBUTING.md` describes the steps and the
+/// properties.
 @Tag("chaos")
 @Isolated
 class OperatorMistakesTest {

@@ -6,8 +6,8 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /// Repairs a test cluster whose metadata was restored from an older copy or created anew. It
-/// follows the runbook's section "The metadata does not continue a node's timeline", as an operator
-/// would who no longer has the voters' latest volumes. Not thread-safe.
+/// follows the runbook's section "The metadata does not continue a node's timeline", acting as an
+/// operator who no longer has the voters' latest volumes. Not thread-safe.
 final class TimelineRemedies {
     private static final List<String> ROLLED_BACK =
             List.of("the cluster metadata was rolled back", "the voter has not reached metadata");

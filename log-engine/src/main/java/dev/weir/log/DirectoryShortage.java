@@ -18,8 +18,8 @@ import java.util.Optional;
 import java.util.SplittableRandom;
 
 /// Describes a data directory that went offline, or could not be opened, because its disk was full
-/// (ADR 0047). Immutable. The methods that take a disk block on it, and only one thread at a time
-/// may call them for a directory.
+/// (ADR 0047). Immutable. The methods that have a disk parameter block on I/O, and only one thread
+/// at a time may call them for a directory.
 ///
 /// @param reason the message of the failure
 /// @param hasFailedFlush whether the kernel may have discarded writes that are still readable

@@ -4,8 +4,8 @@ package dev.weir.log;
 import java.util.UUID;
 
 /// The space that a data directory has left for `__consumer_offsets`, as of the last check of its
-/// disk (ADR 0047). A size is negative if the disk is already fuller than these appends may make
-/// it.
+/// disk (ADR 0047). A size is negative if the disk usage is already above the limit for appends to
+/// that topic.
 ///
 /// @param followerBytes what a follower may still append
 /// @param leaderBytes what a leader may still append; at least `followerBytes`

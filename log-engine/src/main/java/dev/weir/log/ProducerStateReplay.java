@@ -19,7 +19,7 @@ import java.util.Optional;
 ///
 /// The replay verifies CRCs, because state that was derived from a corrupt batch would stay wrong
 /// after the batch is repaired. There is one exception, in logs without transactions: if a batch
-/// has no producer id or has the expected sequence number, only its header is read.
+/// has no producer id or has its producer's expected sequence number, only its header is read.
 ///
 /// Not thread-safe. Blocks on disk I/O.
 final class ProducerStateReplay {

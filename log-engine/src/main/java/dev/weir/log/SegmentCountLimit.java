@@ -5,7 +5,7 @@ import dev.weir.log.segment.SegmentList;
 
 import java.util.concurrent.atomic.AtomicLong;
 
-/// Limits the number of segments in one data directory, each of which takes heap.
+/// Limits the number of segments in one data directory, because each segment uses heap memory.
 ///
 /// A small `segment.ms` lets every append create a segment. As the limit comes near, the logs with
 /// the most segments therefore stop creating small ones: their active segment grows to

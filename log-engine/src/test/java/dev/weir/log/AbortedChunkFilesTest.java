@@ -25,7 +25,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/// Tests a log with so many aborted transactions that its index moves to files.
+/// Tests a log with so many aborted transactions that their index is moved from the heap to files.
 class AbortedChunkFilesTest {
 
     private static final int TRANSACTIONS = 2 * AbortedChunk.TRANSACTIONS + 10;

@@ -25,7 +25,7 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.stream.LongStream;
 
-/// Tests that a log durably knows the offset below which it may have removed tombstones.
+/// Tests that a log durably stores the offset below which it may have removed tombstones.
 class PurgeOffsetTest {
     private final SimulatedDisk disk = new SimulatedDisk();
     private final LogFixture fixture = LogFixture.formatted(disk, Path.of("/data"));

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 import java.util.ArrayList;
 import java.util.List;
 
-/// Tests the compaction of logs with transactions, and followers that copy them.
+/// Tests the compaction of logs with transactions, and the replication of such compacted logs.
 class TransactionCompactionTest {
 
     private final TransactionalReplica leader = new TransactionalReplica();

@@ -26,8 +26,8 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/// Tests the last stable offset and the aborted index through appends, restarts, truncation,
-/// retention and corruption.
+/// Tests the last stable offset and the index of aborted transactions through appends, restarts,
+/// truncation, retention and corruption.
 class TransactionalLogTest {
 
     private static final long PRODUCER_ID = RecordBatchFormat.FIRST_TRANSACTIONAL_PRODUCER_ID;

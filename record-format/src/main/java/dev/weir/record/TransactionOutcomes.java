@@ -6,13 +6,13 @@ import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
 
-/// Determines the outcome of each transaction from a sequence of batches that may have lost ranges.
-/// For tools that copy the batches of a damaged or abandoned log.
+/// Determines the outcome of each transaction from a sequence of batches in which ranges of offsets
+/// may have been lost. It is used by tools that copy the batches of a damaged or abandoned log.
 ///
-/// A lost range may have held a marker. A transaction that is open where one begins is therefore in
-/// doubt: the producer's next marker may belong to a later transaction. The doubt is resolved if
-/// the producer continues in the same epoch and then commits with the next one, because a producer
-/// that commits this way uses each epoch for only one transaction (KIP-890).
+/// A lost range may have held a marker. A transaction that is open at the start of a lost range is
+/// therefore in doubt: the producer's next marker may belong to a later transaction. The doubt is
+/// resolved if the producer continues in the same epoch and then commits with the next epoch,
+/// because a producer that commits this way uses each epoch for only one transaction (KIP-890).
 ///
 /// Pass all batches and losses in offset order before asking about a batch. Not thread-safe.
 public final class TransactionOutcomes {

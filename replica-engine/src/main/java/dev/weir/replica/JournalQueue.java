@@ -20,8 +20,8 @@ import java.util.function.UnaryOperator;
 /// append, and makes them durable together with one write to the write-ahead journal. One write
 /// runs at a time, and the next one takes all flushes that have arrived meanwhile.
 ///
-/// While logs compete for the journal, its writes are also spaced, because a volume's IOPS are
-/// limited however fast each write is. A log that flushes alone never waits.
+/// While several logs compete for the journal, the queue also pauses between writes, because a
+/// volume's IOPS are limited however fast each write is. A log that flushes alone never waits.
 ///
 /// Thread-safe. The queue is bounded because each log is in it at most once.
 public final class JournalQueue {

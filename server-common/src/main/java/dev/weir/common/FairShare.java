@@ -13,9 +13,10 @@ import java.util.TreeSet;
 /// A fixed share for each owner would waste the capacity of idle owners, and serving owners in the
 /// order of arrival would let one of them take everything. Instead, an owner may grow while it
 /// holds at most four times the capacity that remains free. A single owner can thus use 80% of the
-/// limit, two equal ones 44% each, and so on. As the free capacity shrinks, the largest owner is
-/// refused first, and something always remains for a smaller one. One client id of an address may
-/// hold three times the free capacity, which leaves a reserve for the address's other clients.
+/// limit, two equal owners can use 44% each, and so on. As the free capacity shrinks, the largest
+/// owner is refused first, and something always remains for a smaller one. If the owner is a client
+/// address, each client id at that address may hold at most three times the free capacity, which
+/// leaves a reserve for the address's other clients.
 ///
 /// Source: Choudhury and Hahne, "Dynamic Queue Length Thresholds for Shared-Memory Packet
 /// Switches", IEEE/ACM Transactions on Networking 6(2), 1998.

@@ -7,9 +7,9 @@ import java.util.function.BiPredicate;
 /// A snapshot of one limit of a node and its use. Immutable.
 ///
 /// @param name the stable name that operators see, such as `replicas`
-/// @param limit the usage at which the limit takes effect; see [#effectiveLimit] for a monitored
-///   limit that owners share
-/// @param isMonitored whether the cluster's health warns before the limit is reached. It does not
+/// @param limit the usage at which the limit takes effect. For a monitored limit that users or
+///   clients share, see [#effectiveLimit].
+/// @param isMonitored whether the cluster's health report warns before the limit is reached. False
 ///   for caches and buffers, which may be full in normal operation.
 /// @param remedy how to raise the limit, as a clause such as "increase WEIR_HEAP"
 public record LimitUsage(

@@ -2,8 +2,9 @@
 package dev.weir.common;
 
 /// Defines the jump in every partition's leader epoch after `weir recover-quorum` (ADR 0032). The
-/// surviving voter may have missed leader changes, so the recovery skips far more epochs than those
-/// can have used. A high epoch thus also shows that a recovery may have happened.
+/// surviving voter may have missed leader changes, each of which used a leader epoch. The recovery
+/// therefore skips far more epochs than the missed changes could have used. A high epoch thus also
+/// shows that a recovery may have happened.
 public final class RecoveredLeaderEpochs {
 
     /// The minimum size of the gap: far more leader changes than a surviving voter can have missed.

@@ -1,14 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.common;
 
-/// Identifies whose share of a node's memory limits a request or a piece of stored state counts
-/// against.
+/// Identifies the user or client that is charged for the memory of a request or of stored state.
+/// Each owner may use only a share of a node's memory limits.
 ///
-/// The owner is the user. Without authentication, it is the client's address, and within that its
-/// client id. Immutable.
+/// The owner is the user. Without authentication, the owner is the client's address, whose share is
+/// subdivided by client id. Immutable.
 ///
-/// @param name the user's name or the address; empty for the other kinds
-/// @param clientId empty unless `kind` is [Kind#ADDRESS]; cut to [#MAX_CLIENT_ID_LENGTH]
+/// @param name the user's name or the address; empty for the other kinds of owner
+/// @param clientId the client id, truncated to [#MAX_CLIENT_ID_LENGTH] characters; empty unless
+///   `kind` is [Kind#ADDRESS]
 public record ResourceOwner(Kind kind, String name, String clientId)
         implements Comparable<ResourceOwner> {
 

@@ -8,8 +8,9 @@ import java.util.function.Function;
 /// a memory budget.
 ///
 /// @param resource the name that operators see, such as `consumer-groups`
-/// @param owners the largest users and addresses, the largest first
-/// @param clientIds the largest client ids of addresses, the largest first
+/// @param owners the users and client addresses that hold the most, in descending order
+/// @param clientIds the client ids of unauthenticated clients that hold the most, in descending
+///   order
 public record ResourceUsage(
         String resource,
         long usedBytes,

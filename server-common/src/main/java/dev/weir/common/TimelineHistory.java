@@ -14,8 +14,10 @@ import java.util.UUID;
 /// on a timeline with a new random id, even though it uses the same offsets again. PostgreSQL uses
 /// the term in the same way.
 ///
-/// @param formationId the id of the cluster's first timeline; empty below feature level 7
-/// @param timelines at most [#MAX_TIMELINES], oldest first; empty if `formationId` is
+/// @param formationId the id of the cluster's first timeline; empty while the cluster's feature
+///   level is below 7
+/// @param timelines the timelines in the metadata's ancestry, oldest first and at most
+///   [#MAX_TIMELINES]; empty if `formationId` is empty
 public record TimelineHistory(Optional<UUID> formationId, List<Timeline> timelines) {
 
     /// The number of timelines that are retained.

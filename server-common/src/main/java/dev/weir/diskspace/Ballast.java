@@ -14,8 +14,9 @@ import java.util.function.Supplier;
 /// inodes.
 ///
 /// The ballast is released in small steps, and only for a write that is about to happen, because
-/// the program that has filled the disk may take whatever is free. Its contents have no meaning, so
-/// it is never flushed, and an error in handling it only leaves it smaller or larger than intended.
+/// the program that has filled the disk may take whatever is free. The ballast's contents have no
+/// meaning, so it is never flushed, and an error in handling it only leaves it smaller or larger
+/// than intended.
 ///
 /// Thread-safe. The methods block on the disk.
 public final class Ballast {

@@ -9,12 +9,12 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Set;
 
-/// Recognizes the failures that only a lack of free bytes or inodes has caused. Such a failure
+/// Recognizes I/O failures whose only cause is a lack of free bytes or inodes. Such a failure
 /// leaves everything intact that was flushed before, and ends when space is freed.
 ///
-/// File systems that allocate space late, such as NFS, report a shortage from a flush. The kernel
-/// may then have discarded the unflushed writes although they are still readable, so they must be
-/// written again before another flush counts.
+/// File systems that allocate space late, such as NFS, report a shortage only when a file is
+/// flushed. The kernel may then have discarded the unflushed writes although they are still
+/// readable, so they must be written again before a later flush can make them durable.
 public final class DiskShortage {
 
     private static final String ENOSPC = "No space left on device";

@@ -6,9 +6,9 @@ import dev.weir.broker.service.group.core.GroupStateRecord;
 
 import java.util.List;
 
-/// Wraps the group coordinator's state machine in a [GroupSimulation]. It checks that its state
-/// matches the log (invariant `M`) and that it removes members only for valid reasons (invariant
-/// `P`).
+/// Wraps the group coordinator's state machine in a [GroupSimulation]. The wrapper checks that the
+/// coordinator's state matches the log (invariant `M`) and that the coordinators state matches the
+/// log (invariant `M`) and that it removes members only for valid reasons (invariant `P`).
 final class CheckedGroupShard extends ObservedGroupShard {
 
     private final GroupSimulation simulation;

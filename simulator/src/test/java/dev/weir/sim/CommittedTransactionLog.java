@@ -19,7 +19,8 @@ import java.util.Optional;
 import java.util.Set;
 
 /// Every record and marker that a partition of a [TransactionSimulation] has ever committed, before
-/// compaction and retention. It is the reference for readers and last stable offsets.
+/// compaction and retention. The results of reads and the last stable offsets are checked against
+/// it.
 final class CommittedTransactionLog {
 
     /// The batches of one transaction in this partition.

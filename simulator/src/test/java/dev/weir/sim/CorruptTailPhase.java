@@ -16,10 +16,11 @@ import java.util.SplittableRandom;
 
 /// A final phase of [ClusterSimulation] in which all nodes crash, and one of them returns first
 /// with a wrong bit in the last committed batch of its logs. The logs of the other nodes may end in
-/// an interrupted write. A node cannot tell the two apart, and no committed record may be lost (ADR
-/// 0046).
+/// an interrupted write. A node cannot tell a corrupt batch from an interrupted write, yet no
+/// committed record may be lost (ADR 0046).
 ///
-/// The offset checkpoints are deleted, because a real crash can come before they cover that batch.
+/// The phase deletes the offset checkpoints, because a real crash can happen before a checkpoint
+/// covers the corrupt batch.
 final class CorruptTailPhase {
 
     private static final int ONE_IN_SEEDS = 6;

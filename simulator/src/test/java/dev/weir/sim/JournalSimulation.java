@@ -25,7 +25,7 @@ import java.util.Map;
 import java.util.UUID;
 import java.util.stream.IntStream;
 
-/// Runs several logs of one data directory with a small journal, through crashes at any disk
+/// Simulates several logs of one data directory with a small journal, through crashes at any disk
 /// operation, failed flushes and damage to the journal.
 ///
 /// | Invariant | Meaning |

@@ -32,12 +32,13 @@ import java.util.function.Consumer;
 /// because replicas may still be catching up or being repaired. Each violation is listed with the
 /// invariant that it breaks:
 ///
-/// - `LAST_COPY_DESTROYED`: an acknowledged record of which the steps left an intact copy is
-///   readable, or can be exported from a data directory or the backup.
-/// - `NEEDS_OPERATOR`: it is readable if [MistakeLedger#mustBeReadable] says so.
+/// - `LAST_COPY_DESTROYED`: if the operator's mistakes left an intact copy of an acknowledged
+///   record, the record is readable, or can be exported from a data directory or the backup.
+/// - `NEEDS_OPERATOR`: an acknowledged record is readable if [MistakeLedger#mustBeReadable] says
+///   so.
 /// - `REPLICAS_DIFFER`: in-sync replicas serve the same keys and values.
-/// - `FALSE_HEALTH`: the cluster is not healthy while a record is missing and a node has evidence
-///   of that.
+/// - `FALSE_HEALTH`: the cluster does not report itself as healthy while a record is missing and a
+///   node has evidence of that.
 /// - `ABORTED_RECORD_SERVED`: no leader serves a record of an aborted transaction.
 final class MistakeChecker {
     private static final int CONFIRMATION_MS = 15_000;

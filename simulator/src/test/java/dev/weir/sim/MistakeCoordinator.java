@@ -16,10 +16,11 @@ import java.util.Map;
 import java.util.OptionalLong;
 
 /// Models the coordinator of the only transactional id of a [MistakeSimulation], in which each
-/// transaction has its own epoch. The simulated mistakes never damage it.
+/// transaction has its own epoch. The simulated mistakes never damage the coordinator.
 ///
 /// Like the real coordinator, it knows only the last outcome and those that the partition has not
-/// acknowledged. A marker that is lost later therefore cannot be written again.
+/// acknowledged. A marker that is lost after the partition has acknowledged it therefore cannot be
+/// written again.
 final class MistakeCoordinator {
     static final String TRANSACTIONAL_ID = "writer";
 

@@ -35,7 +35,7 @@ import java.util.function.Predicate;
 
 /// Simulates the operator who runs `weir` commands in a [MistakeSimulation]. The operator confirms
 /// whatever a command asks, but never discards records or acknowledges a loss, because the checks
-/// expect both to remain.
+/// expect the records and the reports of losses to remain.
 ///
 /// The real commands need files or gRPC, which the simulation lacks, so this class performs their
 /// steps itself, in the same order.

@@ -20,10 +20,11 @@ import java.util.List;
 import java.util.stream.IntStream;
 
 /// The cluster's layout and the sequence of operator mistakes, or *steps*, for one
-/// [MistakeSimulation]. Any step can follow any other, but most are chosen among those that depend
-/// on the state that the previous one leaves.
+/// [MistakeSimulation]. Any step can follow any other, but the random choice favors steps whose
+/// effect depends on the previous step.
 ///
-/// @param voterCount the nodes 1 to `voterCount` form the cluster, and the others are observers
+/// @param voterCount the number of voters. Nodes 1 to `voterCount` are voters, and the other nodes
+///   are observers
 record MistakePlan(int nodeCount, int voterCount, int replicationFactor, List<Step> steps) {
 
     private static final int MAX_STEPS = 6;

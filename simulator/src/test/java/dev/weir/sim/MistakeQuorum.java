@@ -40,7 +40,7 @@ import java.util.function.Predicate;
 /// image, a new cluster is formed.
 ///
 /// [VoterSimulation] tests the real rules of these elections. The controller's `RollbackGuard`
-/// receives the calls of the observers, as in `ControllerEventLoop`.
+/// receives the requests that observers send, as in `ControllerEventLoop`.
 final class MistakeQuorum {
     private static final int TICK_MS = 50;
     private static final int SESSION_MS = 400;

@@ -26,8 +26,8 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 
-/// Writes records with unique values to a plain, a compacted and in some seeds a transactional
-/// topic, and remembers those that the cluster must keep.
+/// Writes records with unique values to a plain topic, a compacted topic and, for some seeds, a
+/// transactional topic. Remembers which records the cluster must keep.
 final class MistakeWorkload {
     static final String COMPACTED = "compacted";
     static final String TRANSACTIONAL = "transactional";

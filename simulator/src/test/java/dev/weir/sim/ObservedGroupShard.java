@@ -16,8 +16,9 @@ import dev.weir.metadata.image.ClusterImage;
 import java.util.List;
 import java.util.function.Supplier;
 
-/// The real [GroupCoordinatorShard], with hooks for a scenario's checks. An exception ends the run,
-/// because the runtime would hide it by reloading the shard.
+/// The real [GroupCoordinatorShard], with hooks for a scenario's checks. An exception from the
+/// shard fails the simulation, because the coordinator runtime would otherwise hide the exception
+/// by reloading the shard.
 abstract class ObservedGroupShard
         implements CoordinatorShard<Input, GroupEffect, GroupStateRecord> {
 

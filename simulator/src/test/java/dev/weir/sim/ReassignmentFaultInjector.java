@@ -11,9 +11,10 @@ import java.util.SplittableRandom;
 import java.util.function.Consumer;
 
 /// Injects faults at the moments when a reassignment is most exposed to them. The simulated logs
-/// are copied within a few hundred milliseconds, so faults at random times would seldom hit one.
+/// are copied within a few hundred milliseconds, so faults at random times would seldom hit a
+/// running reassignment.
 ///
-/// None of these faults loses data. It uses an independent random stream.
+/// None of these faults loses data. The injector uses an independent random stream.
 final class ReassignmentFaultInjector {
 
     private final ClusterSimulation simulation;

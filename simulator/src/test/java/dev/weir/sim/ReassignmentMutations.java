@@ -8,8 +8,8 @@ import java.util.List;
 
 /// Injected bugs in reassignments and decommissions, at least one for each rule of ADR 0030.
 ///
-/// The deletion of files after a restart is not included, because [SimNodeStorage] stands in for
-/// the partition registry that does it.
+/// No bug is injected into the deletion of files after a restart. The partition registry deletes
+/// those files, and the simulation replaces the registry with [SimNodeStorage].
 final class ReassignmentMutations {
 
     private static final String SCHEDULER = "ReassignmentScheduler";

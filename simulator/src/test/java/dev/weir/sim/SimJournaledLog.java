@@ -28,8 +28,9 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.UUID;
 
-/// One log of a [JournalSimulation], with the records that must survive a crash and those that may.
-/// It outlives the simulated processes, each of which opens the log again.
+/// One log of a [JournalSimulation], with the records that must survive a crash and the records
+/// that may or may not survive. It outlives the simulated processes, each of which opens the log
+/// again.
 final class SimJournaledLog {
     private static final int KEYS = 4;
 

@@ -14,9 +14,9 @@ import org.jspecify.annotations.Nullable;
 
 import java.util.concurrent.CompletableFuture;
 
-/// Models one attempt in [LeaderSearchSimulation] from the routing node to a presumed leader and
-/// back. It continues after the router has abandoned it, like a request that is already on the
-/// network.
+/// Models one attempt in [LeaderSearchSimulation] to send a request from the routing node to a
+/// presumed leader and get the response. The attempt continues after the router has abandoned it,
+/// like a request that is already on the network.
 final class SimLeaderAttempt {
 
     /// Receives the events of an attempt.

@@ -15,9 +15,9 @@ import java.util.TreeMap;
 /// A simulated administrator that reassigns partitions, and replaces and cancels reassignments, for
 /// as long as faults are injected.
 ///
-/// It tracks the requests that may still take effect, because the fault injector must know every
-/// node that can become a replica to leave one replica intact. It uses an independent random
-/// stream.
+/// It tracks the requests that may still take effect, because the fault injector must leave one
+/// replica intact, and so needs to know every node that can become a replica. The administrator
+/// uses an independent random stream.
 final class SimReassigner {
 
     private static final int RETRY_MS = 200;

@@ -8,9 +8,10 @@ import java.util.ArrayDeque;
 
 /// Replaces the threads of a real data directory in a simulation.
 ///
-/// Some of its threads wait for others: applying metadata waits for logs to open, and a repair
-/// waits for a partition to close. Tasks that may wait run as events. All other tasks take no time,
-/// and have finished when the call that submitted the first of them returns.
+/// Some of the directory's threads wait for others: applying metadata waits for logs to open, and a
+/// repair waits for a partition to close. Tasks that may wait run as simulation events. Any other
+/// task runs at once and takes no simulated time. If it submits more such tasks, they run directly
+/// after it.
 final class SimStorageThreads {
     private static final int RETRY_DELAY_MS = 500;
 

@@ -12,8 +12,8 @@ import java.util.List;
 import java.util.Optional;
 
 /// A simulated application with a transactional id, and its process, which can crash, pause and
-/// restart. Each run of the process is a new instance ([SimTransactionalProducer]), which may use
-/// another protocol than the last.
+/// restart. Each run of the process is a new instance ([SimTransactionalProducer]), which may use a
+/// different transaction protocol than the previous instance.
 final class SimTransactionalApplication implements SimulationEngine.Process {
 
     /// The kinds of applications.

@@ -19,8 +19,8 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
-/// The group membership of a [SimTransactionalApplication] that consumes, transforms and produces.
-/// It holds a stream to the group coordinator, and applies assignments between transactions.
+/// The group membership of a [SimTransactionalApplication] that runs a consume-transform-produce
+/// loop. It holds a stream to the group coordinator, and applies assignments between transactions.
 final class SimTransformingMember {
 
     private static final int CHECK_MS = 250;

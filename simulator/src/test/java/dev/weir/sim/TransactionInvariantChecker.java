@@ -34,19 +34,22 @@ import java.util.TreeMap;
 /// - X1: readers see every acknowledged batch and offset of a committed transaction.
 /// - X2: readers see nothing of an open or aborted transaction, on any replica.
 /// - X3: the last stable offset follows from the log and the high watermark, and never decreases.
-/// - X4: a client is told the outcome that took effect, and nothing by a deposed coordinator. A
-///   commit needs a request and a durable decision.
-/// - X5: once a new instance has its identity, no commit of an earlier one succeeds.
+/// - X4: a client is told the outcome that took effect. A deposed coordinator tells clients
+///   nothing. A commit needs a request and a durable decision.
+/// - X5: once a new instance of an application has its identity (producer id and epoch), no commit
+///   of an earlier instance succeeds.
 /// - X6: the members of a group commit the results of each input record exactly once.
 /// - X7: the open transactions of a log equal those of a replay from its start.
 /// - X8: a producer has one open transaction in a partition, and adds nothing to it after its end.
 /// - X9: compaction keeps the last committed record of each key.
 /// - X10: of a partition's committed offsets, the one that was sent last takes effect.
-/// - S: after an initialization, no transaction that an earlier identity committed blocks readers.
-/// - K: only an id that is new or has expired gets epoch 0.
-/// - P: no write or end is accepted with an identity that its transactional id does not have.
-/// - H: an instance is fenced only by another one. After the faults, every transaction ends, every
-///   outcome is acknowledged, and every id can commit again.
+/// - S: after a transactional id is initialized again, no transaction that an earlier identity
+///   committed blocks readers.
+/// - K: only a transactional id that is new or has expired gets epoch 0.
+/// - P: no write, commit or abort is accepted with an identity that its transactional id does not
+///   have.
+/// - H: an instance is fenced only by another instance. After the faults, every transaction ends,
+///   every outcome is acknowledged, and every id can commit again.
 final class TransactionInvariantChecker {
 
     private static final TransactionRecordCodec STATE_CODEC = new TransactionRecordCodec();

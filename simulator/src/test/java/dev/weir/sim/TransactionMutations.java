@@ -9,8 +9,8 @@ import static dev.weir.sim.Mutation.inTransaction;
 
 import java.util.List;
 
-/// Injected bugs in transactions, which [TransactionSimulation] must detect. A comment names the
-/// report of the same bug in another system.
+/// Injected bugs in transactions, which [TransactionSimulation] must detect. Where another system
+/// has had the same bug, a comment cites the bug report.
 final class TransactionMutations {
 
     /// Mutations that [MutationTest] always runs.

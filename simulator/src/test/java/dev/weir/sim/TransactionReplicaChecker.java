@@ -19,7 +19,7 @@ import java.util.TreeMap;
 import java.util.function.Consumer;
 
 /// Checks the replicas of a [TransactionSimulation], and passes each batch to the
-/// [TransactionInvariantChecker] when its first replica commits it.
+/// [TransactionInvariantChecker] the first time that any replica commits the batch.
 final class TransactionReplicaChecker {
 
     private static final OffsetQuery LAST_STABLE =

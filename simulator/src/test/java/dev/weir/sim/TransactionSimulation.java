@@ -16,7 +16,7 @@ import java.util.regex.Pattern;
 /// transaction and group shards, and real partitions and logs for the data and the coordinators'
 /// state. The controller and the applications are models. Owns all state of the run.
 ///
-/// After the faults, applications stop or die, and everything must end without help. Each
+/// After the faults, applications stop or die, and every transaction must end without help. Each
 /// transactional id must then commit once more, and all replicas are read from their start.
 /// [TransactionInvariantChecker] defines the invariants.
 final class TransactionSimulation {

@@ -16,8 +16,9 @@ import java.util.TreeMap;
 /// @param keys the number of distinct record keys
 /// @param offsetMapBytes the memory of a compaction pass, which may be too small for all keys
 /// @param hasRetention whether the topic that is not compacted keeps only its last segments
-/// @param network the faults of all messages
-/// @param transactionMessages further faults of the messages between coordinators and participants
+/// @param network the faults injected into all messages
+/// @param transactionMessages further faults injected into the messages between coordinators and
+///   participants
 /// @param lateRequestPerMille the rate of client requests that arrive after their timeout
 /// @param faultMs the average time between two faults
 /// @param faultWeights the relative frequency of each kind of fault; 0 disables it

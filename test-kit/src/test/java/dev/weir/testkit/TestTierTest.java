@@ -21,8 +21,9 @@ import java.util.stream.Collectors;
 /// Checks that every test of every module belongs to a tier that CI runs.
 ///
 /// A tier is a set of tests that one Maven call selects by their JUnit tags: the tests without a
-/// tag, those tagged `long`, or those of one shard. This test reads source files, because a test
-/// that Maven neither compiles nor selects is absent from every report.
+/// tag, those tagged `long`, or those with one of the tags in the Maven property `weir.shards`.
+/// This test reads source files, because a test that Maven neither compiles nor selects is absent
+/// from every report.
 class TestTierTest {
 
     private static final Path ROOT = Path.of("..").toAbsolutePath().normalize();

@@ -16,7 +16,8 @@ import java.util.concurrent.TimeUnit;
 
 /// The class data sharing (CDS) archive with which a node starts faster. An archive is specific to
 /// one build of the JVM, so it cannot be shipped. Instead, a node lists the classes that it loads,
-/// and another JVM archives them while the tests run. A failure only makes later starts slower.
+/// and another JVM archives them while the tests run. A failure to create the archive only makes
+/// later starts slower.
 final class ClassArchive {
 
     private static final System.Logger LOG = System.getLogger(ClassArchive.class.getName());

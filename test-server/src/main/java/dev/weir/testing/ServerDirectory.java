@@ -12,8 +12,8 @@ import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.Properties;
 
-/// Creates the temporary directory of a node, and deletes those of nodes that were killed together
-/// with their parent.
+/// Creates the temporary directory of a node, and deletes the directories left by nodes that were
+/// killed together with their parent process.
 final class ServerDirectory {
 
     private static final String PREFIX = "weir-test-server-";

@@ -13,8 +13,8 @@ import org.junit.jupiter.api.extension.ParameterResolver;
 import java.util.HashSet;
 import java.util.Set;
 
-/// A JUnit Jupiter extension that starts and closes a [WeirTestServer], and passes it to parameters
-/// of that type.
+/// A JUnit Jupiter extension that starts and closes a [WeirTestServer], and injects the server into
+/// parameters of that type.
 ///
 /// ```java
 /// class OrdersTest {
@@ -24,9 +24,10 @@ import java.util.Set;
 /// }
 /// ```
 ///
-/// In a static field, or with `@ExtendWith` on a class, the tests of the class and its nested
-/// classes share one server. In an instance field, or on a method, each test has its own, unless
-/// the field belongs to a class with `@TestInstance(PER_CLASS)`. Thread-safe.
+/// If the extension is registered in a static field, or with `@ExtendWith` on a class, the tests of
+/// the class and its nested classes share one server. If it is registered in an instance field, or
+/// on a method, each test has its own server, unless the field belongs to a class with
+/// `@TestInstance(PER_CLASS)`. Thread-safe.
 public final class WeirExtension
         implements BeforeAllCallback,
                 BeforeEachCallback,

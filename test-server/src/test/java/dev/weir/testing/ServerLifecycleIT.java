@@ -24,7 +24,7 @@ import java.util.Properties;
 import java.util.concurrent.Callable;
 import java.util.concurrent.Executors;
 
-/// Tests that a server leaves nothing behind, however it or its parent ends.
+/// Tests that a server leaves nothing behind, no matter how the server or its parent process ends.
 @Tag("long")
 @Timeout(180)
 class ServerLifecycleIT {

@@ -24,7 +24,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
 
-/// The `run everyday` benchmark, which measures the loads of ordinary applications.
+/// The `run everyday` benchmark, which runs workloads that imitate ordinary applications.
 @Command(
         name = "everyday",
         mixinStandardHelpOptions = true,

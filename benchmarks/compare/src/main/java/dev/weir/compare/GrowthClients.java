@@ -20,7 +20,7 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Gatherers;
 import java.util.stream.IntStream;
 
-/// The Kafka clients that the loads of the `growth` benchmark use on one cluster. Thread-safe.
+/// The Kafka clients that the workloads of the `growth` benchmark use on one cluster. Thread-safe.
 final class GrowthClients implements AutoCloseable {
     /// The topic of the loads that need only one.
     static final String TOPIC = "growth";

@@ -20,7 +20,8 @@ import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
 
-/// The `run growth` benchmark, which measures how costs grow with the state of a cluster.
+/// The `run growth` benchmark, which measures how a cluster's costs grow as it holds more state,
+/// such as more partitions.
 @Command(
         name = "growth",
         mixinStandardHelpOptions = true,

@@ -7,11 +7,12 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
-/// Limits the writes of each node as a basic cloud volume does, with version 1 of Linux's control
-/// groups. Requires root.
+/// Limits each node's disk write rate, to imitate a basic cloud volume. Uses Linux cgroups v1.
+/// Requires root.
 ///
 /// Flush requests count as writes. The limit adds no latency, and does not apply to the data that
-/// the kernel writes back by itself, which is nearly all of Kafka's.
+/// the kernel writes back from the page cache in the background. Kafka writes nearly all of its
+/// data that way.
 final class IopsLimit implements AutoCloseable {
     private static final long BYTES_PER_SECOND = 125_000_000;
     private static final String CONTROLLER = ":blkio:";

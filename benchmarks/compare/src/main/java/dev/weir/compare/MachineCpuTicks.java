@@ -8,7 +8,8 @@ import java.util.Arrays;
 
 /// The CPU time of all cores since the machine has started, in clock ticks (proc_stat(5)).
 ///
-/// @param idle includes the time in which a core was idle while a task waited for a disk
+/// @param idle the idle time, including the time in which a core was idle while a task waited for a
+///   disk
 record MachineCpuTicks(long idle, long total) {
     private static final int IDLE_COLUMN = 3;
     private static final int IO_WAIT_COLUMN = 4;

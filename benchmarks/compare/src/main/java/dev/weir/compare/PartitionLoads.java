@@ -15,8 +15,8 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.stream.IntStream;
 
-/// The loads of the `growth` benchmark that increase the number of partitions. Every partition has
-/// a replica on each node and contains a record. Not thread-safe.
+/// The workloads of the `growth` benchmark that increase the number of partitions. Every partition
+/// has a replica on each node and contains a record. Not thread-safe.
 final class PartitionLoads {
     private static final BenchmarkMetric PAUSE = new BenchmarkMetric("pauseMs", "pause ms", 0);
     private static final int PARTITIONS_PER_REQUEST = 900;

@@ -16,7 +16,7 @@ import java.util.stream.IntStream;
 /// The output of `weir cluster init` for nodes on 127.0.0.1. Kafka's brokers and clients use the
 /// same certificates as Weir's.
 ///
-/// @param directory the command's `--out`
+/// @param directory the directory to which the command wrote the files (`--out`)
 /// @param bootstrap the client addresses of Weir's nodes
 record SecureClusterFiles(Path directory, String bootstrap) {
     private static final int PORTS_PER_NODE = 5;

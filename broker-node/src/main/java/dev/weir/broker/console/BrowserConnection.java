@@ -40,8 +40,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 
 /// An HTTP/1 connection to the client listener or to an [HttpListener]. Netty's codec parses and
-/// writes the messages on the event loop, and one virtual thread serves the requests in order
-/// through the blocking methods. The socket is read only while that thread waits for input.
+/// writes the messages on the event loop, and one virtual thread serves the requests in order by
+/// calling this class's blocking methods. The socket is read only while that thread waits for
+/// input.
 final class BrowserConnection extends ChannelDuplexHandler {
     private static final Logger LOG = LoggerFactory.getLogger(BrowserConnection.class);
 

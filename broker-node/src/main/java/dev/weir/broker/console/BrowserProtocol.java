@@ -30,8 +30,9 @@ import javax.net.ssl.SSLSession;
 
 /// Serves the console to HTTP/1 clients of the client listener, over that listener's TLS.
 ///
-/// The console's handler runs directly on the browser's connection. There is no second connection,
-/// so it sees the browser's own address and certificate, and no other process can forge them.
+/// The console's handler runs directly on the browser's connection. Requests are not proxied over a
+/// second connection, so the handler sees the browser's own address and certificate, and no other
+/// process can forge them.
 ///
 /// Thread-safe.
 public final class BrowserProtocol implements ProtocolDetector.AlternateProtocol {

@@ -11,8 +11,9 @@ import java.util.function.BooleanSupplier;
 
 /// The authenticated sender of a request to the console.
 ///
-/// @param isAnonymous whether it presented no credentials, which an open client listener allows
-/// @param session its session, or null if each of its requests carries credentials
+/// @param isAnonymous whether the sender presented no credentials, which is allowed if the client
+///   listener does not require them
+/// @param session the sender's session, or null if each of its requests carries credentials
 /// @param isValid becomes false when the session ends or the credentials expire; never blocks
 record ConsoleCaller(
         RequestContext context,

@@ -28,8 +28,8 @@ import java.util.stream.Stream;
 /// browsers. The [AuthenticationService] checks all credentials.
 ///
 /// A request is identified by its session cookie, else by its `Authorization` header, else by its
-/// client certificate. A browser's certificate counts only for a login: the browser presents it
-/// with every request, so that the user could otherwise not sign out.
+/// client certificate. A browser's certificate is accepted only in a login request. Otherwise the
+/// user could never sign out, because the browser presents the certificate with every request.
 ///
 /// Thread-safe. Methods block while a password or token is checked.
 public final class ConsoleLogin {

@@ -36,12 +36,12 @@ import java.util.function.BooleanSupplier;
 
 import javax.net.ssl.SSLSession;
 
-/// Serves the port of the console or of the metrics, with the same TLS handlers and limits on
-/// connections as the client listener. It runs each request on a virtual thread. The JDK's server
-/// is not used, because it lets one address take all of its connections.
+/// The HTTP server for the console port or the metrics port, with the same TLS handlers and limits
+/// on connections as the client listener. It runs each request on a virtual thread. The JDK's
+/// server is not used, because it lets one address take all of its connections.
 ///
-/// It has its own event loop, so that it also answers while the node's loops are stalled.
-/// Thread-safe.
+/// Each listener has its own event loop, so that it also answers while the node's loops are
+/// stalled. Thread-safe.
 public final class HttpListener implements AutoCloseable {
 
     /// The maximum number of admitted connections.

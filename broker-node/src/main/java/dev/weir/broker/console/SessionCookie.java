@@ -9,9 +9,9 @@ import java.util.stream.Stream;
 
 /// Reads and writes the cookie that holds a browser's session id (RFC 6265).
 ///
-/// Browsers share cookies between all ports of a host, so the name identifies the cluster and the
-/// node. The prefix `__Host-` makes browsers accept the cookie only from this host and over HTTPS,
-/// so that no other site can plant a session.
+/// Browsers share cookies between all ports of a host, so the cookie's name identifies the cluster
+/// and the node. The prefix `__Host-` makes browsers accept the cookie only from this host and over
+/// HTTPS, so that no other site can plant a session.
 final class SessionCookie {
 
     private static final String SECURE_PREFIX = "__Host-";

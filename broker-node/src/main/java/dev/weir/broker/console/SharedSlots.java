@@ -9,9 +9,10 @@ import java.util.Map;
 /// Limits the concurrent calls or streams of the web console, so that one user cannot take them
 /// all.
 ///
-/// Each call or stream takes one of a fixed number of slots. A user gets another slot only while
-/// holding fewer than are free, so the first user takes at most half of them, the next a quarter,
-/// and so on. Anonymous callers cannot be told apart, and may take all slots. Thread-safe.
+/// Each call or stream takes one of a fixed number of slots. A user gets another slot only if there
+/// are more free slots than that user already holds. The first user can thus take at most half of
+/// the slots, the next a quarter, and so on. Anonymous callers cannot be told apart, and may take
+/// all slots. Thread-safe.
 final class SharedSlots {
     private final Map<Principal, Integer> held = new HashMap<>();
     private int free;

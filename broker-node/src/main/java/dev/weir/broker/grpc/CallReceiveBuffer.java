@@ -25,13 +25,16 @@ import java.util.function.Consumer;
 /// handler yet. They count against the client's memory budget, and HTTP/2 flow control slows the
 /// client down when that budget is full.
 ///
-/// A call that is not being read holds at most its [ReceiveWindow]. A message that is larger than
-/// the window is charged as it arrives. If that charge does not fit, a stream waits with its window
-/// closed, and a unary call is rejected. A stream is reset only if its initial window does not fit,
-/// or if its client stalls a message while others wait for the memory.
+/// While its handler is not reading, a call buffers at most one flow-control window
+/// ([ReceiveWindow]). A message that is larger than the window is charged to the budget as it
+/// arrives. If the budget has no room for the message, a streaming call waits with its window
+/// closed, and a unary call is rejected. A streaming call is reset only if the budget has no room
+/// for its initial window, or if its client stalls in the middle of a message while other calls
+/// wait for memory.
 ///
-/// A message above the size limit is rejected before gRPC sees its length. gRPC would reset a call
-/// that has already sent a response, which the client sees as `CANCELLED` without a cause.
+/// A message above the size limit is rejected before gRPC sees its length. If gRPC rejected the
+/// message after the call had sent a response, it would reset the call, which the client would see
+/// as `CANCELLED` without a cause.
 ///
 /// Not thread-safe: its state is confined to the connection's event loop.
 final class CallReceiveBuffer {

@@ -25,8 +25,8 @@ import java.util.concurrent.atomic.AtomicBoolean;
 /// credentials are no longer valid.
 ///
 /// From then on no further request is read. A stream that has registered with [#register] is
-/// stopped as at a shutdown, so it first sends the acknowledgements that are due. Any other stream
-/// is closed at once.
+/// stopped in the same way as when the node shuts down, so it first sends the acknowledgements that
+/// are due. Any other stream is closed at once.
 ///
 /// As thread-safe as the call that it wraps.
 public final class ExpiringStream<Q, A>

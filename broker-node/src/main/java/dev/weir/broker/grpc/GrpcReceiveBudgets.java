@@ -7,10 +7,12 @@ import dev.weir.common.ResourceOwner;
 /// The memory budgets that limit open gRPC calls, and the request bytes that have arrived but have
 /// not reached a handler yet. Kafka connections share the budgets `buffers` and `connections`.
 ///
-/// @param buffers for what streams have received within their initial flow-control window
-/// @param windows for the larger windows, which are reserved
-/// @param messages for incomplete messages that are larger than their call's window
-/// @param connections for the state of connections and calls on the heap
+/// @param buffers the budget for the bytes that streams have received within their initial
+///   flow-control window
+/// @param windows the budget in which a flow-control window is reserved when it grows beyond its
+///   initial size
+/// @param messages the budget for incomplete messages that are larger than their call's window
+/// @param connections the budget for the state of connections and calls on the heap
 public record GrpcReceiveBudgets(
         MemoryBudget buffers,
         MemoryBudget windows,

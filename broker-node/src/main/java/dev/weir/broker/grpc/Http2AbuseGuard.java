@@ -20,8 +20,9 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 
 /// Closes and reports a client's HTTP/2 connection that floods the node with frames or sends them a
-/// few bytes at a time. gRPC and Netty limit resets, pings and headers themselves; the guard learns
-/// of that from the GOAWAY that they send.
+/// few bytes at a time. gRPC and Netty limit resets, pings and headers themselves. The guard
+/// detects that a client has exceeded one of those limits by watching for the resulting GOAWAY
+/// frame.
 ///
 /// Not thread-safe: its state is confined to the connection's event loop.
 final class Http2AbuseGuard extends ChannelInboundHandlerAdapter {

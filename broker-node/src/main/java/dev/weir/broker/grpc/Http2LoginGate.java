@@ -22,9 +22,10 @@ import java.util.concurrent.TimeUnit;
 /// listener has admitted the connection, this handler removes itself from the Netty pipeline.
 ///
 /// A client with a password or token sends its messages without waiting for the outcome of its
-/// login. At a limit, the gate therefore only stops reading while a login is being checked, and
-/// closes the connection once none is. A health probe gets a GOAWAY before it reaches a limit, so
-/// that it reconnects without losing a call.
+/// login. If the client reaches a limit while its login is being checked, the gate therefore just
+/// stops reading. If no login is being checked, the gate closes the connection. A client that never
+/// logs in, such as a health probe, gets a GOAWAY before it reaches a limit, so that it reconnects
+/// without losing a call.
 ///
 /// Not thread-safe: its state is confined to the connection's event loop.
 final class Http2LoginGate extends ChannelDuplexHandler {

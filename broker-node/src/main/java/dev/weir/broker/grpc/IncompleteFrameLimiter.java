@@ -14,7 +14,7 @@ import io.netty.channel.ChannelInboundHandlerAdapter;
 import org.jspecify.annotations.Nullable;
 
 /// Counts a partly received HTTP/2 frame against the client's memory budget, and closes the
-/// connection if it does not fit.
+/// connection if the budget has no room for the frame.
 ///
 /// Flow control applies only to complete frames, so it does not limit this memory. A frame is not
 /// counted if its call has already reserved enough memory for it.

@@ -12,8 +12,8 @@ import io.grpc.stub.StreamObserver;
 
 import org.jspecify.annotations.Nullable;
 
-/// The standard gRPC health service. The empty service name tells whether the listener accepts
-/// calls. `Check` also accepts the name of a [NodeProbes.Probe]. Thread-safe.
+/// The standard gRPC health service. A request with an empty service name returns whether the
+/// listener accepts calls. `Check` also accepts the name of a [NodeProbes.Probe]. Thread-safe.
 final class NodeHealthService extends HealthGrpc.HealthImplBase {
 
     /// Stands for every name that `Watch` does not support, so that none is retained.

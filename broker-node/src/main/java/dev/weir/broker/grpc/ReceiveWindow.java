@@ -17,8 +17,9 @@ import java.util.concurrent.TimeUnit;
 ///
 /// A window starts small, and grows when the handler reads half of it within a second. The larger
 /// window is reserved in the client's memory budget. It takes at most an eighth of the memory still
-/// available to that client, so that many busy calls end up with windows of equal size. Bytes that
-/// were granted cannot be revoked, so a window shrinks only as the client sends data.
+/// available to that client, so that many busy calls end up with windows of equal size.
+/// Flow-control credit that the client has been granted cannot be revoked, so a window shrinks only
+/// as the client sends data.
 ///
 /// Not thread-safe: its state is confined to the connection's event loop.
 final class ReceiveWindow {

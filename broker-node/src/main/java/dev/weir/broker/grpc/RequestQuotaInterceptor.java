@@ -15,8 +15,9 @@ import io.grpc.ServerInterceptor;
 
 import java.util.concurrent.atomic.AtomicInteger;
 
-/// Applies `request_percentage` to gRPC calls. It charges the time for which a handler processes a
-/// call's events, and delays the reading of request messages while the client exceeds its quota.
+/// Applies `request_percentage` to gRPC calls. It charges the client for the time that a handler
+/// spends on a call's events, and delays the reading of request messages while the client exceeds
+/// its quota.
 ///
 /// Thread-safe.
 public record RequestQuotaInterceptor(QuotaEnforcer quotas) implements ServerInterceptor {

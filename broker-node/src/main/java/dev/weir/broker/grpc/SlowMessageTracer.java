@@ -11,8 +11,8 @@ import io.netty.channel.Channel;
 
 import org.jspecify.annotations.Nullable;
 
-/// Closes a client's connection if a gRPC message arrives a few bytes at a time, in frames that are
-/// each complete. Used only on the connection's event loop.
+/// Closes a client's connection if a gRPC message arrives a few bytes at a time, split over many
+/// tiny HTTP/2 frames. Used only on the connection's event loop.
 final class SlowMessageTracer extends ServerStreamTracer {
     private final TrickleDetector trickle = new TrickleDetector();
     private @Nullable Channel channel;

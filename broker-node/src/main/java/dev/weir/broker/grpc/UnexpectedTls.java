@@ -15,8 +15,8 @@ import io.netty.util.ReferenceCountUtil;
 
 import java.nio.charset.StandardCharsets;
 
-/// Refuses a TLS client at a listener without TLS. It replies with text, which every TLS library
-/// reports at once as a peer that does not speak TLS.
+/// Refuses a TLS client at a listener without TLS. It replies with plain text, which makes every
+/// TLS library report at once that the server does not speak TLS.
 record UnexpectedTls(ConnectionRefusals refusals) implements ProtocolDetector.AlternateProtocol {
     /// A handshake record of any TLS version.
     private static final int RECORD_PREFIX = 0x1603;

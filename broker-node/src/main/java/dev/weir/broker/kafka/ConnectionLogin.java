@@ -39,9 +39,10 @@ import java.util.function.ObjLongConsumer;
 /// Tracks the login of one Kafka connection at the client listener of a node that has `tls.dir`:
 /// the SASL exchange, re-authentication (KIP-368), and the end of the session.
 ///
-/// The principal is that of the SASL login if the client starts with one, and otherwise that of its
-/// certificate. It cannot change once a request has been served, because fetch sessions and a
-/// gateway's connections belong to it. Every failure of SASL closes the connection.
+/// The principal comes from the SASL login if the client begins by logging in, and otherwise from
+/// the client's certificate. The principal cannot change once a request has been served, because it
+/// owns the fetch sessions and, in gateway mode, the connections that relay requests to other
+/// nodes. Every failure of SASL closes the connection.
 ///
 /// Not thread-safe: confined to the connection's event loop.
 final class ConnectionLogin implements AutoCloseable {

@@ -29,7 +29,8 @@ import java.util.concurrent.TimeUnit;
 /// heartbeats behind it.
 ///
 /// `request_percentage` delays the reading of every request. `controller_mutation_rate` rejects a
-/// change of topics, or delays it if the request's version has no error for that.
+/// request that creates or deletes partitions, or delays the request if its version predates
+/// `THROTTLING_QUOTA_EXCEEDED`.
 ///
 /// Event loop only, except for [#onResponse] and [#runTimed].
 final class ConnectionThrottle {

@@ -9,7 +9,8 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /// Finds the distinct and the repeated keys among the entries of a request. It compares keys
-/// instead of hashing them, so its time per entry is logarithmic for any keys. Immutable.
+/// instead of hashing them, so its time per entry is logarithmic even if the keys' hash codes
+/// collide. Immutable.
 ///
 /// @param <E> the type of the entries
 public final class EntriesByKey<E> {

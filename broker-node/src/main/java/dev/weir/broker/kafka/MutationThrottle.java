@@ -14,8 +14,8 @@ import org.apache.kafka.common.protocol.ApiMessage;
 import java.util.Map;
 
 /// Applies `controller_mutation_rate` to the Kafka requests that create and delete partitions
-/// (KIP-599). Versions that predate `THROTTLING_QUOTA_EXCEEDED` are never rejected. Instead, they
-/// are delayed until the client is within its quota again. Stateless.
+/// (KIP-599). Requests whose version predates `THROTTLING_QUOTA_EXCEEDED` are never rejected.
+/// Instead, they are delayed until the client is within its quota again. Stateless.
 public final class MutationThrottle {
 
     /// Limits `throttle_time_ms`, because a client's own pause does not end when its quota is

@@ -18,14 +18,15 @@ import java.util.Map;
 
 /// Tracks which idempotent batches of one connection follow a batch that is not stored yet.
 ///
-/// A partition that does not know a producer accepts any sequence number, because it may have lost
-/// the state. If it accepted a batch whose predecessor was refused with a retriable error, the
-/// retry of that predecessor could never be stored (KAFKA-15591). A client resends its batches in
-/// order, so a sequence number that does not advance is its first outstanding one.
+/// A partition that does not know a producer accepts any sequence number, because the partition may
+/// have lost that producer's state. If the partition accepted a batch whose predecessor was refused
+/// with a retriable error, the retry of that predecessor could never be stored (KAFKA-15591). A
+/// client resends its batches in order, so a batch whose sequence number is no higher than the
+/// previous batch's must be the client's oldest outstanding batch.
 ///
-/// After a leader change, the predecessor may be pending at the former leader, on another
-/// connection. Such a partition therefore refuses the batch once, which makes the client resend its
-/// batches in order.
+/// After a leader change, a batch's predecessor may be pending at the former leader, on another
+/// connection. A partition that does not know the producer therefore refuses the batch once, which
+/// makes the client resend its batches in order.
 ///
 /// Thread-safe.
 public final class ProducerBatchOrder implements AutoCloseable {

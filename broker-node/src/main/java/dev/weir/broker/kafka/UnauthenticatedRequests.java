@@ -8,8 +8,8 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/// Decides which requests are read from one Kafka client that has not logged in. It needs only the
-/// API key and the announced size, so nothing of any other request is stored or parsed.
+/// Decides which requests are read from one Kafka client that has not logged in. The decision needs
+/// only a request's API key and announced size, so a refused request is never stored or parsed.
 ///
 /// Not thread-safe: used only on the connection's event loop.
 final class UnauthenticatedRequests {

@@ -16,8 +16,8 @@ import org.jspecify.annotations.Nullable;
 
 /// Creates the responses to the few requests that [UnauthenticatedRequests] accepts from a client
 /// that has not logged in. They are built from the request alone, and carry the authorization error
-/// that clients report at once for that API. A closed connection would look to them like an
-/// unavailable broker.
+/// that clients report at once for that API. If the node closed the connection instead, the client
+/// would mistake it for an unavailable broker.
 ///
 /// @param advertised the address at which clients reach this node
 record UnauthenticatedResponses(Endpoint advertised) {

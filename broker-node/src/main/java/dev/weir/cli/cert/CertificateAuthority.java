@@ -16,10 +16,11 @@ import java.util.UUID;
 import java.util.stream.Stream;
 
 /// A cluster's private certificate authority, stored as a [TlsMaterial] directory: `tls.crt` and
-/// `tls.key` sign, and `ca.crt` lists all authorities that nodes and clients trust. Immutable.
+/// `tls.key` are used to sign certificates, and `ca.crt` lists all authorities that nodes and
+/// clients trust. Immutable.
 ///
-/// During a replacement, `ca.crt` has two entries, and the subdirectory `next` holds the new
-/// authority until it starts to sign.
+/// While the authority is being replaced, `ca.crt` has two entries, and the subdirectory `next`
+/// holds the new authority until it starts to sign.
 record CertificateAuthority(Path directory, CertifiedKey signer, List<X509Certificate> trusted) {
     private static final Duration VALIDITY = Duration.ofDays(3650);
 

@@ -15,7 +15,7 @@ import java.util.stream.Stream;
 
 /// The facts about a cluster that are needed to issue its certificates and to add nodes. Immutable.
 ///
-/// @param clusterId null if `weir cluster init` created only certificates
+/// @param clusterId the cluster's id, or null if `weir cluster init` created only certificates
 /// @param extraNames the names that every node's certificate has in addition to its host
 public record ClusterManifest(
         @Nullable UUID clusterId, List<NodeHost> nodes, List<String> extraNames) {

@@ -12,7 +12,7 @@ import java.util.regex.Pattern;
 /// The id and address of a node in a [ClusterDirectory].
 ///
 /// @param address the client address. The quorum, internal, metrics and console listeners use the
-///   four following ports.
+///   next four port numbers.
 public record NodeHost(int nodeId, HostPort address) {
     private static final int DEFAULT_PORT = 9400;
 

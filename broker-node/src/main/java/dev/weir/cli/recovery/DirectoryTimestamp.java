@@ -6,7 +6,7 @@ import java.time.ZonedDateTime;
 import java.time.format.DateTimeFormatter;
 import java.util.Locale;
 
-/// Formats the time in the name of a directory to which a repair command moves files.
+/// Formats a timestamp for use in a directory name. Repair commands move files to such directories.
 final class DirectoryTimestamp {
     private static final DateTimeFormatter FORMAT =
             DateTimeFormatter.ofPattern("yyyyMMdd'T'HHmmss.SSS'Z'", Locale.ROOT);

@@ -9,7 +9,7 @@ import java.nio.file.Path;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
-/// Detects the end of another process, however it ends.
+/// Detects that another process has ended, for whatever reason.
 public final class ProcessWatcher {
 
     private static final long POLL_INTERVAL_MS = 200;

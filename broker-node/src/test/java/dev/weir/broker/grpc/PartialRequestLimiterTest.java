@@ -46,8 +46,8 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 
-/// Tests that the bytes that a gRPC server has received but not yet read count against the client's
-/// memory budget, and that flow control keeps them within the client's share.
+/// Tests the accounting of bytes that a gRPC server has received but not yet read. They must count
+/// against the client's memory budget, and flow control must keep them within the client's share.
 @Timeout(60)
 class PartialRequestLimiterTest {
 

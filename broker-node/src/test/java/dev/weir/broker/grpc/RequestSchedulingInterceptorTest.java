@@ -40,8 +40,8 @@ import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 
-/// Tests how a gRPC server delays the messages that a handler has asked for before the event loop
-/// became busy.
+/// Tests how a gRPC server delays a message when the event loop becomes busy after the handler has
+/// already asked for that message.
 @Timeout(60)
 class RequestSchedulingInterceptorTest {
 

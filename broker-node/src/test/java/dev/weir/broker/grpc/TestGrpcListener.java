@@ -17,7 +17,8 @@ import java.net.InetSocketAddress;
 import java.util.List;
 import java.util.UUID;
 
-/// A ready client listener with one event loop and one service, and a channel to it.
+/// A client listener for tests that is ready to accept calls, together with a gRPC channel
+/// connected to it. The listener has one event loop and one service.
 record TestGrpcListener(EventLoops loops, GrpcServer server, ManagedChannel channel)
         implements AutoCloseable {
 

@@ -15,7 +15,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
 
-/// Tests which batches [ProducerBatchOrder] lets start a producer's sequence in a partition.
+/// Tests which batches [ProducerBatchOrder] treats as a producer's oldest outstanding batch for a
+/// partition.
 class ProducerBatchOrderTest {
 
     private long nowMs;

@@ -17,7 +17,8 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Random;
 
-/// Tests that a [RequestFrame] grows with the bytes that arrive, and the measurement of their rate.
+/// Tests that a [RequestFrame] grows with the bytes that arrive, and that a request that arrives
+/// too slowly is detected.
 class RequestFrameTest {
 
     @ParameterizedTest

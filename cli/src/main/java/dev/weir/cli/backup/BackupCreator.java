@@ -39,9 +39,9 @@ import java.util.stream.Stream;
 /// One run of `weir backup create`, which brings a backup directory up to date with a cluster.
 ///
 /// It reads the group offsets first, then the partitions' end offsets, and then the records.
-/// [GroupOffsetSelector] stores the offsets only if the backup has every record that the groups'
-/// applications had produced by then, and [BackupPruner] decides what the backup drops. Not
-/// thread-safe.
+/// [GroupOffsetSelector] stores the group offsets only if the backup has every record that the
+/// groups' applications had produced when those offsets were read. [BackupPruner] decides what the
+/// backup drops. Not thread-safe.
 public final class BackupCreator {
     private static final long CHECKPOINT_INTERVAL_NS = TimeUnit.MILLISECONDS.toNanos(250);
 

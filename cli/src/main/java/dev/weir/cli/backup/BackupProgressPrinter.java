@@ -9,8 +9,8 @@ import org.jspecify.annotations.Nullable;
 import java.io.PrintWriter;
 import java.util.concurrent.TimeUnit;
 
-/// Prints the progress and warnings of `weir backup` on standard error. A terminal gets a line that
-/// is updated in place, and a log gets a line every 10 seconds. Thread-safe.
+/// Prints the progress and warnings of `weir backup` on standard error. On a terminal, one progress
+/// line is updated in place. Otherwise, a new line is printed every 10 seconds. Thread-safe.
 final class BackupProgressPrinter implements BackupListener, AutoCloseable {
     private static final long REPORT_INTERVAL_NS = TimeUnit.SECONDS.toNanos(10);
 

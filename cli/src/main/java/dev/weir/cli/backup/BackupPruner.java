@@ -26,11 +26,12 @@ import java.util.stream.IntStream;
 /// created again. An older version may be the last copy of its records. This class therefore
 /// compares the old and the new segments itself, and drops a version only in one of these cases:
 ///
-/// - A later version has all its records, except those below the log start offset of the same log.
+/// - A later version has all records of this version. If both are copies of the same log, records
+///   below the log start offset may be absent.
 /// - Compaction explains why a later version lacks records.
 /// - The cluster confirms that the topic is deleted, an earlier run has already reported that, and
 ///   the operator asks for pruning.
-/// - The operator names the version.
+/// - The operator explicitly asks to discard the version.
 ///
 /// An instance commits one run. Not thread-safe.
 final class BackupPruner {

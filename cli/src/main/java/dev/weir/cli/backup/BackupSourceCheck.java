@@ -13,7 +13,7 @@ import java.util.concurrent.locks.LockSupport;
 
 /// Checks that a cluster's metadata descends from the metadata that a backup last saw, before the
 /// backup is updated. A cluster that was recreated from empty disks or restored to an older state
-/// is refused, because the backup may be the last copy of what it has lost (ADR 0045).
+/// is refused, because the backup may be the last copy of what the cluster has lost (ADR 0045).
 ///
 /// @param root the backup directory
 record BackupSourceCheck(Admin admin, ClusterRetrier retrier, Path root) {

@@ -12,7 +12,7 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
-/// Repeats an idempotent operation while the cluster fails it temporarily, for example during a
+/// Repeats an idempotent operation while the cluster returns temporary errors, for example during a
 /// leader change. Thread-safe.
 final class ClusterRetrier {
     private static final long MIN_BACKOFF_NS = TimeUnit.MILLISECONDS.toNanos(20);

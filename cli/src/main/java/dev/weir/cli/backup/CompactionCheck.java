@@ -9,11 +9,11 @@ import java.util.HashMap;
 import java.util.UUID;
 
 /// Checks whether compaction explains why a newer backup of a partition lacks records of an older
-/// one. It does if the newer backup has the last record of every key, or a later one. Deleted keys
-/// may be absent. Not thread-safe.
+/// one. That is the case if, for every key, the newer backup has either the older backup's last
+/// record or a later record. Deleted keys may be absent. Not thread-safe.
 ///
-/// It holds a bounded number of keys in memory, and reads the files several times if there are
-/// more.
+/// The check holds a bounded number of keys in memory, and reads the segment files several times if
+/// the keys do not all fit.
 final class CompactionCheck {
     private static final int MAX_KEYS_PER_PASS = 100_000;
     private static final int MAX_PASSES = 256;

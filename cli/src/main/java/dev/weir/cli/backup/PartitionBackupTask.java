@@ -25,9 +25,9 @@ import java.util.concurrent.locks.LockSupport;
 /// Brings the backup of one partition up to date.
 ///
 /// Every attempt first reads the last backed-up batch again to check that the cluster's log still
-/// continues from it. A change of leader starts a new attempt. The task only proposes a new state;
-/// [BackupPruner] decides whether the old one is dropped. One thread at a time runs the task, and
-/// any thread may read its progress.
+/// continues from it. A change of leader starts a new attempt. The task only proposes a new state
+/// for the partition's backup; [BackupPruner] decides whether the old state is dropped. One thread
+/// at a time runs the task, and any thread may read its progress.
 final class PartitionBackupTask {
     /// The number of bytes after which progress is made durable.
     private static final long FLUSH_BYTES = 8 << 20;

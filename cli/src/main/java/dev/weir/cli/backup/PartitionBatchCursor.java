@@ -16,8 +16,8 @@ import java.util.Collections;
 import java.util.Iterator;
 import java.util.OptionalLong;
 
-/// Reads the batches of a partition from one leader, checks them, and continues after corrupt ones.
-/// Not thread-safe.
+/// Reads the batches of a partition from one leader, checks them, and keeps reading past corrupt
+/// batches. Not thread-safe.
 final class PartitionBatchCursor {
     private static final int NONE = -1;
 

@@ -16,10 +16,10 @@ import java.util.concurrent.atomic.AtomicLong;
 
 /// Restores the records of one partition.
 ///
-/// The cluster accepts a batch only at its log end offset, so no batch is stored twice. Records
-/// that this task has not seen acknowledged, such as those of a killed restore, are compared with
-/// the backup before it continues. One thread at a time runs the task, and any thread may read its
-/// progress.
+/// The cluster accepts a batch only at the partition's log end offset, so no batch is stored twice.
+/// The partition may hold records that this task has not seen acknowledged, for example from a
+/// restore that was killed. The task compares those records with the backup before it continues.
+/// One thread at a time runs the task, and any thread may read its progress.
 final class PartitionRestoreTask {
     /// The number of bytes after which the task waits for acknowledgements. It bounds how much has
     /// to be compared after a failure.

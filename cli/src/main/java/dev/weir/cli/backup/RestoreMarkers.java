@@ -12,11 +12,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
 
-/// Records in the target cluster which topics have an unfinished restore, and of which backup.
+/// Records in the target cluster which topics have an unfinished restore, and which backup each is
+/// being restored from.
 ///
 /// A marker is the metadata of an offset that the group [#GROUP] commits for the topic's first
 /// partition. The cluster stores offsets by topic ID, so a marker never applies to a later topic of
-/// the same name. The group is deleted with its last marker.
+/// the same name. The group is deleted when its last marker is removed.
 final class RestoreMarkers {
     static final String GROUP = "weir-backup-restore";
 

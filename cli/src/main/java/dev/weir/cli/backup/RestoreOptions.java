@@ -11,13 +11,15 @@ import java.util.OptionalInt;
 /// The choices of the operator for a restore.
 ///
 /// @param filter selects topics by [dev.weir.cli.backup.core.TopicBackup#label]
-/// @param replicationFactor the replication factor of all new topics, or 0 for that in the backup
+/// @param replicationFactor the replication factor of all new topics, or 0 to use each topic's
+///   backed-up replication factor
 /// @param configs configuration values that replace those in the backup, for all selected topics
-/// @param retryTimeout how long the cluster may fail an operation before the restore fails
+/// @param retryTimeout how long a failing operation is retried before the restore fails
 /// @param skipsSecurity whether to leave out the ACLs and quotas
 /// @param allowsIncomplete whether to restore topics that lack records or group offsets
 /// @param newName the name under which the only selected topic is restored
-/// @param settingsRun the run whose [FormerSettings] are restored
+/// @param settingsRun the number of the `weir backup create` run whose [FormerSettings] are
+///   restored
 public record RestoreOptions(
         TopicFilter filter,
         int replicationFactor,

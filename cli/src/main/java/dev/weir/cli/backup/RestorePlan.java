@@ -16,10 +16,10 @@ import java.util.TreeSet;
 /// The changes that `weir backup restore` will make, after they have been checked against the
 /// target cluster.
 ///
-/// @param topics sorted by name
+/// @param topics the topics to restore, sorted by name
 /// @param groupConfigs the configuration overrides to set, by group
 /// @param security the ACLs to add and the quotas to set
-/// @param shortfall what the backup of the topics lacks
+/// @param shortfall the records and group offsets that are missing from the backup of these topics
 public record RestorePlan(
         List<Topic> topics,
         Map<String, Map<String, String>> groupConfigs,

@@ -5,11 +5,11 @@ import dev.weir.cli.backup.core.TopicBackup;
 
 /// A topic whose backup has been read completely and found intact.
 ///
-/// @param records the number of records from the log start offsets on
+/// @param records the number of records at or above their partition's log start offset
 /// @param retainedBytes the size of the batches that contain these records
 /// @param maxBatchBytes the size of the largest batch
 /// @param oldestTimestampMs the lowest maximum timestamp of any batch, in milliseconds since the
-///   Unix epoch; `Long.MAX_VALUE` if there is none
+///   Unix epoch; `Long.MAX_VALUE` if there are no batches
 public record VerifiedTopic(
         TopicBackup topic,
         long records,

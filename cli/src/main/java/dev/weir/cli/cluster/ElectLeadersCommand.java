@@ -20,8 +20,8 @@ import picocli.CommandLine.Option;
 
 import java.util.List;
 
-/// The `weir cluster elect-leaders` command, which runs preferred elections, or previews and then
-/// runs unclean ones.
+/// The `weir cluster elect-leaders` command, which runs preferred or unclean leader elections. It
+/// shows a preview before it runs an unclean election.
 @Command(
         name = "elect-leaders",
         description = {

@@ -21,7 +21,8 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.function.BinaryOperator;
 
-/// The `weir cluster limits` command, which shows each limit of the nodes and its use.
+/// The `weir cluster limits` command, which shows the resource limits of the nodes, and how much of
+/// each limit is in use.
 @Command(
         name = "limits",
         description = {

@@ -14,7 +14,7 @@ import java.util.stream.IntStream;
 
 /// The state of a rolling upgrade, and the step that it needs next. Immutable.
 ///
-/// @param featureLevel the cluster's current level
+/// @param featureLevel the cluster's current feature level
 /// @param nodes all registered nodes, in the order of their ids
 /// @param binary the version of this command-line tool, which is taken to be the version to install
 record UpgradeStatus(int featureLevel, List<Node> nodes, Binary binary) {

@@ -16,7 +16,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
 
-/// The `weir cluster` subcommands that change the voters by node id: `voters` and `replace-voter`.
+/// The `weir cluster` subcommands that change the voters of the metadata quorum, given their node
+/// ids: `voters` and `replace-voter`.
 final class VoterCommands {
     private VoterCommands() {}
 

@@ -9,7 +9,7 @@ import java.nio.ByteBuffer;
 import java.util.List;
 
 /// Prepares record batches for an [dev.weir.client.OffsetPreservingWriter], which requires batches
-/// that have no producer id and that cover all offsets. Stateless.
+/// that have no producer id and that leave no gaps between their offsets. Stateless.
 public final class CopiedBatches {
     /// The attribute that Kafka's cleaner sets on a batch with tombstones whose base timestamp
     /// holds the delete horizon. The flag is cleared, but the base timestamp is kept because record

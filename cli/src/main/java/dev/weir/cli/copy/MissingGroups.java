@@ -9,8 +9,9 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
 
-/// Collects the consumer groups for whose offsets the target cluster has no memory, so that a
-/// restore or a migration can finish everything else before it fails. Not thread-safe.
+/// Collects the consumer groups whose offsets the target cluster has rejected for lack of memory. A
+/// restore or a migration can then finish all its other work before it reports the failure. Not
+/// thread-safe.
 public final class MissingGroups {
     /// Keeps the error short. The warnings name all groups.
     private static final int MAX_LISTED = 10;

@@ -18,8 +18,9 @@ import java.util.Map;
 /// The addresses of the source Kafka cluster and the settings for connecting to it. Kafka's client
 /// library interprets the settings, as it does for `--command-config` of Kafka's tools.
 ///
-/// @param bootstrap not empty; takes the place of `bootstrap.servers`
-/// @param client holds the passwords, and does not reveal them in `toString`
+/// @param bootstrap one or more broker addresses, which take the place of `bootstrap.servers`
+/// @param client the settings of the Kafka client. They include passwords, which `toString` does
+///   not reveal.
 public record SourceClientConfig(List<HostPort> bootstrap, AdminClientConfig client) {
 
     /// Reads and validates a client properties file.

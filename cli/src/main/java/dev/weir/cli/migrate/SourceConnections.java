@@ -26,10 +26,11 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/// Blocking requests to the brokers of the source cluster through Kafka's [NetworkClient], which
-/// implements TLS, SASL, version negotiation and throttling. Not thread-safe.
+/// Sends blocking requests to the brokers of the source cluster through Kafka's [NetworkClient],
+/// which implements TLS, SASL, version negotiation and throttling. Not thread-safe.
 ///
-/// Kafka's public clients neither return record batches unchanged nor tell why a connection failed.
+/// Kafka's public clients are not used, because they neither return record batches unchanged nor
+/// tell why a connection failed.
 final class SourceConnections implements AutoCloseable {
 
     /// Without a limit, a TLS alert is read as the length of a 350 MB response (KAFKA-4090).

@@ -26,9 +26,9 @@ import javax.security.auth.callback.UnsupportedCallbackException;
 import javax.security.auth.login.AppConfigurationEntry;
 
 /// Logs in to the source cluster with the JWT in the file that
-/// `sasl.oauthbearer.token.endpoint.url` names (KIP-768). Kafka's client calls it again before the
-/// token expires. It replaces Kafka's handler, which needs libraries that the binary does not
-/// contain.
+/// `sasl.oauthbearer.token.endpoint.url` names (KIP-768). Kafka's client calls this class again
+/// before the token expires. The class replaces Kafka's own login handler, which needs libraries
+/// that the `weir` binary does not contain.
 public final class TokenFileLogin implements AuthenticateCallbackHandler {
     private static final String EXTENSION_PREFIX = "extension_";
 

@@ -16,8 +16,8 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/// The `weir cluster decommission` command, which moves everything off a node so that it can be
-/// switched off. The state of a decommission is in the cluster metadata, so the command can be
+/// The `weir cluster decommission` command, which moves everything off a node so that the node can
+/// be switched off. The state of a decommission is in the cluster metadata, so the command can be
 /// interrupted and run again.
 @Command(
         name = "decommission",

@@ -14,10 +14,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /// Repeats a request until a long operation in the cluster is complete, and reports its progress on
-/// standard error. It outlasts controller failovers and the loss of the node that it talks to.
+/// standard error. Polling continues if the controller fails over or the polled node fails.
 ///
-/// A terminal shows a line that is updated in place. Other outputs get a line every ten seconds. A
-/// condition that blocks the operation is printed when it appears. Not thread-safe.
+/// On a terminal, one progress line is updated in place. Otherwise, a new line is printed every ten
+/// seconds. A condition that blocks the operation is printed when it appears. Not thread-safe.
 final class ProgressPoller {
     private static final long FIRST_POLL_MS = 100;
     private static final long MAX_POLL_MS = 1_000;

@@ -27,7 +27,7 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.function.Function;
 
-/// The steps that the commands which reassign partitions share: printing the plan, waiting, and
+/// The steps that are common to the reassignment commands: printing the plan, waiting, and
 /// reporting the result.
 public record ReassignmentRunner(ClientCommand command, Admin admin, WaitOptions options) {
 

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 
 import java.util.List;
 
-/// Enforces that only [BackupPruner] decides what a backup drops.
+/// Enforces that only [BackupPruner] decides what is deleted from a backup.
 class BackupArchitectureTest {
     private static final JavaClasses CLASSES =
             new ClassFileImporter()

@@ -28,7 +28,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/// Tests which older copies of topics an update of a backup deletes and which it keeps, with real
+/// Tests which older copies of topics are deleted when a backup is updated. The tests use real
 /// files.
 class BackupPrunerTest {
     private static final BackupListener SILENT =

@@ -14,7 +14,8 @@ import java.util.function.BiFunction;
 import java.util.function.Function;
 
 /// Creates a client with its transport. [WeirClient] loads this class by name and calls it through
-/// a JDK interface, so that the API needs no type for the purpose. Thread-safe.
+/// a JDK interface, so that the public API does not need a factory interface of its own.
+/// Thread-safe.
 public final class ClientFactory
         implements BiFunction<
                 ConnectionConfig, Optional<Function<String, ManagedChannel>>, WeirClient> {

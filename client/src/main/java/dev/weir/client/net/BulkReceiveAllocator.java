@@ -7,11 +7,11 @@ import io.netty.util.UncheckedBooleanSupplier;
 
 /// Decides whether a connection is read again after a read that has emptied its socket.
 ///
-/// During a bulk transfer, more data has usually arrived while the read was processed, and reading
-/// it at once lets the responses share a write (ADR 0016). After a small message, the next read
-/// would almost always find nothing (ADR 0054).
+/// During a bulk transfer, more data has usually arrived while the previous read was processed.
+/// Reading that data at once allows the responses to both reads to be sent in one write (ADR 0016).
+/// After a small message, the next read would almost always find nothing (ADR 0054).
 ///
-/// Each connection has its own handle, which only its event loop uses.
+/// Each connection has its own allocator handle, which only its event loop uses.
 @SuppressWarnings("deprecation") // Netty's current interfaces extend the deprecated Handle.
 final class BulkReceiveAllocator extends AdaptiveRecvByteBufAllocator {
     /// The size from which a read counts as part of a bulk transfer.

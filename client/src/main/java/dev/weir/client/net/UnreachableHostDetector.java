@@ -13,15 +13,15 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.concurrent.TimeUnit;
 
-/// Closes an outgoing connection whose peer's kernel no longer responds, and keeps one whose peer
-/// is only slow to read.
+/// Closes an outgoing connection if the kernel of the remote host no longer responds. The
+/// connection stays open if the peer is only slow to read.
 ///
 /// Linux has `TCP_USER_TIMEOUT` for this purpose, but it also expires while the peer's receive
 /// buffer is full (tcp(7)). A short value therefore disconnects a node during a long garbage
-/// collection, and the reconnection adds to that node's load. This handler reads `TCP_INFO` while
-/// data is outstanding instead, and counts only the retransmissions and window probes that get no
-/// response. On a local network, it detects a failure after about 1.2 s. TCP keepalive detects it
-/// on an idle connection within 2 s.
+/// collection, and the reconnection adds to that node's load. Instead, this handler reads
+/// `TCP_INFO` while data is outstanding, and counts only the retransmissions and window probes that
+/// get no response. On a local network, it detects a failure after about 1.2 s. On an idle
+/// connection, TCP keepalive detects a failure within 2 s.
 ///
 /// The kernel doubles the interval between window probes, so a host that fails after its buffer has
 /// been full for a while is detected later. Callers still need their own deadlines.

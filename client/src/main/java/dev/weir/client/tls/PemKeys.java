@@ -14,8 +14,8 @@ import java.util.Base64;
 import java.util.regex.Pattern;
 
 /// Reads an unencrypted private key from PEM text (RFC 7468), in the formats PKCS #8, PKCS #1 (`RSA
-/// PRIVATE KEY`) and SEC 1 (`EC PRIVATE KEY`). The JDK reads only the first, and cert-manager
-/// writes the others by default.
+/// PRIVATE KEY`) and SEC 1 (`EC PRIVATE KEY`). The JDK reads only PKCS #8, but cert-manager writes
+/// the other two formats by default.
 final class PemKeys {
     private static final Pattern KEY =
             Pattern.compile(

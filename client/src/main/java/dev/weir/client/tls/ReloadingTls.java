@@ -13,9 +13,9 @@ import java.util.function.Consumer;
 import javax.net.ssl.X509ExtendedKeyManager;
 import javax.net.ssl.X509ExtendedTrustManager;
 
-/// A key manager and a trust manager that follow the [TlsMaterial] in a directory. New handshakes
-/// use the files as of the last successful [#reload]; open connections are not affected. Without
-/// `ca.crt`, the JDK's default certificate authorities are trusted.
+/// A key manager and a trust manager that can reload their [TlsMaterial] from a directory. New
+/// handshakes use the files as of the last successful [#reload]; open connections are not affected.
+/// Without `ca.crt`, the JDK's default certificate authorities are trusted.
 ///
 /// It has no thread of its own. Thread-safe.
 public final class ReloadingTls {

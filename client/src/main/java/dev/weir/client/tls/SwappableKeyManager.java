@@ -17,8 +17,8 @@ import javax.net.ssl.X509ExtendedKeyManager;
 /// Presents one certificate, which can be replaced at any time. Thread-safe.
 ///
 /// A handshake chooses an alias and then asks separately for its key and its chain. Each
-/// certificate therefore has its own alias, and the previous one remains available, so that a
-/// handshake during a replacement gets a matching pair.
+/// certificate therefore has its own alias, and the previous certificate remains available, so that
+/// a handshake during a replacement gets a matching pair.
 final class SwappableKeyManager extends X509ExtendedKeyManager {
     private record Entry(long generation, TlsMaterial material) {
         String alias() {

@@ -17,7 +17,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 
-/// The certificates and key in a directory with the file names of a Kubernetes TLS secret.
+/// The certificates and key in a directory whose files are named as in a Kubernetes TLS secret.
 /// Immutable.
 ///
 /// | File | Contents, in PEM format |

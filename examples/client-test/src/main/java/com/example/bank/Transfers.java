@@ -6,7 +6,8 @@ import dev.weir.client.Transactions;
 import dev.weir.client.TypedTopic;
 import dev.weir.client.WeirClient;
 
-/// Records transfers between accounts. The debit and the credit are written both or not at all.
+/// Records transfers between accounts. Either both the debit and the credit are written, or neither
+/// is.
 public final class Transfers implements AutoCloseable {
 
     /// The changes of balances in cents, by account.

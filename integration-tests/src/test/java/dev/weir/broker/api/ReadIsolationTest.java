@@ -57,7 +57,7 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.stream.IntStream;
 
-/// Tests that every kind of reader gets the records of transactions that its isolation level
+/// Tests that every kind of reader gets those transactional records that its isolation level
 /// allows, in a cluster of three nodes.
 @Tag("long")
 @Timeout(120)

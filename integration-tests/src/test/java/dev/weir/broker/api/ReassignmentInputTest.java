@@ -26,7 +26,8 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 
-/// Tests that a node rejects invalid reassignment requests in one line, and changes nothing.
+/// Tests that a node rejects invalid reassignment requests with a one-line error message, and
+/// changes nothing.
 class ReassignmentInputTest {
     private static final TopicPartition PARTITION = new TopicPartition("t", 0);
 

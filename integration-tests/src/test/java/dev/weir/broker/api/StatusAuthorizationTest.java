@@ -63,8 +63,8 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
-/// Tests the status, explain and reassignment APIs, and the RPCs between nodes behind them, for a
-/// caller who may not describe the topics and groups whose names begin with `secret`. Node 4 is an
+/// Tests the status, explain and reassignment APIs, including the internal RPCs that they use. The
+/// caller may not describe the topics and groups whose names begin with `secret`. Node 4 is an
 /// observer, which asks a voter for the metadata history. Node 5 is down.
 @Tag("long")
 class StatusAuthorizationTest {

@@ -61,7 +61,8 @@ import java.util.function.BooleanSupplier;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/// Tests `Transact` and the results of `Consume` with generated stubs, on three nodes.
+/// Tests the `Transact` RPC, and the output records that a client sends back on a `Consume` stream.
+/// The tests use generated stubs and three nodes.
 @Tag("long")
 class TransactApiTest {
 

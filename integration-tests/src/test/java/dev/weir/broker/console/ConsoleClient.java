@@ -21,8 +21,9 @@ import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManager;
 
-/// An HTTP client of the console that sends a fixed set of headers. Immutable. JSON is written with
-/// single quotes.
+/// An HTTP client of the console that sends a fixed set of headers. Immutable. To avoid escaping,
+/// tests may use single quotes in a JSON request body. The client replaces them with double quotes
+/// before it sends the body.
 public record ConsoleClient(HttpClient http, String base, Map<String, String> headers) {
 
     /// Returns a client that trusts the profile's authority, and presents its certificate if it has

@@ -31,9 +31,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 
-/// Tests that a transactional application can restart while a partition or group that its earlier
-/// transactions wrote to cannot commit records. Only that partition or group has replicas on nodes
-/// with ids above 3.
+/// Tests that a transactional application can restart even if a participant of its earlier
+/// transactions, a partition or a group, currently cannot commit records. Only that participant has
+/// replicas on nodes with ids above 3.
 @Tag("long")
 @Timeout(120)
 class FormerParticipantTest {

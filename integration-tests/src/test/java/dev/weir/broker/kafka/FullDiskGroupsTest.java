@@ -45,7 +45,7 @@ import java.util.Map;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/// Tests that the space that a full disk has reserved for consumer groups is divided among clients.
+/// Tests that, on a full disk, the space reserved for consumer groups is divided among clients.
 /// Each loopback address counts as a separate client.
 @Timeout(120)
 class FullDiskGroupsTest {

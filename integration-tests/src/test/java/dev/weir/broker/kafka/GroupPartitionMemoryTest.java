@@ -27,8 +27,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ExecutionException;
 
-/// Tests the memory limit for the groups in one partition of `__consumer_offsets`. It must be low
-/// enough for a node to load all partitions, even if each is full.
+/// Tests the memory limit for the groups in one partition of `__consumer_offsets`. The limit must
+/// be low enough for a node to load all partitions, even if each is full.
 @Tag("long")
 @Timeout(120)
 class GroupPartitionMemoryTest {

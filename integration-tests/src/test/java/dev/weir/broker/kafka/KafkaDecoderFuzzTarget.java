@@ -14,9 +14,9 @@ import org.apache.kafka.common.record.internal.MemoryRecords;
 
 import java.nio.ByteBuffer;
 
-/// The Jazzer target for the code that decodes a Kafka request. A node closes the connection after
-/// any `RuntimeException` of the parser, so the findings are errors, such as a full heap or stack,
-/// timeouts, and exceptions after the parser.
+/// The Jazzer target for the code that decodes a Kafka request. A `RuntimeException` from the
+/// parser is not a finding, because a node then just closes the connection. The findings are
+/// timeouts, exceptions thrown after parsing, and errors such as an exhausted heap or stack.
 public final class KafkaDecoderFuzzTarget {
 
     private static final int MAX_PARTS = 1 << 16;

@@ -29,8 +29,8 @@ import java.nio.file.Path;
 import java.util.Map;
 import java.util.stream.IntStream;
 
-/// Tests Kafka transactions through a node that relays all client requests (gateway mode), and that
-/// may or may not be their coordinator.
+/// Tests Kafka transactions through a node that relays all client requests (gateway mode). That
+/// node may or may not be the transaction coordinator.
 @Tag("long")
 @Timeout(120)
 class KafkaGatewayTransactionsTest {

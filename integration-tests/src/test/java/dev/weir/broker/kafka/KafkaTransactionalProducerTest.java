@@ -27,8 +27,8 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 
-/// Tests transactions with Kafka's Java producer, on a node at which idle ids expire after a
-/// second.
+/// Tests transactions with Kafka's Java producer, on a node at which idle transactional ids expire
+/// after a second.
 @Tag("long")
 @Timeout(120)
 class KafkaTransactionalProducerTest {

@@ -32,8 +32,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/// Tests that a Kafka request that lists the same entry many times makes the node read the stored
-/// state for it only once.
+/// Tests that a node reads the stored state for an entry only once, even if a Kafka request lists
+/// that entry many times.
 @Timeout(60)
 class RepeatedEntriesTest {
 

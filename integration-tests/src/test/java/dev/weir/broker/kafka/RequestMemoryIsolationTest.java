@@ -40,7 +40,7 @@ import java.util.List;
 import java.util.Map;
 
 /// Tests that the incomplete Kafka requests of one client do not delay the requests of another. The
-/// node's budgets for requests are 1/600 of the heap.
+/// node's memory budgets for requests are 1/600 of the heap.
 @Timeout(90)
 class RequestMemoryIsolationTest {
 

@@ -68,7 +68,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 
-/// Tests the offsets of transactions on three nodes. Kafka clients reach only one of them, which
+/// Tests transactional offset commits on three nodes. Kafka clients reach only one node, which
 /// relays their requests.
 @Tag("long")
 @Timeout(120)

@@ -53,7 +53,7 @@ import java.util.Map;
 import java.util.regex.Pattern;
 
 /// Tests that an operator can see the connections and memory of a user on three nodes, and can
-/// block it however it authenticates.
+/// block the user regardless of the authentication method.
 @Timeout(120)
 class UserBlockTest {
 

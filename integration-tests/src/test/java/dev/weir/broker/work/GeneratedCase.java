@@ -5,7 +5,7 @@ import java.util.List;
 import java.util.function.IntFunction;
 
 /// One case of [RequestWorkTest]. It generates the same request in different sizes, so that the
-/// test can compare their cost.
+/// test can compare the cost of each size.
 ///
 /// @param api the Kafka API and version, or the full name of the gRPC method
 /// @param path the names of the fields that lead to the list that grows; empty if no list does

@@ -23,8 +23,8 @@ import java.nio.ByteBuffer;
 import java.util.List;
 
 /// The Jazzer target for the code that decodes a gRPC request or a record batch. The first byte of
-/// an input is an index into [#METHODS], and any higher value selects a batch. Every exception
-/// other than the rejection of a message is a finding.
+/// an input is an index into [#METHODS]. If the index is past the last method, the input is decoded
+/// as a record batch. Every exception other than the rejection of a message is a finding.
 public final class GrpcDecoderFuzzTarget {
 
     static final List<Descriptors.MethodDescriptor> METHODS =

@@ -28,7 +28,7 @@ import java.util.stream.Stream;
 
 /// Generates length-prefixed requests from the schema of a Kafka API, with every [RequestShape]
 /// that applies to each of its lists. The other fields get values that pass the usual validation,
-/// change little and do not wait.
+/// change little state, and do not make the request wait.
 final class KafkaCases {
 
     /// The index of a value that is outside the list that grows.

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.work;
 
-/// The ways in which [RequestWorkTest] makes a generated request large. The first three fill one
-/// list, and differ in how they choose the keys of its entries.
+/// The ways in which [RequestWorkTest] makes a generated request large. `DISTINCT`, `EQUAL` and
+/// `COLLIDING` each fill one list of the request, and differ in how they choose the keys of its
+/// entries.
 enum RequestShape {
     /// Sequential names and numbers, as in an ordinary large request.
     DISTINCT,

@@ -44,11 +44,12 @@ import java.util.stream.Gatherers;
 import javax.net.ssl.SSLSocket;
 
 /// Checks that the CPU time for a request is proportional to its size, and that its memory is
-/// released, for every Kafka API and every RPC, before and after a login. The requests are
-/// generated from the schemas, so a new API or list needs no change here.
+/// released. The check is made for every Kafka API and every RPC, before and after a login. The
+/// requests are generated from the schemas, so a new API or list needs no change here.
 ///
 /// A request may get any response, or its connection may be closed. `-Dweir.work.verbose=true`
-/// prints the CPU time of each, and `-Dweir.work.elements=N` sets the size of all.
+/// prints the CPU time of each request, and `-Dweir.work.elements=N` sets the number of elements in
+/// the generated requests.
 @Tag("long")
 @Isolated("measures the CPU time of all threads")
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)

@@ -17,8 +17,8 @@ import java.util.Map;
 /// Builds the runtime configuration of a container, starting from that of the image.
 ///
 /// The container has a read-only root, no writable `/tmp` and no capabilities. By default, its
-/// network has only loopback, and `/var/lib/weir` is a new volume, which all containers that are
-/// started from this object share. Not thread-safe.
+/// network has only loopback, and `/var/lib/weir` is a new volume. All containers started from this
+/// object share that volume. Not thread-safe.
 public final class ContainerSpec {
 
     private static final String VOLUME = "/var/lib/weir";

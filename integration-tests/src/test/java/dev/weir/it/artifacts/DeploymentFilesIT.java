@@ -17,8 +17,8 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.regex.Pattern;
 
-/// Validates the Helm chart and the Compose file with `helm` and `docker-compose`, and loads the
-/// variables that they give to a node.
+/// Validates the Helm chart and the Compose file with `helm` and `docker-compose`. Also checks that
+/// the environment variables that these files set for a node form a valid broker configuration.
 @Tag("artifacts")
 class DeploymentFilesIT {
     private static final String CHART = "../packaging/helm/weir";

@@ -27,8 +27,9 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
 
-/// Runs three containers with TLS and identical variables as a StatefulSet would: every start has a
-/// new IP address, and only the readiness probe decides when the next node is stopped.
+/// Runs three containers as a Kubernetes StatefulSet would. They use TLS and have identical
+/// environment variables. A container gets a new IP address at every start, and a rolling restart
+/// relies only on the readiness probe to decide when to stop the next node.
 @Tag("artifacts")
 @Order(1)
 class ImageClusterIT {

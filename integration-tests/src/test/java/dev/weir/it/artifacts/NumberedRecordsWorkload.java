@@ -20,11 +20,10 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 
 /// Writes about 1,000 numbered records per second to the topic `load` with Kafka's producer until a
-/// file appears, and then reads them back. It is a process of its own because it resolves names
-/// through a hosts file.
+/// given stop file is created, and then reads them back. It is a process of its own because it
+/// resolves names through a hosts file.
 ///
-/// Arguments: the hosts file, the client properties, the bootstrap addresses, and the file that
-/// stops it.
+/// Arguments: the hosts file, the client properties, the bootstrap addresses, and the stop file.
 final class NumberedRecordsWorkload {
     private static final String TOPIC = "load";
     private static final String VALUE = "x".repeat(500);

@@ -15,7 +15,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermission;
 
-/// Checks that a release has all its files, and that it deploys only what applications use.
+/// Checks that a release has all its files, and that its Maven repository contains only the
+/// libraries meant for applications.
 @Tag("artifacts")
 class ReleaseContentsIT {
 

@@ -14,8 +14,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/// Runs the tests of the example projects outside the reactor, with Weir from the deployed
-/// repository.
+/// Runs the tests of the example projects as separate builds, which take Weir from the Maven
+/// repository that the release build has produced.
 @Tag("artifacts")
 @ResourceLock("local Maven repository")
 class TestServerExamplesIT {

@@ -15,7 +15,7 @@ import java.util.TreeMap;
 
 /// The content of a checkpoint file with one offset for each partition ([OffsetCheckpoint]), kept
 /// in its encoded form. The file lists every partition, but usually only a few have changed, so an
-/// update neither sorts nor encodes the others.
+/// update neither sorts nor encodes the unchanged entries.
 ///
 /// If a write throws, the offsets are unchanged. Not thread-safe.
 public final class CheckpointedOffsets {

@@ -8,10 +8,12 @@ package dev.weir.log.compaction;
 /// election, the value therefore shows whether a log may have neither the old nor the new record of
 /// a key.
 ///
-/// @param highWatermark see [dev.weir.log.PartitionLog#copiedHighWatermark]
-/// @param reconciledEpoch see [dev.weir.log.PartitionLog#reconciledEpoch]. It is stored with the
-///   high watermark, so that after a crash a copy does not seem to have missed an unclean election
-///   that preceded it.
+/// @param highWatermark the leader's high watermark at that time; see
+///   [dev.weir.log.PartitionLog#copiedHighWatermark]
+/// @param reconciledEpoch the highest leader epoch whose leader is known to have had all records of
+///   this log ([dev.weir.log.PartitionLog#reconciledEpoch]). It is stored with the high watermark
+///   so that, after a crash, the follower does not seem to have missed an unclean election that
+///   took place before it replicated the range.
 public record CopiedGap(long highWatermark, int reconciledEpoch) {
 
     /// The value of a log that has copied no gap.

@@ -7,14 +7,14 @@ import dev.weir.record.RecordBatch;
 import java.util.BitSet;
 import java.util.LinkedHashMap;
 
-/// Finds the transaction markers that a compaction pass may remove: those whose producer's next
-/// marker has the same outcome.
+/// Finds the transaction markers that a compaction pass may remove. A marker may be removed if the
+/// same producer's next marker has the same outcome (commit or abort).
 ///
 /// Replicas compact at different times, so a replica can hold batches of a transaction whose marker
 /// its leader has already removed. It then takes the producer's next marker as the end of that
-/// transaction. Under this rule that marker exists on every replica and has the right outcome, no
-/// matter how long the replica was away. The price is that each producer's last marker, and the
-/// last one before each change of outcome, stay in the log.
+/// transaction. The rule above ensures that this next marker exists on every replica and has the
+/// right outcome, no matter how long the replica was away. The price is that each producer's last
+/// marker, and the last one before each change of outcome, stay in the log.
 ///
 /// The pass first presents the log's control batches to [#observe], in offset order. Not
 /// thread-safe.

@@ -14,7 +14,8 @@ import dev.weir.record.RecordBatch;
 /// The CRC of a batch covers neither its base offset nor its leader epoch. Compaction computes new
 /// checksums for what it copies, so an error in these fields could never be detected or repaired
 /// afterwards. The last batch is therefore returned only if the [ChainedChecksum] of all batches
-/// matches the segment's index. The caller must install nothing before it has read that batch.
+/// matches the segment's index. The caller must not put any compacted output into the log before it
+/// has read the last batch.
 ///
 /// Not thread-safe. Blocks on disk I/O.
 final class SealedSegmentReader {

@@ -4,7 +4,7 @@ package dev.weir.log.compaction;
 import java.nio.ByteBuffer;
 
 /// Computes SipHash-2-4 with a 128-bit result (Aumasson and Bernstein, "SipHash: a fast short-input
-/// PRF", 2012). Without the secret, two inputs with the same hash can only be found by chance.
+/// PRF", 2012). Without the secret key, two inputs with the same hash can only be found by chance.
 ///
 /// The JDK has no SipHash, and Guava's has 64 bits and allocates for each input. Not thread-safe.
 final class SipHash {

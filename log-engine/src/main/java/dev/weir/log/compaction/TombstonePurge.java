@@ -5,12 +5,13 @@ import dev.weir.record.RecordBatch;
 
 import java.util.OptionalLong;
 
-/// Decides which tombstones one compaction pass removes for their age.
+/// Decides which tombstones one compaction pass removes because they have expired.
 ///
-/// A tombstone may go only after all records that it deletes. An earlier pass may have had to keep
-/// such a record, because its batch would have grown too much when compressed again. The pass
-/// therefore adds the expired tombstones to its [OffsetMap] again, and keeps all tombstones that
-/// follow a batch from which it cannot remove a record.
+/// A tombstone may be removed only after all earlier records with its key are gone. An earlier pass
+/// may have had to keep such a record, because its batch would have grown too much when compressed
+/// again. The current pass therefore adds the expired tombstones to its [OffsetMap] again, to retry
+/// removing those records. If a record still cannot be removed from a batch, the pass keeps all
+/// tombstones after that batch.
 ///
 /// Not thread-safe.
 final class TombstonePurge {

@@ -16,15 +16,17 @@ import java.util.function.Consumer;
 ///
 /// A leader can lose a commit marker, for example in an unclean election. If the coordinator no
 /// longer knows the outcome, the leader then aborts the transaction. The log does not record why a
-/// transaction was aborted. An abort therefore counts as uncertain whenever its records precede a
-/// possible loss and a later leader wrote its marker.
+/// transaction was aborted. An abort therefore counts as uncertain whenever the transaction's
+/// records were written before a possible loss of markers, and a later leader wrote the abort
+/// marker.
 ///
 /// Thread-safe. The methods may block on disk I/O.
 ///
 /// @param firstCompleteEpoch the epoch from which every leader is known to have had all committed
 ///   records
-/// @param reopenedEpoch the last epoch whose leader may have read its log from disk, which may have
-///   lost markers unnoticed. Records that are only older than this epoch are presumed uncommitted.
+/// @param reopenedEpoch the last epoch whose leader may have read its log from disk, and so may
+///   have lost markers unnoticed. Records from before this epoch, but not from before
+///   `firstCompleteEpoch`, are quarantined as "presumed uncommitted".
 public record UncertainAborts(
         QuarantinedLogs quarantine,
         TopicIdPartition partition,

@@ -21,7 +21,8 @@ import java.util.List;
 /// 0047).
 ///
 /// Records never use the ballast. While the disk is short of bytes or inodes, no directory or
-/// segment is created either, because it would take what was released for other files.
+/// segment is created either, because it would take the ballast space that was freed for state
+/// files.
 ///
 /// A state file is replaced by way of a temporary file. If the flush of that file reports a lack of
 /// space, the previous version is still intact, so the disk counts as full and not as failed.

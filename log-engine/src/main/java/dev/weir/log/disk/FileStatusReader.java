@@ -15,9 +15,10 @@ import java.util.Optional;
 
 /// Reads the identity and the size of a file, on Linux without reading its timestamps.
 ///
-/// Once the timestamps have been read, as the JDK always does, Linux gives the next write a new
-/// one, and the next flush may have to write the inode too. On ext4 without a journal, that raised
-/// a flush from 250 to 350 microseconds. `statx` with a mask takes about 4, and has no such effect.
+/// The JDK always reads the timestamps too. Once they have been read, Linux updates them at the
+/// next write, and the next flush may have to write the inode too. On ext4 without a journal, that
+/// raised a flush from 250 to 350 microseconds. A `statx` call that omits the timestamps takes
+/// about 4 microseconds, and has no such effect.
 ///
 /// Thread-safe.
 final class FileStatusReader {

@@ -20,8 +20,8 @@ import java.util.concurrent.atomic.AtomicReference;
 ///
 /// Each task runs on a virtual thread until it needs a flush. When all tasks are waiting or have
 /// ended, one flush of the file system lets them continue. The group therefore takes as many
-/// flushes as its longest task, and each task's writes reach the disk in the same order as if it
-/// ran alone. The tasks take turns, so that a group uses one processor.
+/// flushes as the task that flushes most often, and each task's writes reach the disk in the same
+/// order as if it ran alone. The tasks take turns, so that a group uses one processor.
 ///
 /// Thread-safe.
 final class FlushGroup {

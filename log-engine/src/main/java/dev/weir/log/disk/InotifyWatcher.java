@@ -18,7 +18,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 /// Implements [Disk.Watcher] with the JDK's watch service, which uses inotify on Linux.
 ///
 /// All processes of a user share `fs.inotify.max_user_watches`, and many programs fail without a
-/// watch. This process therefore takes at most a quarter of them.
+/// watch. This process therefore takes at most a quarter of that limit.
 ///
 /// Not thread-safe.
 final class InotifyWatcher implements Disk.Watcher {

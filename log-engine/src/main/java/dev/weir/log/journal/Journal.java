@@ -27,10 +27,10 @@ import java.util.stream.Gatherers;
 /// segments durable by copying them into one file. [#checkpoint] later flushes those segments, and
 /// frees the space of the copies.
 ///
-/// The journal never waits for space. It refuses entries instead, and their logs flush their own
-/// files. Its file exists from the first write until [#remove] or [#release], or until
-/// [#replaceIfLost] finds that another process has damaged it. No entry counts as durable unless
-/// the file still had its name after the flush.
+/// The journal never waits for space. When full, it refuses new entries, and the affected logs
+/// flush their own segment files. The journal's file exists from the first write until [#remove] or
+/// [#release], or until [#replaceIfLost] finds that another process has damaged it. An entry counts
+/// as durable only if a check after the flush finds the file still at its path.
 ///
 /// Thread-safe. A write and a checkpoint can run at the same time.
 public final class Journal {

@@ -7,8 +7,9 @@ import org.jspecify.annotations.Nullable;
 
 /// Decides when a segment skips the write-ahead [Journal] and flushes its own file.
 ///
-/// The journal makes appends to many segments durable with one flush. While only one segment uses
-/// it, it saves no flush and only adds latency, so that segment bypasses it.
+/// The journal makes appends to many segments durable with one flush. While only one segment is
+/// being written, the journal saves no flush and only adds latency, so that segment bypasses the
+/// journal.
 ///
 /// Not thread-safe.
 final class JournalBypass {

@@ -12,11 +12,12 @@ import java.util.OptionalLong;
 /// The content of the write-ahead journal's checkpoint file: the range of writes ([JournalFrame]s)
 /// that recovery must find in the journal.
 ///
-/// The payload of kind `JRNL` is big-endian: the journal ID and the two sequence numbers, each an
-/// int64.
+/// The checkpoint file has the kind `JRNL`. Its payload is big-endian: the journal ID and the two
+/// sequence numbers, each an int64.
 ///
 /// @param startSequence the first frame that may be needed; earlier ones may be overwritten
-/// @param endSequence all frames before it were flushed, so none of them can be a torn tail
+/// @param endSequence the end of the range, exclusive. All earlier frames were flushed, so damage
+///   to one of them cannot be explained by an interrupted write.
 record JournalCheckpoint(long startSequence, long endSequence) {
     static final JournalCheckpoint EMPTY = new JournalCheckpoint(1, 1);
 

@@ -3,8 +3,8 @@ package dev.weir.log.journal;
 
 /// The size settings of a data directory's write-ahead [Journal]. They may change across restarts.
 ///
-/// @param blockBytes the alignment of frames: a power of two from 512. A write never touches a
-///   block that holds an earlier frame.
+/// @param blockBytes the alignment of journal writes (frames): a power of two, at least 512. A
+///   write never touches a block that holds an earlier frame.
 /// @param chunkBytes the unit in which the file grows and its space is reused: a power of two from
 ///   `blockBytes` to 1 MiB
 /// @param maxChunks the size limit of the file, in chunks; 0 disables the journal

@@ -7,8 +7,8 @@ import dev.weir.log.segment.SegmentFlush;
 /// The newly appended batches of one log, which the write-ahead [Journal] keeps until the log's own
 /// segment has been flushed.
 ///
-/// @param storeEpochs writes the log's leader epoch history if its file lacks an epoch of the
-///   batches. Thread-safe, and durable on return.
+/// @param storeEpochs a callback that writes the log's leader epoch history to disk, unless the
+///   stored history already has all epochs of these batches. Thread-safe, and durable on return.
 public record JournalEntry(SegmentFlush batches, Runnable storeEpochs) {
 
     LogSegment segment() {

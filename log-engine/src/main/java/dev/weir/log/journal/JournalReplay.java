@@ -20,11 +20,12 @@ import java.util.function.Consumer;
 /// into their segments, and removes the journal. Runs before any log is opened.
 ///
 /// The journal consists of frames, each of which is written only after the previous one is durable.
-/// If an invalid frame is followed by a valid one, or the checkpoint file covers it, it was
-/// therefore once complete, and acknowledged records may be lost. Otherwise it is a *torn tail*:
-/// either an interrupted write or a corrupt last frame, which only a comparison with another
-/// replica can tell apart. A torn tail is recorded in a [TornJournalMarker]. So are frames for a
-/// last segment whose file or sidecar (index file) is missing.
+/// An invalid frame must therefore once have been complete if a valid frame follows it, or if the
+/// checkpoint file lists it as flushed. In that case acknowledged records may be lost. Any other
+/// invalid frame is a *torn tail*: either an interrupted write or a corrupt last frame, which only
+/// a comparison with another replica can tell apart. A torn tail is recorded in a
+/// [TornJournalMarker]. That marker is also written if the journal has batches for a log's last
+/// segment, but the segment's file or sidecar (index file) is missing.
 ///
 /// A replay can safely be repeated, because the bytes at a position of a segment never change (ADR
 /// 0003).

@@ -30,7 +30,8 @@ import java.util.function.Consumer;
 ///
 /// If a segment's files are lost or corrupt, the entry and all later ones for that segment are set
 /// aside in the quarantine. The recovery point and the log start offset distinguish a lost segment
-/// from a deleted one, because a deliberate deletion first lowers the former or raises the latter.
+/// from a deleted one, because a deliberate deletion first lowers the recovery point or raises the
+/// log start offset.
 ///
 /// Not thread-safe.
 public final class SegmentRestorer implements AutoCloseable {

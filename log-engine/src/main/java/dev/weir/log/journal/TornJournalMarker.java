@@ -6,9 +6,9 @@ import dev.weir.log.disk.Disk;
 import java.nio.file.Path;
 
 /// The empty file `torn-journal`, which records that the last writes before a crash may be lost:
-/// the write-ahead journal ended in invalid bytes, or had batches for a last segment that does not
-/// exist. Recovery deletes the journal, so this file preserves the fact until the controller has
-/// been told.
+/// the write-ahead journal ended in invalid bytes, or had batches for a log's last segment and that
+/// segment was missing. Recovery deletes the journal, so this file preserves the fact until the
+/// controller has been told.
 ///
 /// Not thread-safe: there must be a single writer per directory.
 public final class TornJournalMarker {

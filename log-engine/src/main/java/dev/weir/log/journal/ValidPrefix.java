@@ -11,10 +11,11 @@ import java.util.Optional;
 /// Describes how far a segment file has valid batches, counted from its start.
 ///
 /// The replay of the write-ahead journal needs this in two cases. If a segment has lost the sidecar
-/// file that identifies it, a journal entry belongs to it only if it continues these batches. If
-/// parts of the journal are lost, it shows whether batches are missing before an entry.
+/// file that identifies it, a journal entry belongs to the segment only if the entry continues the
+/// valid batches. If parts of the journal are lost, the end of the valid batches shows whether
+/// batches are missing before an entry.
 ///
-/// @param leaderEpoch that of the last batch, or -1 if there is none
+/// @param leaderEpoch the leader epoch of the last valid batch, or -1 if there is none
 record ValidPrefix(int endPosition, long endOffset, int leaderEpoch) {
     static final ValidPrefix EMPTY = new ValidPrefix(0, 0, -1);
 

@@ -10,9 +10,9 @@ import java.util.LinkedHashMap;
 /// log.
 ///
 /// The scan cannot find transactions whose batches retention or compaction has removed, but a
-/// reader may have fetched those batches earlier. The result is therefore a new chunk. Such a
-/// reader keeps failing on the old chunk, instead of taking aborted records for committed ones. Not
-/// thread-safe.
+/// reader may have fetched those batches earlier. The rebuilder therefore creates a new chunk and
+/// leaves the old one unchanged. Such a reader keeps failing on the old chunk, instead of taking
+/// aborted records for committed ones. Not thread-safe.
 public final class AbortedChunkRebuilder {
 
     private final AbortedChunk corrupt;

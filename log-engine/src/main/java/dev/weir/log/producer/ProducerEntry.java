@@ -11,8 +11,8 @@ import java.util.List;
 ///   The producer wrote no later than that
 /// @param markerOffset the offset of the marker that started this epoch, or -1
 /// @param tag the [owner tag][ProducerOwner] to which the entry is charged
-/// @param isLive whether the last batch was applied when it was written, and not replayed or copied
-///   later
+/// @param isLive whether the last batch was applied at the time the producer wrote it, as opposed
+///   to being replayed or copied later
 record ProducerEntry(
         long producerId,
         short epoch,

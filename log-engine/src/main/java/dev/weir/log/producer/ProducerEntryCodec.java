@@ -6,8 +6,9 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 
-/// Encodes a [ProducerEntry] without loss, in about 24 bytes with one batch and 46 with five. The
-/// encoding is used in memory and in version 3 of a snapshot, so it must not change.
+/// Encodes a [ProducerEntry] without loss, in about 24 bytes if it describes one batch and 46 bytes
+/// if it describes five. The encoding is used in memory and in version 3 of a snapshot, so it must
+/// not change.
 ///
 /// | size | field |
 /// |-----:|---|

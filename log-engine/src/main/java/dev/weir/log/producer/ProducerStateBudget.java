@@ -26,18 +26,20 @@ import java.util.stream.Stream;
 /// owner that the producer id contains.
 ///
 /// - A leader admits a new producer if the [FairShare] of its owner allows it. Otherwise the client
-///   must retry. An owner's new producers thus do not displace one that may still retry a batch.
+///   must retry. An owner's new producers thus do not displace an existing producer that may still
+///   retry a batch.
 /// - Shortly before the largest owner reaches its share, its producers are evicted if their [retry
-///   window][ProducerStates#RETRY_WINDOW_MS] has ended. So are those of an owner that was refused,
-///   and the expired ones of all owners.
+///   window][ProducerStates#RETRY_WINDOW_MS] has ended. The same applies to an owner whose new
+///   producer was refused. Expired producers are evicted regardless of their owner.
 /// - Followers and recovery cannot reject a batch. Above fifteen sixteenths of the limit, the
 ///   largest owner's oldest producers are [dropped][DroppedProducers] even within their window. The
 ///   last sixteenth stays free, so that smaller owners are always admitted.
-/// - While no owner is [large][#LARGE_OWNER_DIVISOR], all owners together take the place of the
-///   largest.
-/// - Ids without a tag whose writer is not known count for the [UntaggedIdWriter], if there is one.
-/// - A producer with an open transaction is never evicted. Leaders admit new transactions by a
-///   second [FairShare], of three quarters of the limit.
+/// - While no owner is [large][#LARGE_OWNER_DIVISOR], the rules for the largest owner apply to the
+///   producers of all owners together.
+/// - If a producer id has no tag and its client is unknown, its state is charged to the
+///   [UntaggedIdWriter], if there is one.
+/// - A producer with an open transaction is never evicted. Leaders admit new transactions according
+///   to a separate [FairShare], which divides up three quarters of the limit.
 ///
 /// Thread-safe and deterministic. An ordinary append of a known producer does not need the lock.
 public final class ProducerStateBudget {

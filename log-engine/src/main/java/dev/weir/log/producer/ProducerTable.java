@@ -25,13 +25,14 @@ import java.util.stream.LongStream;
 /// against the node's memory limit, and removes producers when memory is short.
 ///
 /// A producer is *evicted* if its [retry window][ProducerStates#RETRY_WINDOW_MS] has ended.
-/// Otherwise it can only be *dropped*, which leaves a note in [DroppedProducers]. Either takes a
-/// pass over all entries, so each pass removes many. A producer with an open transaction stays.
+/// Otherwise it can only be *dropped*, which leaves a note in [DroppedProducers]. Both kinds of
+/// removal scan all entries, so each scan removes many producers. A producer with an open
+/// transaction stays.
 ///
-/// Thread-safe, because the budget must free the memory of partitions that are idle or still
-/// waiting for their first event. Other threads than the partition's writer only remove whole
-/// entries. The lock is taken before the budget's, and never together with the lock of another
-/// partition's table.
+/// Thread-safe, because the node's `ProducerStateBudget` must free the memory of partitions that
+/// are idle or still waiting for their first event. Threads other than the partition's writer only
+/// remove whole entries. The table's lock is taken before the budget's lock, and never together
+/// with the lock of another partition's table.
 final class ProducerTable {
 
     /// The limit for one partition. It also holds during recovery, before the budget knows the

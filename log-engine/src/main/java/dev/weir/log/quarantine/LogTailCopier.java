@@ -16,14 +16,16 @@ import java.util.List;
 /// Copies the end of a log into another directory on the same disk, to preserve records that are
 /// about to be truncated.
 ///
-/// A sealed segment that is needed as a whole gets a hard link, so at most the first and the active
-/// segment need space. The first cannot be linked, because the truncation shortens its file. Bytes
-/// are copied without verification, so that corruption does not prevent a truncation.
+/// A sealed segment that must be preserved in full is hard-linked instead of copied. At most two
+/// segments therefore need extra space: the active segment, and the segment that contains the
+/// truncation offset, which cannot be linked because the truncation shortens its file. Bytes are
+/// copied without verification, so that corruption does not prevent a truncation.
 ///
-/// The copy may use a part of the disk's reserve. A follower applies retention only after it has
-/// truncated its log, so it could otherwise never free a disk that this log has filled.
+/// The copy may use a part of the disk's reserved space. Otherwise a follower whose log has filled
+/// the disk could never free it: the follower applies retention only after the truncation, and the
+/// truncation needs this copy.
 ///
-/// @param target an empty directory
+/// @param target the directory that receives the copy; must be empty
 record LogTailCopier(Disk disk, Path target) {
 
     private static final int BUFFER_BYTES = 256 << 10;

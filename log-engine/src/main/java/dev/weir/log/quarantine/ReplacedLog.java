@@ -12,7 +12,8 @@ import java.util.Optional;
 /// from the leader again. It cannot be deleted before that copy is complete, because nobody has
 /// verified until then that the leader's records are intact.
 ///
-/// @param isOverdue whether the copy has stalled, so that an operator must learn of the entry
+/// @param isOverdue whether the copy has stalled, so that an operator must be told about the
+///   quarantined log
 public record ReplacedLog(QuarantineEntry entry, Origin origin, boolean isOverdue) {
 
     private static final String ON_SCHEDULE_FILE = "on-schedule";

@@ -15,11 +15,11 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /// Stores the chunks of a log's index of aborted transactions ([AbortedIndex]), each in a file of
-/// its own that never changes. The name contains the checksum, so a chunk that is rebuilt with
-/// other content does not replace one that is still in use.
+/// its own that never changes. The file name contains the chunk's checksum, so a chunk that is
+/// rebuilt with other content does not replace one that is still in use.
 ///
-/// All methods block on disk I/O. Callers must serialize them; the chunks' own loads are
-/// thread-safe.
+/// All methods block on disk I/O. Callers must serialize their calls, but a chunk may load its
+/// entries from its file on any thread.
 public final class AbortedChunkFiles {
 
     private final PartitionFiles files;

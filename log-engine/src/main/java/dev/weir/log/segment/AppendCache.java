@@ -13,11 +13,11 @@ import java.util.ArrayDeque;
 /// Keeps copies of the latest small appends to the segments of one data directory.
 ///
 /// The journal and the consumers at the end of a log read an append within milliseconds. For a few
-/// records, a read from the page cache costs far more than the copy (ADR 0054). Every append is
-/// still written to its file first, so a miss only costs that read. No position of a segment is
-/// written twice, so an entry never becomes stale.
+/// records, a read from the page cache costs far more than keeping a copy in memory (ADR 0054).
+/// Every append is still written to its file first, so a miss only costs that read. No position of
+/// a segment is written twice, so an entry never becomes stale.
 ///
-/// Thread-safe. The oldest entries are evicted beyond [#CAPACITY_BYTES].
+/// Thread-safe. The oldest entries are evicted when the cache exceeds [#CAPACITY_BYTES].
 public final class AppendCache {
     /// An append is copied only if its segment then has at most this many bytes that are not
     /// durable.

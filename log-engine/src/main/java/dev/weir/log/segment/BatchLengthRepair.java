@@ -10,12 +10,12 @@ import dev.weir.record.BatchValidator;
 import java.nio.ByteBuffer;
 import java.util.OptionalInt;
 
-/// Repairs the length field of a stored batch whose records are corrupt too.
+/// Repairs the length field of a stored batch when both that field and the records are corrupt.
 ///
 /// The batch's CRC cannot confirm a repaired length in that case, so the segment's index is used
-/// instead. It stores a running checksum over the batches, which matches only if the length leads
-/// to the original following batches. The records stay corrupt until they are repaired from another
-/// replica.
+/// instead. The index stores a running checksum over the batches, which matches only if the
+/// repaired length points to the true start of the next batch. The records stay corrupt until they
+/// are repaired from another replica.
 public final class BatchLengthRepair {
 
     /// The size of the fields that a batch's length does not count.

@@ -15,8 +15,8 @@ import java.util.List;
 import java.util.function.Predicate;
 
 /// Finds index entries in a segment's index file (its sidecar) by binary search, without loading
-/// the whole file. A corrupt record can make it miss entries, but every entry that it returns is
-/// valid.
+/// the whole file. Corruption in the index file can make the search miss entries, but every entry
+/// that it returns is valid.
 ///
 /// Blocks on disk I/O. Not thread-safe.
 final class SidecarSearch {

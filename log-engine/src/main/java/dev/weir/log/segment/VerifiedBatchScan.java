@@ -22,9 +22,9 @@ import java.util.Optional;
 /// corrupt records. The scan reports that presumption if the outcome of a transaction may depend on
 /// it.
 ///
-/// A transactional flag is consistent only with a transactional producer ID. If the two disagree,
-/// either may be corrupt: in a log without transactions the flag is cleared, and in any other log
-/// it is an error.
+/// A batch may have the transactional flag only if its producer ID is that of a transactional
+/// producer. If the two disagree, either may be corrupt: in a log without transactions the flag is
+/// cleared, and in any other log the mismatch is an error.
 ///
 /// Never writes to the file. Blocks on disk I/O.
 public final class VerifiedBatchScan {

@@ -12,8 +12,8 @@ import org.junit.jupiter.api.Test;
 
 import java.util.List;
 
-/// Tests which producers a partition refuses when its producer state is near the limit, and after
-/// it has had to discard the state of some producers.
+/// Tests which producers a partition refuses in two situations: when the memory for producer state
+/// is nearly used up, and after the state of some producers has been discarded.
 class ProducerRemovalTest {
 
     private static final long NOW_MS = 1_800_000_000_000L;

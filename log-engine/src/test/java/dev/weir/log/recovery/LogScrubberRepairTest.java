@@ -31,7 +31,7 @@ import java.util.function.IntConsumer;
 import java.util.stream.IntStream;
 
 /// Tests the repairs that [LogScrubber] must refuse or postpone, and the files in which it saves
-/// corrupt bytes. A range between two index entries has three batches.
+/// corrupt bytes. The test segments have an index entry at every third batch.
 class LogScrubberRepairTest {
 
     private static final int BATCHES = 200;

@@ -29,8 +29,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 import java.nio.ByteBuffer;
 import java.util.List;
 
-/// Tests where recovery ends a segment whose batches, sidecar (index file) and epoch history
-/// contradict each other. Without an epoch history, recovery reads every batch.
+/// Tests where recovery places the end of a segment whose batches, sidecar (index file) and epoch
+/// history contradict each other. Without an epoch history, recovery reads every batch.
 class SegmentRecoveryScannerTest {
 
     /// The position of the lowest byte of a batch's base offset.

@@ -12,8 +12,9 @@ import java.util.Optional;
 /// rates are in bytes per second and at least [#MIN_BYTES_PER_SECOND]. The results are the same on
 /// every node.
 ///
-/// A node's limit is the first of these that is set: Kafka's key for the direction, the node's
-/// `replica.catchup.bytes.per.second`, the cluster's, and the default.
+/// A node's limit is the first of these that is set: Kafka's `leader.replication.throttled.rate` or
+/// `follower.replication.throttled.rate`, the node's `replica.catchup.bytes.per.second`, the
+/// cluster-wide value of that setting, and the default.
 public final class CatchUpThrottleConfig {
     /// The rate that disables the throttle.
     public static final long UNLIMITED = Long.MAX_VALUE;

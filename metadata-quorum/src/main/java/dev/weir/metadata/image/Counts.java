@@ -9,7 +9,7 @@ import java.util.Map;
 
 /// A map from keys to counts, in which an absent key has the count 0. Immutable.
 ///
-/// @param byKey the numbers other than 0
+/// @param byKey the nonzero counts, by key
 public record Counts<K extends Comparable<K>>(PSortedMap<K, Long> byKey) {
 
     static <K extends Comparable<K>> Counts<K> empty() {

@@ -7,7 +7,7 @@ package dev.weir.metadata.image;
 /// A recovery continues the metadata log at the next multiple of [#OFFSETS_PER_EPOCH]. Offsets
 /// therefore never go backwards, although the end of the old log may be lost, and any offset shows
 /// whether it belongs to the log before or after a recovery. The registration numbers of brokers
-/// continue at the same value.
+/// also jump to that multiple.
 public final class RecoveryEpoch {
     /// Lasts for 30 years at the highest measured commit rate, and keeps the offsets of 900 epochs
     /// exact as JSON numbers.

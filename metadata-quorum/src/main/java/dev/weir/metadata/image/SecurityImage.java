@@ -28,8 +28,8 @@ import java.util.stream.Stream;
 
 /// The part of a [ClusterImage] that holds users, ACLs and quotas. Immutable.
 ///
-/// Each collection keeps its identity from one image to the next unless a record changes it, so a
-/// reader can cache what it derives from one and compare with `==`.
+/// Each collection remains the same object from one image to the next unless a record changes it,
+/// so a reader can cache what it derives from a collection and detect changes with `==`.
 ///
 /// @param credentials the password verifiers by user name and mechanism; no inner map is empty
 /// @param quotas the limits by entity and key; no inner map is empty

@@ -10,8 +10,9 @@ import java.util.UUID;
 /// Totals over all topics. Each metadata record updates them, so that no decision has to visit
 /// every partition to count. They are derived from the records and are not stored. Immutable.
 ///
-/// @param replicas the replicas by node id, counting reassignments as complete
-/// @param preferredLeaders the first of those replicas, by node id
+/// @param replicas the number of replicas on each node, counting reassignments as complete
+/// @param preferredLeaders the partitions that have each node as their preferred leader, counting
+///   reassignments as complete
 /// @param leaders the partitions that each node leads now
 /// @param displacedLeaders the partitions that each node does not lead although it is the first of
 ///   their current replicas

@@ -7,7 +7,7 @@ import java.util.OptionalInt;
 /// its registration how many replicas it can host, so the limits do not depend on which node is the
 /// controller. Immutable.
 ///
-/// @param defaultLimit the number of replicas for a node whose registration has no limit
+/// @param defaultLimit the replica limit for a node whose registration has no limit
 public record TopicLimits(BrokersImage brokers, int defaultLimit) {
 
     /// Every node holds the metadata of all partitions, and their reports when it collects the

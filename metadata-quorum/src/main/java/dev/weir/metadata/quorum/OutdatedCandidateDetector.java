@@ -7,12 +7,12 @@ import org.slf4j.LoggerFactory;
 
 import java.util.concurrent.atomic.AtomicBoolean;
 
-/// Starts an election when this voter has rejected a candidate for its shorter log, and no leader
-/// results.
+/// Starts an election when this voter has rejected a candidate whose log is shorter than its own,
+/// and no leader is elected afterwards.
 ///
-/// A candidate to which the leader hands over skips the pre-vote. If the old leader then hangs
-/// instead of voting, Ratis repeats that election for as long as the hang lasts. Each round has a
-/// new term, which restarts the election timer of the only voter that could win.
+/// During a leadership transfer, the chosen candidate skips the pre-vote. If the old leader then
+/// hangs instead of voting, Ratis repeats that election for as long as the hang lasts. Each round
+/// has a new term, which restarts the election timer of this voter, the only one that could win.
 ///
 /// Thread-safe. [#onVoteRequest] does not block.
 final class OutdatedCandidateDetector {

@@ -34,8 +34,8 @@ import java.util.stream.Stream;
 /// Makes a stopped voter the only voter, after a majority of the voters is lost for good (ADR
 /// 0032).
 ///
-/// The survivor gets a new directory id, so no former voter can address it. Its log is replaced by
-/// a snapshot of the [RecoveredImage]. The old files are kept.
+/// This surviving voter gets a new directory id, so no former voter can address it. Its log is
+/// replaced by a snapshot of the [RecoveredImage]. The old files are kept.
 ///
 /// An instance holds the metadata directory's lock until it is closed. Not thread-safe.
 public final class QuorumRecovery implements AutoCloseable {

@@ -31,8 +31,8 @@ import java.util.regex.Pattern;
 /// snapshot aside if the other files hold the same metadata, and otherwise names the file and the
 /// remedy.
 ///
-/// Ratis itself reports a checksum without a remedy, ignores all snapshots if one checksum file is
-/// malformed, and waits forever if the snapshot before its log is missing.
+/// Ratis itself reports a checksum error without a remedy, ignores all snapshots if one checksum
+/// file is malformed, and waits forever if the snapshot before its log is missing.
 final class RaftLogChecker {
 
     private static final Logger LOG = LoggerFactory.getLogger(RaftLogChecker.class);

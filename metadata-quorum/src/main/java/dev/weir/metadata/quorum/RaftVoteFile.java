@@ -25,8 +25,9 @@ import java.util.Properties;
 import java.util.function.Supplier;
 import java.util.zip.CRC32C;
 
-/// Writes and checks `raft-meta`, the file with a voter's term and vote. It replaces the writer of
-/// Ratis, which empties the file on a full disk, and does not flush the directory after its rename.
+/// Writes and checks `raft-meta`, the file with a voter's term and vote. It replaces Ratis's own
+/// writer, because that writer empties the file on a full disk and does not flush the directory
+/// after renaming the file.
 ///
 /// The format is that of Ratis, Java properties with the keys `term` and `votedFor`. The additional
 /// key `checksum`, which Ratis ignores, holds the CRC-32C of those two lines.

@@ -8,13 +8,13 @@ import java.time.Duration;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 
-/// Keeps the thread on which Ratis applies entries from polling, and ends it if it fails during a
-/// shutdown.
+/// Changes two things about the thread on which Ratis applies log entries: the thread sleeps
+/// instead of polling when idle, and it is stopped if it fails during a shutdown.
 ///
 /// After a failure, that thread relies on closing the Raft server (a *division* in Ratis) to stop
 /// itself. If a close is already waiting for the thread, the second close does nothing: the thread
-/// runs in a busy loop, and the storage stays locked. Ratis has no API for this, so the class uses
-/// reflection.
+/// runs in a busy loop, and the storage stays locked. Ratis has no API to stop the thread, so the
+/// class uses reflection.
 ///
 /// Thread-safe.
 final class RatisApplyThread {

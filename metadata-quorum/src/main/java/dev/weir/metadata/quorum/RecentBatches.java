@@ -12,8 +12,9 @@ import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Optional;
 
-/// Keeps the latest applied metadata batches, so that an observer whose voter has failed can
-/// continue at another one without loading the whole image.
+/// Keeps the latest applied metadata batches. When the voter from which an observer fetches
+/// metadata fails, the observer can then continue from another voter without loading the whole
+/// metadata image.
 ///
 /// Thread-safe.
 public final class RecentBatches {

@@ -31,8 +31,8 @@ import java.util.List;
 /// 1. [#prepare] writes the new files to `recovery.tmp/new/`, which a node ignores.
 /// 2. It renames `recovery.tmp` to `recovery-pending`. From then on the node does not start, and
 ///    the recovery can only be completed.
-/// 3. [#complete] exchanges the old and the new files, and gives `recovery-pending`, which then
-///    holds the old ones, its final name.
+/// 3. [#complete] exchanges the old and the new files. It then renames `recovery-pending`, which
+///    now holds the old files, to the name under which they are kept.
 ///
 /// The caller must hold the directory's lock. Not thread-safe.
 final class RecoveryStaging {

@@ -22,7 +22,8 @@ import java.util.Comparator;
 /// Ratis writes the snapshot into a directory under `tmp/`, renames `sm/` to `sm.tmp<time>/`,
 /// renames the new directory to `sm/`, and then deletes the old snapshots and the log. It flushes
 /// neither the snapshot nor the renames, and never deletes a transfer that was abandoned. All
-/// methods block on the disk. Unless stated otherwise, they throw [QuorumException.Io] if it fails.
+/// methods of this class block on disk I/O. Unless stated otherwise, they throw
+/// [QuorumException.Io] if the I/O fails.
 final class SnapshotInstallation {
 
     private static final Logger LOG = LoggerFactory.getLogger(SnapshotInstallation.class);

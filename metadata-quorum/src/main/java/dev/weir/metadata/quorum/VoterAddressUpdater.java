@@ -19,7 +19,7 @@ import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /// Records a voter's new address in the Raft configuration, like `UpdateVoter` in KIP-853 (ADR
-/// 0032). It acts only on the leader.
+/// 0032). It is active only while this node is the quorum leader.
 ///
 /// A voter announces its own entry of `quorum.voters` in every status call. The leader records that
 /// address if the voter responds there and no longer responds at the address in use.

@@ -15,7 +15,7 @@ import java.nio.file.Path;
 import java.util.UUID;
 
 /// Records in a metadata directory whether its node takes part in the quorum, so that the node
-/// keeps its role across restarts although `quorum.voters` is outdated (ADR 0031).
+/// keeps its role across restarts even if `quorum.voters` is outdated (ADR 0031).
 ///
 /// A directory with a Raft log belongs to a voter, unless the file `removed-voter` holds the
 /// directory's id. A node that becomes a voter again does so with a new directory id and an empty

@@ -10,7 +10,8 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
 
 /// Runs a test's code at the injection points of Ratis, on the thread of Ratis. Ratis has only one
-/// handler per point and JVM, so tests that run in parallel must share it through this class.
+/// handler per point and JVM, so tests that run in parallel must share that handler through this
+/// class.
 ///
 /// Thread-safe.
 final class RatisHooks implements AutoCloseable {

@@ -13,8 +13,8 @@ import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 
-/// Tests from which metadata offsets an observer can resume with a voter's `RecentBatches`, instead
-/// of loading the whole image.
+/// Tests when an observer can catch up from a voter's `RecentBatches` instead of loading the whole
+/// metadata image, depending on the observer's metadata offset.
 class RecentBatchesTest {
     private final RecentBatches recent = new RecentBatches();
     private final ClusterImage first = activate(ClusterImage.EMPTY);

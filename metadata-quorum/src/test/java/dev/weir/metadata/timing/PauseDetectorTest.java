@@ -11,7 +11,8 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
-/// Tests a [PauseDetector] without its own thread, so that only event loops can extend timeouts.
+/// Tests a [PauseDetector] whose own thread is not running, so that it extends timeouts only when
+/// an event loop is late.
 class PauseDetectorTest {
     private static final long TASK_NS = TimeUnit.MILLISECONDS.toNanos(900);
 

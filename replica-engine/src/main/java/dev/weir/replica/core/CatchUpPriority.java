@@ -2,7 +2,7 @@
 package dev.weir.replica.core;
 
 /// The order in which partitions get the throttled bandwidth for replicas outside the ISR, most
-/// urgent first. A partition gets none while one of a higher priority is waiting for it.
+/// urgent first. A partition gets no bandwidth while a partition of a higher priority is waiting.
 public enum CatchUpPriority {
     /// The ISR is too small for `acks=all`, so the partition rejects writes.
     BELOW_MIN_ISR,

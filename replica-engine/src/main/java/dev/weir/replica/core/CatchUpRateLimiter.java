@@ -10,11 +10,11 @@ import java.util.TreeSet;
 /// A token bucket that divides a throttled byte rate among the replicas that are catching up. A
 /// *session* is the replication of one partition to one follower.
 ///
-/// Sessions queue for *grants*, each of which permits a number of bytes. A grant is worth
-/// [#GRANT_NS] of the rate, so that data flows in small, evenly spaced pieces. Sessions of a higher
-/// [CatchUpPriority] are served first, and those of equal priority get equal numbers of bytes
-/// (start-time fair queueing). Batches cannot be split, so a session may spend more than it was
-/// granted; the excess delays the next grant to any session.
+/// Sessions queue for *grants*, each of which permits a number of bytes. A grant covers the bytes
+/// that the rate allows in [#GRANT_NS], so that data flows in small, evenly spaced pieces. Sessions
+/// of a higher [CatchUpPriority] are served first, and those of equal priority get equal numbers of
+/// bytes (start-time fair queueing). Batches cannot be split, so a session may spend more than it
+/// was granted; the excess delays the next grant to any session.
 ///
 /// Not thread-safe. All times are monotonic nanoseconds.
 public final class CatchUpRateLimiter {

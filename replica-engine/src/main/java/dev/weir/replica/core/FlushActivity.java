@@ -7,8 +7,8 @@ package dev.weir.replica.core;
 /// @param oldestRunningMs the age of the oldest flush in progress; 0 if there is none
 /// @param slowCount the number of flushes that took at least [#SLOW_MS] and ended in the last
 ///   [#WINDOW_MS]
-/// @param slowMeanMs their mean duration; 0 if there are none
-/// @param slowBusyMs the time during which at least one of them was running
+/// @param slowMeanMs the mean duration of those slow flushes; 0 if there are none
+/// @param slowBusyMs the time during which at least one of those slow flushes was running
 public record FlushActivity(
         long oldestRunningMs, long slowCount, long slowMeanMs, long slowBusyMs) {
     public static final long WINDOW_MS = 10_000;

@@ -7,8 +7,8 @@ package dev.weir.replica.core;
 ///
 /// A member with a longer log can take over only while it is in the ELR and the leader has appended
 /// nothing. While the window is open, the leader therefore rejects even `acks=0` and `acks=1`, and
-/// adds only members of the ELR to its ISR. It closes when a follower joins, or after
-/// [#TIMEOUT_MS].
+/// adds only members of the ELR to its ISR. The window closes when a follower joins the ISR, or
+/// after [#TIMEOUT_MS].
 ///
 /// Not thread-safe: owned by the replica's state machine.
 final class LogComparisonWindow {

@@ -5,15 +5,16 @@ package dev.weir.replica.core;
 /// leader epoch.
 ///
 /// Normally, equal epochs and offsets imply equal records. After `weir recover-quorum` they may
-/// not, because the lost and the recovered metadata may both have assigned the same epoch (ADR
+/// not, because the lost quorum and the recovered quorum may both have assigned the same epoch (ADR
 /// 0045).
 ///
 /// Each value has the checksum of the header fields that compaction preserves in its high 32 bits,
-/// and that of the records in its low 32 bits. Either half is 0 if it is unknown: the first if the
-/// log lacks the batch, and the second also if compaction may have removed some of its records.
+/// and that of the records in its low 32 bits. Both halves are 0 if the log lacks the batch. The
+/// low half is also 0 if compaction may have removed some of the batch's records.
 ///
-/// @param firstBatch for the first batch of the epoch, which compaction never removes
-/// @param lastBatch for the batch at which the follower's log ends, which retention removes last
+/// @param firstBatch the checksums of the first batch of the epoch, which compaction never removes
+/// @param lastBatch the checksums of the batch at which the follower's log ends, which retention
+///   removes last
 public record LogFingerprint(long firstBatch, long lastBatch) {
 
     /// The value for a batch that a log lacks.

@@ -4,11 +4,11 @@ package dev.weir.replica.core;
 /// Identifies a request in which a partition asks the transaction coordinator for permission (a
 /// *grant*) to accept a producer's writes.
 ///
-/// Responses can arrive late. Whenever the partition discards a grant, it therefore continues with
-/// a higher registration, which invalidates the responses to all earlier ones.
+/// Responses can arrive late. Whenever the partition discards a grant, it therefore uses a higher
+/// registration for its next request, and ignores responses that carry an earlier registration.
 ///
-/// @param leaderEpoch the participant's leader epoch
-/// @param number increases within the leader epoch
+/// @param leaderEpoch the partition's leader epoch
+/// @param number a counter that increases within the leader epoch
 public record ParticipantRegistration(int leaderEpoch, long number)
         implements Comparable<ParticipantRegistration> {
     /// The registration of a participant that a legacy client has added, and that has not queried

@@ -15,10 +15,10 @@ import java.util.function.Supplier;
 /// coordinator's permission to accept its writes (the *grant*), its open transaction, and the
 /// writes that wait for a grant.
 ///
-/// If there are both an open transaction and a grant, they have the same epoch. Whenever a grant is
-/// discarded, later queries to the coordinator use a new [ParticipantRegistration]. While there is
-/// no grant, a response with the current registration is therefore known to be newer than every
-/// write of the open transaction.
+/// If there are both an open transaction and a grant, they have the same producer epoch. Whenever a
+/// grant is discarded, later queries to the coordinator use a new [ParticipantRegistration]. While
+/// there is no grant, a response with the current registration is therefore known to be newer than
+/// every write of the open transaction.
 ///
 /// Not thread-safe.
 final class ProducerParticipation<W> {

@@ -2,7 +2,7 @@
 package dev.weir.replica.core;
 
 /// Decides whether a lagging follower of a compacted partition must copy the whole log again
-/// instead of continuing at its end.
+/// instead of continuing from its own log end offset.
 ///
 /// For example, the leader may have removed a tombstone that the follower has not received. If the
 /// follower continued, it would keep the deleted key forever.

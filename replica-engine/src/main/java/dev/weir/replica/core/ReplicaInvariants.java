@@ -7,7 +7,7 @@ package dev.weir.replica.core;
 ///
 /// Every check must hold for any input from clients, other replicas and the controller, including
 /// after an unclean election or the restore of a disk. For example, the high watermark may exceed
-/// the durable end offset and be below the log start offset, so neither is checked.
+/// the durable end offset or be below the log start offset, so neither case counts as a violation.
 ///
 /// Not thread-safe: owned by the replica's state machine.
 final class ReplicaInvariants {

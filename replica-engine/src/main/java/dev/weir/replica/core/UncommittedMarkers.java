@@ -7,8 +7,8 @@ import java.util.SequencedMap;
 /// Tracks which producers may have a transaction marker above the leader's high watermark.
 ///
 /// A leader acknowledges the end of a transaction to the coordinator only when the producer's
-/// markers are committed. For all other producers it can do so at once, even if the high watermark
-/// is stuck at the records of another application.
+/// markers are committed. If a producer has no marker above the high watermark, the leader can
+/// acknowledge at once, even if the high watermark is stuck at the records of another application.
 ///
 /// Not thread-safe: owned by the replica's state machine.
 final class UncommittedMarkers {

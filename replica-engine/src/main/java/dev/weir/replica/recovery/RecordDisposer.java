@@ -26,9 +26,9 @@ import java.util.concurrent.TimeUnit;
 /// other class may truncate, reset, replace or delete a log.
 ///
 /// Stateless. All methods block on the disk, are durable on return, and throw
-/// [dev.weir.log.error.LogException] if it fails. After a `DiskFullException`, a call may be
-/// repeated. `uncleanEpoch` is the partition's last unclean leader epoch, or 0, and `nowMs` the
-/// wall-clock time.
+/// [dev.weir.log.error.LogException] if the disk fails. After a `DiskFullException`, a call may be
+/// repeated. The parameter `uncleanEpoch` is the partition's last unclean leader epoch, or 0, and
+/// `nowMs` is the wall-clock time.
 public final class RecordDisposer {
 
     private static final Logger LOG = LoggerFactory.getLogger(RecordDisposer.class);

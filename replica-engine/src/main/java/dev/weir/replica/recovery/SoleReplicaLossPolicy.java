@@ -6,8 +6,8 @@ import dev.weir.replica.core.Durability;
 import dev.weir.replica.core.PartitionAssignment;
 
 /// Decides whether the only replica of a partition must stay offline until an operator runs `weir
-/// topic salvage`, because it has or may have lost acknowledged records. If it continued, new
-/// records would get their offsets.
+/// topic salvage`, because the replica may have lost acknowledged records. If it stayed online, new
+/// records would reuse the offsets of the lost records.
 public final class SoleReplicaLossPolicy {
 
     private SoleReplicaLossPolicy() {}

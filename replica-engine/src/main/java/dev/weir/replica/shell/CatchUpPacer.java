@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 /// Both this node's outgoing throttle and the follower's incoming throttle must allow the bytes. In
 /// addition, every byte that is appended to the log while the follower catches up lets one byte
 /// pass unthrottled. The follower's backlog therefore shrinks at the throttled rate, however fast
-/// the partition is written. Unused exemptions are kept only up to [#MAX_EXEMPT_BYTES].
+/// the partition is written. This unthrottled allowance accumulates only up to [#MAX_EXEMPT_BYTES].
 ///
 /// Not thread-safe: confined to the partition's mailbox.
 final class CatchUpPacer {

@@ -5,13 +5,14 @@ import dev.weir.log.compaction.CompactionBacklog;
 
 /// Detects that the compaction of one log does not keep up.
 ///
-/// A busy log may always have a backlog, and a large one may need hours for it. Neither is a
-/// problem. The monitor therefore remembers one backlog, the *baseline*, until compaction has
-/// cleared it. A log is behind if:
+/// A busy log may always have a backlog, and a large log may need hours to compact its backlog.
+/// Neither is a problem. The monitor therefore remembers one backlog, the *baseline*, until
+/// compaction has cleared it. A log is behind if:
 ///
 /// - the baseline has lasted [#GRACE_MS], and the backlog has grown by half;
-/// - the last baseline lasted that long, and left a larger backlog that has not shrunk since; or
-/// - no pass has succeeded for [#STALL_MS].
+/// - the previous baseline took at least that long to clear, and the backlog grew in that time and
+///   has not shrunk since; or
+/// - no compaction pass has succeeded for [#STALL_MS].
 ///
 /// Only one thread may call [#observe]. [#isBehind] is thread-safe.
 final class CompactionBacklogMonitor {

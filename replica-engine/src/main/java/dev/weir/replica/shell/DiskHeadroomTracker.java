@@ -20,10 +20,10 @@ import java.util.function.Supplier;
 /// Determines how much a partition of a coordinator's topic, such as `__consumer_offsets`, can
 /// still grow, from the free disk space of its leader and followers (ADR 0047).
 ///
-/// The log commits nothing once too few followers have space for the minimum ISR, even if the
-/// leader's disk is empty. Followers that are low on space therefore report it in their
+/// The log commits nothing once fewer replicas have free space than the minimum ISR requires, even
+/// if the leader's disk is empty. Followers that are low on space therefore report it in their
 /// acknowledgements. The leader ignores the fullest followers as long as the ISR can do without
-/// them, so that one full disk of three limits no client.
+/// them, so that one full disk among three replicas does not restrict clients.
 ///
 /// Confined to the partition's mailbox, except where noted.
 final class DiskHeadroomTracker {

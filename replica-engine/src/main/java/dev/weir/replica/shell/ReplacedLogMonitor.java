@@ -16,10 +16,10 @@ import java.util.concurrent.TimeUnit;
 /// Watches a replica that has set its old log aside ([ReplacedLog]) and is copying the records from
 /// the leader again.
 ///
-/// When the copy is complete, [RecordDisposer] decides whether the old log can be deleted. It is
-/// also called after an unclean election, because the copy then no longer proves that the old
-/// records are safe. If the copy stalls, the old log is marked as overdue, so that an operator
-/// learns of it.
+/// When the copy is complete, [RecordDisposer] decides whether the old log can be deleted. The
+/// monitor also asks for that decision after an unclean election, because the copy then no longer
+/// proves that the old records are safe. If the copy stalls, the old log is marked as overdue, so
+/// that an operator learns of it.
 ///
 /// Confined to the partition's mailbox, except for [#reload]. Disk I/O runs on other threads.
 final class ReplacedLogMonitor {

@@ -15,7 +15,8 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Predicate;
 
 /// Divides the open partitions of a data directory into *active* and *idle* ones. Periodic tasks
-/// visit only the active ones, so their cost does not grow with the others (ADR 0051).
+/// visit only the active ones, so their cost does not grow with the number of idle partitions (ADR
+/// 0051).
 ///
 /// A partition becomes idle when it has processed no event for [#QUIET_CHECKPOINTS] checkpoints,
 /// [is quiescent][LocalPartition#isQuiescent], and needs neither a checkpoint nor a cleanup. It

@@ -10,8 +10,9 @@ import java.util.concurrent.Executor;
 /// use, but unused logs must be opened too, so that lost or corrupt files are detected and
 /// retention applies.
 ///
-/// It opens one log at a time, so a request never queues behind it. It pauses after each round, and
-/// the rounds start small, because the first requests after a start compete for the processors.
+/// It opens one log at a time, so a request never waits behind a queue of background work. Logs are
+/// opened in rounds with pauses in between. The first rounds open only a few logs, because the
+/// first requests after a start compete for the processors.
 ///
 /// Its steps run on several threads, but one at a time.
 final class BackgroundLogOpener {

@@ -12,8 +12,10 @@ import java.util.UUID;
 /// restored from an older copy or created anew.
 ///
 /// @param path the data directory
-/// @param position a position at or after the last change of its partitions
-/// @param topicIds the topics of those partitions, without the orphans; not empty
+/// @param position a position in the metadata log at or after the last change to the directory's
+///   partitions
+/// @param topicIds the topics of those partitions, excluding orphans (partitions that the metadata
+///   does not know); not empty
 public record DirectoryOrigin(Path path, TimelinePosition position, Set<UUID> topicIds) {
 
     public DirectoryOrigin {

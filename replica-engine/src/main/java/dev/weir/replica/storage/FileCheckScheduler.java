@@ -20,7 +20,8 @@ import java.util.function.Predicate;
 /// in every round. In a directory with many partitions, an idle one is *watched* instead, and is
 /// checked in the round after the operating system reports a change. If it cannot be watched, it is
 /// still polled. Each round also checks a few watched partitions, because some changes are not
-/// reported, such as a mount over the directory. If that finds a loss, all are checked.
+/// reported, such as a mount over the directory. If one of these checks finds a loss, all
+/// partitions are checked.
 ///
 /// Thread-safe. All methods may block on the disk.
 final class FileCheckScheduler implements AutoCloseable {

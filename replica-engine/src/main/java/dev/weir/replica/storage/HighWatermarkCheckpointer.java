@@ -9,8 +9,8 @@ import dev.weir.log.checkpoint.CheckpointedOffsets;
 import java.util.HashMap;
 
 /// Writes the high watermarks of a data directory's partitions to its checkpoint file. It normally
-/// collects only those of recently active partitions, and visits all partitions only after one has
-/// been opened or removed.
+/// collects only those of recently active partitions, and visits all partitions only after a
+/// partition has been opened or removed.
 ///
 /// Thread-safe.
 final class HighWatermarkCheckpointer {

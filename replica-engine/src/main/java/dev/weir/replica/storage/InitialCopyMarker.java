@@ -9,10 +9,10 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 
 /// A marker file (`initial-copy`) in the directory of a compacted log that started empty and has
-/// not been in sync yet. It holds the leader epoch in which the copy began, and is deleted
-/// atomically with the log. See [InitialCopyTracker].
+/// not been in sync yet. It holds the leader epoch in which the replica began to copy the leader's
+/// log, and is deleted atomically with the log. See [InitialCopyTracker].
 ///
-/// All methods block on the disk and throw [dev.weir.log.error.LogException] if it fails.
+/// All methods block on the disk and throw [dev.weir.log.error.LogException] if the disk fails.
 final class InitialCopyMarker {
 
     private final LogDirectory directory;

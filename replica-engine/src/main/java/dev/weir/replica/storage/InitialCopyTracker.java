@@ -11,18 +11,18 @@ import java.util.function.Consumer;
 import java.util.function.Predicate;
 
 /// Ensures that a new replica of a compacted partition copies its log from a single leader, until
-/// it is in sync for the first time. This applies only to copies that began below feature level 7.
-/// From that level on, all leaders report how far they have removed tombstones, and `RecopyPolicy`
-/// uses that instead.
+/// it is in sync for the first time. This applies only to copies that began while the cluster's
+/// feature level was below 7. From that level on, all leaders report how far they have removed
+/// tombstones, and `RecopyPolicy` uses that instead.
 ///
-/// Replicas compact independently, so one may still have a record and its tombstone after another
-/// has removed both. A copy that took the record from the first and continued from the second would
-/// keep the deleted key.
+/// Replicas compact independently, so replica A may still have a record and its tombstone after
+/// replica B has removed both. A new replica that copied the record from A and then continued from
+/// B would keep the deleted key.
 ///
-/// An [InitialCopyMarker] identifies the copy after a restart. The node does not know which leaders
-/// it missed, so it continues only in the leader epoch in which the copy began. A log without a
-/// marker is not tracked: it may be the last copy of its records, for example after a quorum
-/// recovery.
+/// An [InitialCopyMarker] identifies an unfinished copy after a restart. The node does not know
+/// which replicas led while it was down, so it resumes the copy only in the leader epoch in which
+/// the copy began. A log without a marker is not tracked: it may be the last copy of its records,
+/// for example after a quorum recovery.
 ///
 /// Methods may block on the disk. Calls for the same partition must not overlap.
 final class InitialCopyTracker {

@@ -23,7 +23,7 @@ import java.util.function.Function;
 /// They include *orphaned* partitions, which the cluster metadata does not know. Those keep their
 /// directory names, so that they can be used again if the original metadata is restored.
 ///
-/// Thread-safe. Methods that read or delete block on the disk, and throw [LogException] if it
+/// Thread-safe. Methods that read or delete block on the disk, and throw [LogException] if the disk
 /// fails.
 public final class NodeQuarantine {
 

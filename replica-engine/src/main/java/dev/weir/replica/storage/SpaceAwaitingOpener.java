@@ -13,14 +13,14 @@ import java.util.UUID;
 
 /// Opens a data directory, and waits while its disk is too full for that. After a crash, replaying
 /// the write-ahead journal can need as much free space as the journal's size, which is more than
-/// the node holds back in placeholder files (ADR 0047). A failed attempt keeps the journal, so it
-/// can be repeated.
+/// the node holds back in placeholder files (ADR 0047). A failed attempt keeps the journal, so the
+/// attempt can be repeated.
 ///
-/// The node cannot run without its main directory, so that wait has no timeout. Another directory
-/// fails after about six seconds, or at once if a flush has failed, so that it does not keep the
-/// rest of the node down.
+/// The node cannot run without its main directory, so it waits for that directory without a
+/// timeout. Opening any other directory fails after about six seconds, or at once if a flush has
+/// failed, so that the directory does not keep the rest of the node down.
 ///
-/// Thread-safe. An interrupt ends the wait with the last failure.
+/// Thread-safe. An interrupt ends the wait by throwing the failure of the last attempt.
 public final class SpaceAwaitingOpener implements DirectoryOpener {
 
     private static final Logger LOG = LoggerFactory.getLogger(SpaceAwaitingOpener.class);

@@ -7,9 +7,9 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 /// which partitions check their timeouts.
 ///
 /// A *round* is one task that ticks all partitions of a directory that wait for something. After a
-/// failover these can be thousands, and a round can take longer than the tick interval. Rounds
-/// would then occupy every worker, and delay the messages for which the partitions wait. A round is
-/// therefore followed by a pause in proportion to its duration.
+/// failover there can be thousands of such partitions, and a round can take longer than the tick
+/// interval. Rounds would then occupy every worker, and delay the messages for which the partitions
+/// wait. A round is therefore followed by a pause in proportion to its duration.
 ///
 /// Thread-safe. Times are monotonic milliseconds.
 final class TickPacer {

@@ -11,8 +11,8 @@ import org.junit.jupiter.api.Test;
 import java.util.List;
 import java.util.OptionalInt;
 
-/// Tests which reads a replica serves when it is closed or offline, and when its end offsets are
-/// current.
+/// Tests which reads a replica serves when it is closed or offline. Also tests the conditions under
+/// which a replica's high watermark and last stable offset are known to be up to date.
 class ReplicaStateSnapshotTest {
 
     private static final List<Integer> BOTH = List.of(NODE, OTHER);

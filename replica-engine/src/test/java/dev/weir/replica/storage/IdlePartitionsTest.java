@@ -50,7 +50,8 @@ import java.util.OptionalInt;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicLong;
 
-/// Tests that idle partitions cause no work, and that everything periodic still happens for them.
+/// Tests that idle partitions cause no work, and that periodic tasks still run for them when
+/// needed.
 class IdlePartitionsTest {
     private static final int MANY = FileCheckScheduler.MAX_PARTITIONS_WITHOUT_WATCHER + 8;
     private static final long MINUTE_MS = 60_000;

@@ -45,11 +45,12 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
-/// Tests a copy of a compacted partition that a restart of the copying node (node 1) interrupts.
-/// The leaders do not report how far they have removed tombstones.
+/// Tests a restart of node 1 while it is copying a compacted partition. The leaders do not report
+/// how far they have removed tombstones.
 ///
-/// The values at offsets 0 to 3 are `first`, `deleted`, a tombstone for it, and `last`. Node 2
-/// still has all four, and has sent the first two. Node 3 has removed offsets 1 and 2.
+/// The values at offsets 0 to 3 are `first`, `deleted`, a tombstone for the key of `deleted`, and
+/// `last`. Node 2 still has all four, and has sent offsets 0 and 1 to node 1. Node 3 has removed
+/// offsets 1 and 2.
 @Tag("long")
 class InitialCopyRecoveryTest {
 

@@ -5,9 +5,9 @@ import dev.weir.common.StableConstants;
 
 import java.util.Optional;
 
-/// Selects [Acl]s, like Kafka's `AclBindingFilter`. An empty component matches every value. Any
-/// other is compared for equality, so the operation `ALL` and the principal `User:*` select only
-/// ACLs with exactly that value.
+/// Selects [Acl]s, like Kafka's `AclBindingFilter`. An empty component matches every value. A
+/// non-empty component is compared for equality, so the operation `ALL` and the principal `User:*`
+/// select only ACLs with exactly that value.
 public record AclFilter(
         Optional<AclResourceType> resourceType,
         Pattern pattern,

@@ -4,7 +4,7 @@ package dev.weir.common.security;
 import dev.weir.common.StableConstants;
 
 /// The operations that an [Acl] can allow or deny: those of Kafka, and two narrower administrative
-/// ones. The metadata log stores the names.
+/// ones. The metadata log stores the names of the constants.
 @StableConstants
 public enum AclOperation {
     /// Allows every operation of Kafka, or denies every operation.

@@ -4,7 +4,7 @@ package dev.weir.common.security;
 import dev.weir.common.StableConstants;
 
 /// How the resource name of an [Acl] is compared with that of a resource (KIP-290). The metadata
-/// log stores the names.
+/// log stores the names of the constants.
 @StableConstants
 public enum AclPatternType {
     /// The names are equal, or the ACL's name is [Acl#WILDCARD].

@@ -3,7 +3,8 @@ package dev.weir.common.security;
 
 import dev.weir.common.StableConstants;
 
-/// Whether an [Acl] allows or denies its operation. The metadata log stores the names.
+/// Whether an [Acl] allows or denies its operation. The metadata log stores the names of the
+/// constants.
 @StableConstants
 public enum AclPermission {
     ALLOW,

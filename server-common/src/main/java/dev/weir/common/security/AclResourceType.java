@@ -3,7 +3,8 @@ package dev.weir.common.security;
 
 import dev.weir.common.StableConstants;
 
-/// The kinds of resources that an [Acl] can name, as in Kafka. The metadata log stores the names.
+/// The kinds of resources that an [Acl] can name, as in Kafka. The metadata log stores the names of
+/// the constants.
 @StableConstants
 public enum AclResourceType {
     TOPIC,

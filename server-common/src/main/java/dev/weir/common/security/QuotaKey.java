@@ -8,7 +8,7 @@ import java.util.Locale;
 import java.util.Optional;
 
 /// The limits that a quota can set, as in Kafka. Each applies to every node separately. The
-/// metadata log stores the names.
+/// metadata log stores the names of the constants.
 @StableConstants
 public enum QuotaKey {
     /// Produced bytes per second.

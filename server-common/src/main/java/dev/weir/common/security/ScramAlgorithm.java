@@ -6,7 +6,8 @@ import dev.weir.common.StableConstants;
 import java.util.Arrays;
 import java.util.Optional;
 
-/// The SCRAM mechanisms for which a user can have a verifier. The metadata log stores the names.
+/// The SCRAM mechanisms for which a user can have a verifier. The metadata log stores the names of
+/// the constants.
 @StableConstants
 public enum ScramAlgorithm {
     SHA_256("SCRAM-SHA-256", 32),

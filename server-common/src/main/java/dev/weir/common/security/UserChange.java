@@ -13,8 +13,10 @@ import java.util.TreeSet;
 /// An atomic change to the password verifiers of one user. A user exists while it has a verifier.
 ///
 /// @param set the new verifiers
-/// @param remove the mechanisms whose verifiers are removed; each must have one
-/// @param expectedSalt if not empty, the [#saltOf] a verifier that the user must still have
+/// @param remove the mechanisms whose verifiers are removed; the user must have a verifier for each
+///   of them
+/// @param expectedSalt the salt ([#saltOf]) of a verifier that the user must still have for the
+///   change to succeed; empty to skip this check
 public record UserChange(
         String user,
         Kind kind,

@@ -14,10 +14,10 @@ import java.util.Optional;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
-/// One page of a sorted list. The page token is the key of the last item, so a list that changes
-/// between two pages neither repeats nor skips the items that stay.
+/// One page of a sorted list. The page token is the key of the last item, so even if the list
+/// changes between two pages, the items that remain in it are neither repeated nor skipped.
 ///
-/// @param nextToken empty on the last page
+/// @param nextToken the token with which to request the next page; empty on the last page
 record ListPage<T>(List<T> items, String nextToken) {
     /// The default and maximum number of items on a page.
     static final int MAX_ITEMS = 1_000;

@@ -30,7 +30,8 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /// Converts users, ACLs and quotas to and from the messages of `weir.v1.SecurityService`. Decoding
-/// throws an [ApiException] with `INVALID_REQUEST` for a value that has no counterpart.
+/// throws an [ApiException] with `INVALID_REQUEST` for a protobuf value that has no equivalent in
+/// the server's types.
 final class SecurityMessages {
     private static final String RESOURCE_TYPE = "ACL_RESOURCE_TYPE_";
     private static final String PATTERN_TYPE = "ACL_PATTERN_TYPE_";

@@ -40,7 +40,8 @@ import java.util.function.Consumer;
 /// Implements the internal gRPC service through which other nodes reach this node's transaction
 /// coordinators and the partitions that take part in transactions. Thread-safe.
 ///
-/// @param calls may run the handlers on the network thread, because they only queue events
+/// @param calls runs the handlers of unary calls. It may run them on the network thread, because
+///   they only queue events
 public record TransactionCoordinatorGrpcHandler(
         LocalTransactionService service, TransactionMessageRouter messages, UnaryCallExecutor calls)
         implements TransactionCoordinatorServiceGrpc.AsyncService {

@@ -26,8 +26,8 @@ import org.jspecify.annotations.Nullable;
 
 import java.util.function.LongConsumer;
 
-/// Translates between a `Consume` call and its [ConsumeStream], which the call's first request
-/// opens. gRPC delivers the inbound events one at a time.
+/// Translates between a `Consume` call and its [ConsumeStream]. The [ConsumeStream] is opened by
+/// the call's first request. gRPC delivers the inbound events one at a time.
 final class GrpcConsumeStream implements StreamObserver<ConsumeRequest>, ConsumeStream.Responder {
 
     private final ServerCallStreamObserver<ConsumeResponse> call;

@@ -19,9 +19,10 @@ import java.util.UUID;
 /// One gRPC produce request that was admitted to the memory budget, on a stream or in an `Append`
 /// call. It releases the memory and counts rejections; a subclass sends the response.
 ///
-/// The outcome of a request with an encoded batch comes directly from the produce session. For
-/// other requests, a [ReceiptCollector] gathers the results and makes the same callbacks in the
-/// same order. The callbacks may run on any thread and must not block.
+/// A request contains either an encoded batch or individual records. For a batch, the produce
+/// session reports the outcome directly to this object's callbacks. For individual records, a
+/// [ReceiptCollector] gathers the results and then invokes the same callbacks in the same order.
+/// The callbacks may run on any thread and must not block.
 public abstract class ProduceCall implements ProduceBatchListener {
 
     private final MemoryBudget budget;

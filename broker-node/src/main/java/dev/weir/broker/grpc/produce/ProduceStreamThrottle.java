@@ -13,7 +13,7 @@ import java.util.function.IntConsumer;
 
 /// Applies `producer_byte_rate` to a [ProduceStream]. While the client exceeds its quota, the
 /// stream is not read, so its requests take no memory from the node's budget and their flow-control
-/// credit is returned later. The client is notified, so that it does not take the delay for a
+/// credit is returned later. The client is notified, so that it does not mistake the delay for a
 /// failure.
 ///
 /// Thread-safe.

@@ -25,7 +25,8 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.function.Supplier;
 
-/// Converts between the messages of the `Transact` stream and the values of a [TransactionSession].
+/// Converts between the messages of the `Transact` stream and the Java types that a
+/// [TransactionSession] uses.
 public final class TransactMessages {
 
     private TransactMessages() {}

@@ -24,11 +24,12 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
-/// Handles `DescribeAcls`, `CreateAcls` and `DeleteAcls` (KIP-140). Each ACL or filter of a change
-/// succeeds or fails independently.
+/// Handles `DescribeAcls`, `CreateAcls` and `DeleteAcls` (KIP-140). Each ACL or filter in a create
+/// or delete request succeeds or fails independently.
 ///
-/// Responses omit the ACLs whose operation Kafka does not have, because its clients reject a whole
-/// response with an unknown code. A filter for any operation still deletes them.
+/// Responses omit the ACLs whose operation Kafka does not have, because Kafka's clients reject a
+/// whole response if it contains an unknown operation code. A delete filter with the operation
+/// `ANY` still deletes those ACLs.
 record AclHandlers(AclService acls) {
 
     void register(KafkaHandlerRegistry handlers) {

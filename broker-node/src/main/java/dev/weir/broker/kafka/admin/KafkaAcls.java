@@ -21,8 +21,9 @@ import org.apache.kafka.common.resource.ResourceType;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/// Converts ACLs and their filters from and to Kafka's messages. The constants of both sides have
-/// the same names. A conversion from Kafka throws `INVALID_REQUEST` for a code that is not allowed.
+/// Converts ACLs and their filters from and to Kafka's messages. Weir's enum constants have the
+/// same names as Kafka's. A conversion from Kafka throws `INVALID_REQUEST` for a code that is not
+/// allowed.
 final class KafkaAcls {
     /// The code of `ANY` among resource types, operations and permission types.
     private static final byte ANY = 1;

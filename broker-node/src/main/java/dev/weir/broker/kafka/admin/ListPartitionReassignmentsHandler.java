@@ -22,7 +22,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
 
 /// Handles Kafka's ListPartitionReassignments request (KIP-455). A queued reassignment is reported
-/// like a running one. The replicas are node ids even in gateway mode.
+/// like a running one. Replicas are listed by their real node ids, even in gateway mode, in which
+/// clients otherwise see only one broker.
 record ListPartitionReassignmentsHandler(ReassignmentService reassignments)
         implements KafkaApiHandler<ListPartitionReassignmentsRequestData> {
 

@@ -14,8 +14,8 @@ import java.util.function.IntFunction;
 /// has its own result, so an entry that cannot be converted gets an error without failing the
 /// others.
 ///
-/// @param valid the converted items, in order
-/// @param errors the conversion error of each item of the request
+/// @param valid the successfully converted entries, in order
+/// @param errors for each entry of the request, its conversion error, if any
 record RequestItems<T>(List<T> valid, List<Optional<KafkaAdminError>> errors) {
 
     /// @param conversion throws an [ApiException] for an invalid item

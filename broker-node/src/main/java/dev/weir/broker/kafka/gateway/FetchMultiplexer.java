@@ -31,8 +31,8 @@ import java.util.concurrent.TimeUnit;
 /// leader's epoch.
 ///
 /// The client gets a response as soon as any node returns records or an error. Fetches at the other
-/// nodes stay in flight, and their results are used for the client's next fetch if it makes the
-/// same request of those nodes.
+/// nodes stay in flight, and their results are used for the client's next fetch if that fetch asks
+/// those nodes for the same data.
 ///
 /// Not thread-safe: confined to the event loop of the client connection.
 final class FetchMultiplexer implements AutoCloseable {

@@ -17,7 +17,8 @@ import java.util.function.Supplier;
 /// other nodes (gateway mode). The regular handler sees an ordinary [KafkaCall], but its response
 /// completes a future, so that it can be merged with the responses of the other nodes.
 ///
-/// @param result completes on the event loop. Cancelling it runs the handler's disconnect actions
+/// @param result the future for the handler's response, completed on the event loop. Cancelling it
+///   runs the handler's disconnect actions
 record LocalCall<R>(KafkaCall outer, RequestContext caller, CompletableFuture<Reply<R>> result)
         implements KafkaCall {
 

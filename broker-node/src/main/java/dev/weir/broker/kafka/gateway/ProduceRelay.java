@@ -29,8 +29,8 @@ import java.util.concurrent.CompletableFuture;
 ///
 /// The client retries, not the gateway: a batch that waited here for a new leader could overtake an
 /// earlier one whose error the client has not seen yet. For the same reason, an idempotent batch is
-/// not sent between the refusal of an earlier one and its retry, or while an earlier one is pending
-/// at another node; see [ProducerBatchOrder].
+/// not relayed while an earlier batch has been refused and not yet retried, or while an earlier
+/// batch is pending at another node; see [ProducerBatchOrder].
 record ProduceRelay(Relay<ProduceRequestData, ProduceResponseData> relay)
         implements KafkaApiHandler<ProduceRequestData> {
 

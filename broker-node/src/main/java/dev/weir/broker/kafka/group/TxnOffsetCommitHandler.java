@@ -26,8 +26,8 @@ import org.jspecify.annotations.Nullable;
 import java.util.ArrayList;
 import java.util.function.BiFunction;
 
-/// Handles `TxnOffsetCommit`: adds a group's offsets to a transaction. Versions before 3 name no
-/// member, so only the producer can be fenced.
+/// Handles `TxnOffsetCommit`: adds a group's offsets to a transaction. Versions before 3 do not
+/// identify the group member, so they can fence a stale producer but not a stale member.
 record TxnOffsetCommitHandler(GroupService groups)
         implements KafkaApiHandler<TxnOffsetCommitRequestData> {
 

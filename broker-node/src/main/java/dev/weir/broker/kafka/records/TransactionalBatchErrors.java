@@ -10,8 +10,8 @@ import java.util.UUID;
 /// Chooses the error codes for the transactional batches of one connection.
 ///
 /// A producer has several batches in flight. If one is refused with a retriable error, the next
-/// ones leave a gap in the sequence numbers, and librdkafka aborts the transaction when it is told
-/// so. These batches therefore get the same retriable error.
+/// ones leave a gap in the sequence numbers, and librdkafka aborts the transaction if the broker
+/// reports that gap. The later batches therefore get the same retriable error as the refused batch.
 ///
 /// The same applies after a batch is refused with `INVALID_PRODUCER_EPOCH`, as happens when its
 /// transaction has timed out. Later batches of that epoch get the same error, which tells the

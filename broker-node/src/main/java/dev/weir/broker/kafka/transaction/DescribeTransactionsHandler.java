@@ -15,7 +15,8 @@ import org.apache.kafka.common.message.DescribeTransactionsResponseData.Transact
 import java.util.LinkedHashMap;
 import java.util.concurrent.CompletableFuture;
 
-/// Handles `DescribeTransactions` (KIP-664) on any node, by asking the coordinator of each id.
+/// Handles `DescribeTransactions` (KIP-664) on any node, by asking the coordinator of each
+/// transactional id.
 record DescribeTransactionsHandler(TransactionService transactions)
         implements KafkaApiHandler<DescribeTransactionsRequestData> {
 

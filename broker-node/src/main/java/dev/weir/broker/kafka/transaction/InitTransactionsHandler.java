@@ -13,7 +13,7 @@ import org.apache.kafka.common.protocol.Errors;
 import java.util.Optional;
 
 /// Handles `InitProducerId` with a transactional id: aborts the id's open transaction, and returns
-/// the producer id and epoch for the next one.
+/// the producer id and epoch for the next transaction.
 ///
 /// @param idempotent handles the requests without a transactional id
 record InitTransactionsHandler(

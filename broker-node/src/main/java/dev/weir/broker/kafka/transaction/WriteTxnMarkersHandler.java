@@ -20,7 +20,8 @@ import java.util.concurrent.CompletableFuture;
 /// Handles `WriteTxnMarkers`, which `kafka-transactions.sh abort` sends to a partition's leader.
 ///
 /// Kafka writes a marker to that partition alone. Weir asks the coordinator to abort the whole
-/// transaction, so the request cannot break its atomicity. A commit is never accepted.
+/// transaction, so the request cannot break the transaction's atomicity. A request to write a
+/// commit marker is always rejected.
 record WriteTxnMarkersHandler(TransactionService transactions)
         implements KafkaApiHandler<WriteTxnMarkersRequestData> {
 

@@ -24,9 +24,10 @@ import java.util.Set;
 /// the class of the same name in `kafka-clients`, which it precedes on the class path; see
 /// [KeyedEntries].
 ///
-/// The entries form a linked list. An index of their keys is built only by the first lookup, so a
-/// collection that allows equal keys adds and iterates in constant time per entry, without reading
-/// a key. A lookup takes time proportional to the number of keys with the same hash code.
+/// The entries form a linked list. An index of their keys is built only by the first lookup. If the
+/// collection allows duplicate keys, adding and iterating need no lookup, so they take constant
+/// time per entry and never read a key. A lookup takes time proportional to the number of keys with
+/// the same hash code.
 ///
 /// Not thread-safe, but any number of threads may read a collection that none modifies.
 ///

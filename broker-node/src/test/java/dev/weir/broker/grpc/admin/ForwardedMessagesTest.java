@@ -104,8 +104,8 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /// Tests that a node which forwards a request loses no field when it decodes a protobuf message to
-/// plain values and encodes it again. The messages are filled through their descriptors, so a field
-/// that is added without its codec fails here.
+/// plain values and encodes it again. The messages are filled through their descriptors, so the
+/// test fails if a field is added to a message but not to its codec.
 ///
 /// The test is in this module because the gRPC adapters have some of the encoders.
 class ForwardedMessagesTest {

@@ -29,7 +29,8 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.UUID;
 
-/// Tests the changes that metadata watches send for reassignments and membership changes.
+/// Tests that the updates sent to a client that watches the metadata include reassignments and
+/// changes of cluster membership.
 class MetadataImageMessagesTest {
 
     private static final UUID TOPIC = new UUID(1, 1);

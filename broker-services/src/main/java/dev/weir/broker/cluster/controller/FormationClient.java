@@ -20,8 +20,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 
 /// A gRPC client for `weir.internal.v1.FormationService`, through which a starting node asks the
-/// others whether their cluster already exists. Each call has its own connection, so that it
-/// resolves the host again. Thread-safe.
+/// others whether their cluster already exists. Each call has its own connection, so that the host
+/// name is resolved again for every call. Thread-safe.
 ///
 /// @param channelFactory opens a new channel, which this class shuts down
 public record FormationClient(Function<Endpoint, ManagedChannel> channelFactory) {

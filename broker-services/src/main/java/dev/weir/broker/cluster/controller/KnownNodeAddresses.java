@@ -20,10 +20,10 @@ import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/// The internal addresses at which a node looks for the metadata quorum: those that other nodes
-/// last named as voters, those of `cluster.bootstrap`, and those of the brokers in its last
-/// metadata image. The last group is stored in a file, so that a node finds the quorum after a
-/// restart even if all configured voters have been replaced.
+/// The internal addresses at which a node looks for the metadata quorum. They come from three
+/// sources: the voters that other nodes last reported, `cluster.bootstrap`, and the brokers in the
+/// node's latest metadata image. The brokers' addresses are stored in a file, so that a node finds
+/// the quorum after a restart even if all configured voters have been replaced.
 ///
 /// The addresses are only hints, so a file that cannot be read or written causes only a warning.
 ///

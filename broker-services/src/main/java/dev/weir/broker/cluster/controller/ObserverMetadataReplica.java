@@ -37,7 +37,7 @@ import java.util.function.Supplier;
 /// The [MetadataReplica] of an observer (a broker that does not vote). It receives metadata updates
 /// from one voter at a time, and sends metadata history requests to the same voter.
 ///
-/// Thread-safe. Images are published on the feed thread.
+/// Thread-safe. Images are published on the thread that processes the voter's updates.
 public final class ObserverMetadataReplica implements MetadataReplica, AutoCloseable {
 
     private static final UUID NO_DIRECTORY = new UUID(0, 0);

@@ -32,8 +32,8 @@ import java.util.function.IntFunction;
 /// class switches between those two kinds of [MetadataReplica] without interrupting subscriptions,
 /// watches, commands in flight or the heartbeat session.
 ///
-/// Thread-safe. Images are published on the thread of the replica, or on the one that switches
-/// replicas.
+/// Thread-safe. Images are published on the current replica's thread, or on the thread that
+/// performs a switch.
 public final class SwitchableMetadataSource implements MetadataSource, AutoCloseable {
     private final ImagePublisher publisher = new ImagePublisher();
     private final RemoteControllerGateway gateway;

@@ -13,10 +13,11 @@ import javax.net.ssl.SSLEngine;
 import javax.net.ssl.X509ExtendedTrustManager;
 import javax.net.ssl.X509TrustManager;
 
-/// Verifies the server of a connection to another node: it must be an expected node.
+/// When this node connects to another node, verifies that the server's certificate identifies a
+/// node that this node expects to reach.
 ///
-/// It does not check host names. A node is identified by the URI in its certificate, which says
-/// more than a name and stays valid when the node's address changes.
+/// It does not check host names. A node is identified by the URI in its certificate, which is more
+/// specific than a host name and stays valid when the node's address changes.
 ///
 /// Thread-safe.
 final class NodeTrustManager extends X509ExtendedTrustManager {

@@ -21,7 +21,8 @@ import javax.net.ssl.X509TrustManager;
 /// Creates the TLS context of each connection to another node from the current files in `tls.dir`.
 ///
 /// A context serves one connection, so no session is ever resumed. Resumption would skip the checks
-/// of the peer's certificate, and trust a node after its authority has been removed.
+/// of the peer's certificate, so a node would still be trusted after its certificate authority had
+/// been removed.
 ///
 /// Thread-safe; never blocks.
 final class PeerContexts {

@@ -17,10 +17,10 @@ import org.jspecify.annotations.Nullable;
 
 /// Groups the components that secure a node's connections to other nodes with TLS. Thread-safe.
 ///
-/// @param encryption for connections to internal listeners; null if they use plaintext
-/// @param voters for connections to and from quorum ports
-/// @param probe diagnoses connections of both kinds
-/// @param senders checks the calls on the internal listener; null without `tls.dir`
+/// @param encryption secures the connections to internal listeners; null if they use plaintext
+/// @param voters secures the connections to and from quorum ports
+/// @param probe diagnoses TLS failures of connections to internal listeners and quorum ports
+/// @param senders verifies the sender of each call on the internal listener; null without `tls.dir`
 public record PeerSecurity(
         @Nullable PeerEncryption encryption,
         VoterConnections voters,

@@ -27,11 +27,12 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
-/// Probes the other nodes, so that a node that cannot be reached because of TLS is reported with
-/// that cause in the log, in the errors of a starting node and in the cluster's health.
+/// Probes the other nodes. If a node is unreachable because of a TLS problem, that problem is
+/// reported in the log, in the errors of a starting node and in the cluster's health.
 ///
-/// Nodes that work are probed too, but rarely. Open connections outlive their certificates, so a
-/// fault would otherwise show only at the next restart.
+/// Reachable nodes are probed too, but rarely. An open connection keeps working after its
+/// certificate has become invalid, so a certificate problem would otherwise show only at the next
+/// restart.
 ///
 /// Thread-safe.
 public final class PeerTlsMonitor implements AutoCloseable {

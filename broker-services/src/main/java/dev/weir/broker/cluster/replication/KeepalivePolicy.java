@@ -5,10 +5,11 @@ package dev.weir.broker.cluster.replication;
 /// them.
 ///
 /// A stream in use sends a keepalive on every timer tick in which it has sent no other message. On
-/// an idle cluster, that would be the largest cost, so a stream becomes *quiet* after
+/// an idle cluster, these keepalives would be the largest cost, so a stream becomes *quiet* after
 /// [#QUIET_TICKS] without a message in either direction. On a quiet stream, the leader still sends
-/// often enough for the follower to detect a failure after [ReplicationStream#SILENT_TICKS]. The
-/// follower sends less often, because the leader is not waiting for any response.
+/// keepalives often enough for the follower to detect a failure after
+/// [ReplicationStream#SILENT_TICKS]. The follower sends less often, because the leader is not
+/// waiting for any response.
 ///
 /// [#onMessage] is thread-safe. Only the stream's timer calls the other methods.
 final class KeepalivePolicy {

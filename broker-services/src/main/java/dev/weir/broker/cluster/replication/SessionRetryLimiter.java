@@ -12,11 +12,11 @@ import java.util.concurrent.atomic.AtomicLong;
 /// follower asks its leader to start replicating one partition. An instance covers all partitions
 /// on one stream between two nodes.
 ///
-/// A follower repeats its request every two seconds or less, in case the leader has dropped it.
+/// A follower repeats its request at least every two seconds, in case the leader has dropped it.
 /// After a failover or a restart, thousands of requests are waiting, and a busy leader needs longer
-/// than that to work through them. The retries would then arrive faster than it responds. The
-/// interval between retries therefore grows with the number of requests that have no response. A
-/// new session is never delayed.
+/// than two seconds to work through them. The retries would then arrive faster than it responds.
+/// The interval between retries therefore grows with the number of requests that have no response.
+/// The first request for a session is never delayed.
 ///
 /// Thread-safe. Holds at most one entry for each partition of the stream.
 final class SessionRetryLimiter {

@@ -7,11 +7,12 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
 import java.util.function.Supplier;
 
-/// A request with one response that a partition's leader must execute. It holds plain values, and
-/// is encoded only if the leader is another node.
+/// A request that must be executed by a partition's leader and has a single response. It holds
+/// plain values, and is encoded only if the leader is another node.
 ///
-/// Both methods must not block. They reject the request by throwing an [ApiException] or failing
-/// their result with one. [LeaderRouter] cancels a result that it no longer needs.
+/// `executeLocal` and `executeRemote` must not block. They reject the request with an
+/// [ApiException], either by throwing it or by failing the returned future. [LeaderRouter] cancels
+/// the future if it no longer needs the response.
 ///
 /// @param <A> the response type
 public interface LeaderRequest<A> {

@@ -19,7 +19,8 @@ import java.util.concurrent.Executor;
 import java.util.function.Function;
 
 /// Routes requests and streams to the leader of a partition, on this node or another, and follows
-/// the leader when it changes. A coordinator is the leader of a partition of an internal topic.
+/// the leader when it changes. Coordinators are reached in the same way, because a coordinator is
+/// the leader of a partition of an internal topic.
 ///
 /// | Kind of request | Method |
 /// |---|---|
@@ -28,8 +29,8 @@ import java.util.function.Function;
 /// | Retried by the client | [#call] with [Retry#NEVER] |
 /// | Stream, or ordered requests such as produced batches | [#route] |
 ///
-/// [LeaderRetryPolicy] makes the decisions. A request that another node sent is executed on this
-/// node once, and never forwarded or retried.
+/// [LeaderRetryPolicy] decides whether and when to retry. A request that another node sent is
+/// executed on this node once, and never forwarded or retried.
 ///
 /// Thread-safe; never blocks. No timer runs while all routes lead to this node.
 public final class LeaderRouter {

@@ -6,7 +6,8 @@ import java.nio.file.Path;
 /// The unparsed value of one configuration key.
 ///
 /// @param text the value as written, without surrounding whitespace
-/// @param origin the file and line, variable or option that sets it, escaped for messages
+/// @param origin where the value was set (a file and line, an environment variable or a
+///   command-line option), escaped for use in error messages
 /// @param baseDirectory the absolute directory against which a relative path is resolved
 record ConfigEntry(String text, String origin, Path baseDirectory) {
 

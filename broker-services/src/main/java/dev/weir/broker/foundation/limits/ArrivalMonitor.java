@@ -8,8 +8,8 @@ package dev.weir.broker.foundation.limits;
 /// then arrive at a rate that completes it in 30 seconds, the default request timeout of Kafka's
 /// clients, and may fall only 2 seconds behind.
 ///
-/// It counts checks instead of reading a clock, so a pause of the node is not held against the
-/// client. Not thread-safe.
+/// The monitor measures time by counting its periodic checks instead of reading a clock, so a pause
+/// of the node is not held against the client. Not thread-safe.
 public final class ArrivalMonitor {
 
     /// The time between two calls of [#isTooSlow].

@@ -8,8 +8,8 @@ import java.util.List;
 import java.util.Queue;
 
 /// Holds the requests that wait for an event loop, and orders them so that all users and addresses
-/// with waiting requests get the same CPU time. The client ids of an address divide its time in the
-/// same way. The requests of one user or client stay in order.
+/// with waiting requests get the same CPU time. The time of one IP address is in turn divided
+/// equally among the client ids at that address. The requests of one user or client stay in order.
 ///
 /// Not thread-safe.
 final class FairRequestQueue {

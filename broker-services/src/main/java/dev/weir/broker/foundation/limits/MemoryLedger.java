@@ -7,7 +7,7 @@ import dev.weir.common.ResourceOwner;
 import java.util.HashMap;
 import java.util.Map;
 
-/// Counts the bytes that each owner (a user or client) holds of one memory limit.
+/// Counts the bytes that each owner (a user or client) holds under one memory limit.
 ///
 /// An oversized request can take its owner beyond its [FairShare]. Those bytes, the **excess**, are
 /// counted separately and do not reduce the shares of other owners, so that the request does not

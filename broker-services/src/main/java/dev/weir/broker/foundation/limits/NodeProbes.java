@@ -17,7 +17,8 @@ import java.util.function.Supplier;
 
 /// Answers the health checks of supervisors and load balancers from this node's own state.
 ///
-/// Thread-safe; no method blocks. The reasons contain no names, because probes need no credentials.
+/// Thread-safe; no method blocks. The reason given for a failed check names no resources, such as
+/// topics, because anyone can run a check without credentials.
 public final class NodeProbes {
 
     /// The kinds of probe, as in Kubernetes.

@@ -9,19 +9,22 @@ import dev.weir.common.ResourceUsage;
 
 /// Limits the total memory of several [MemoryBudget]s, so that their individual limits can safely
 /// add up to more than the heap. Each owner (a user or client) has a share of this total. A request
-/// must fit both that share and its own budget, so an owner that fills all budgets at once still
-/// leaves memory for the others.
+/// must fit both in its owner's share and in the individual budget that it is charged to, so an
+/// owner that fills all budgets at once still leaves memory for the others.
 ///
 /// Requests can wait for memory, but new connections and subscriptions cannot. An owner's requests
-/// therefore stop a little before its share is full. Conversely, the budgets of low priority, such
-/// as those for connections, subscriptions and fetched records, may take only four fifths of the
-/// share, so that requests do not starve.
+/// therefore start to wait a little before its share is full, which leaves room for new connections
+/// and subscriptions. Conversely, the budgets of low priority, such as those for connections,
+/// subscriptions and fetched records, may take only four fifths of the share, so that requests do
+/// not starve.
 ///
-/// A large request may fit its owner's share neither here nor in its own budget. One budget at a
-/// time may **overdraw** the total for such a request. Memory use is thus bounded by the limit, the
-/// small excess that each budget allows, and one request.
+/// A request can be too large both for its owner's share of the total and for its owner's share of
+/// the individual budget. One budget at a time may **overdraw** the total for such a request.
+/// Memory use is thus bounded by the sum of the total limit, the small excess that each budget
+/// allows, and one request.
 ///
-/// Nodes and super users are counted, but only the individual budgets limit them.
+/// Memory held by other nodes and by super users counts towards the total, but is limited only by
+/// the individual budgets.
 ///
 /// Thread-safe. It calls nothing while it holds its lock.
 public final class ParentMemoryBudget {

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.foundation.limits;
 
-/// Counts the bytes that one connection or call has received but not yet processed against its
-/// client's memory budget.
+/// Charges a client's memory budget for the bytes that one connection or call has received but not
+/// yet processed.
 ///
 /// These bytes are already in memory, so they cannot wait for the budget as a request can. Instead,
 /// the node reads less at a time as the client's share fills, and ends the connection or call only
-/// if even that does not fit.
+/// if the budget has no room even for these smaller reads.
 ///
 /// Not thread-safe.
 public final class ReceiveBufferAccount {

@@ -9,8 +9,8 @@ import dev.weir.broker.foundation.security.RequestContext;
 /// comes from a client or from another node ([RequestContext.Source]).
 ///
 /// Requests from other nodes have their own budgets, so that two nodes that forward to each other
-/// cannot deadlock. Only the node that the client contacted counts a request, its errors and its
-/// stream.
+/// cannot deadlock. Only the node that the client contacted records a request, its errors and its
+/// stream in the metrics.
 ///
 /// Thread-safe.
 public final class RequestResources {

@@ -21,8 +21,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
-/// Divides the time of an event loop between client requests and the traffic between nodes, and
-/// among the users or clients that send the requests, their *owners* (ADR 0042).
+/// Divides the time of an event loop between client requests and the traffic between nodes. The
+/// time for client requests is in turn divided among their *owners*, the users or clients that send
+/// them (ADR 0042).
 ///
 /// An event loop serves both clients and other nodes. If it started every request that had arrived,
 /// a burst of requests would delay replication and heartbeats by the length of the burst. Client
@@ -30,19 +31,19 @@ import java.util.function.Supplier;
 ///
 /// 1. Once requests have used [#SLICE_NS], no further one starts until the loop has served its
 ///    other connections and timers. A request that has started is not interrupted.
-/// 2. The owners of waiting requests get equal CPU time ([FairRequestQueue]). An owner with small
-///    requests therefore waits for at most one large request of another, and not for one before
-///    each of its own.
-/// 3. While the node's partition events wait for longer than [#MAX_QUEUE_AGE_MS], each slice is
-///    followed by a pause, which leaves the processors to the work that was already admitted. The
-///    pause is finite, so a node with a hung disk still tells its clients where the leaders are.
+/// 2. The owners of waiting requests get equal CPU time ([FairRequestQueue]). An owner with a
+///    series of small requests therefore waits for at most one large request of another owner,
+///    instead of waiting again before each small request.
+/// 3. While the events queued for the node's partitions have been waiting for longer than
+///    [#MAX_QUEUE_AGE_MS], each slice is followed by a pause, which leaves the processors to the
+///    work that was already admitted. The pause is finite, so a node with a hung disk still tells
+///    its clients where the leaders are.
 /// 4. On a node with very little CPU, a single request can take seconds, and its replication takes
 ///    as long again. An owner whose requests repeatedly exceed [#LONG_REQUEST_NS] is therefore
-///    paused for a multiple of their time, while the other owners continue.
+///    paused for a multiple of the time that those requests took, while the other owners continue.
 ///
 /// Each event loop has one instance, which only its thread uses. The static methods use the
-/// instance of the calling thread, and limit nothing on other threads. A connection has at most one
-/// entry in the queues, and a call two.
+/// instance of the calling thread, and limit nothing if that thread is not an event loop.
 public final class RequestScheduler {
     /// The time for which client requests may use an event loop without interruption.
     static final long SLICE_NS = 5_000_000;

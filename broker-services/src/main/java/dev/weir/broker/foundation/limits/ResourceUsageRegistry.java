@@ -11,7 +11,8 @@ import java.util.function.Supplier;
 
 /// Lists the limited resources of a node, such as its memory budgets, so that status reports can
 /// name the users and clients that hold the most of each. A resource is added for the life of the
-/// node, and its supplier is called on any thread and must not block. Thread-safe.
+/// node. The function that reports a resource's usage may be called on any thread and must not
+/// block. Thread-safe.
 public final class ResourceUsageRegistry {
 
     /// A budget and the name that operators see.

@@ -20,12 +20,12 @@ import java.util.concurrent.Future;
 
 /// Enforces one kind of client quota, such as `producer_byte_rate`, on one stream or connection.
 /// The stream calls [#tryAdmit] before it reads a request or sends records, and then reports the
-/// size to [#charge].
+/// number of bytes to [#charge].
 ///
 /// Several streams can share a quota. When they have exceeded it, a stream waits only until the
 /// excess that existed at the start of its wait is paid off. It may then make one request, even if
-/// other streams have added more meanwhile. The streams are therefore served in turn, and each
-/// exceeds the quota by at most one request.
+/// other streams have added to the excess meanwhile. The streams are therefore served in turn, and
+/// each exceeds the quota by at most one request.
 ///
 /// Thread-safe. No callback runs while its lock is held.
 public final class Throttle implements AutoCloseable {

@@ -10,8 +10,8 @@ import dev.weir.metadata.image.TopicsImage;
 
 import java.util.List;
 
-/// Converts between the number of a node's partition replicas and their heap usage, and reports the
-/// use of the limits on topics. Stateless.
+/// Converts between the number of a node's partition replicas and their heap usage, and reports how
+/// much of each limit on topics is in use. Stateless.
 public final class TopicMemory {
 
     /// The name of this resource in a [ResourceUsage].

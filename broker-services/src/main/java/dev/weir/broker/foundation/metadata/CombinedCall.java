@@ -19,11 +19,11 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 
-/// Sends a list of commands that [CommandCombiner] has grouped to the controller, in order and one
-/// metadata batch at a time.
+/// Sends the controller a list of commands that [CommandCombiner] has grouped. The commands are
+/// sent in order and one metadata batch at a time.
 ///
-/// If a batch fails as a whole, the commands after it are not sent. ACLs rely on this: one that
-/// allows must not take effect without an earlier one that denies.
+/// If a batch fails as a whole, the commands after it are not sent. ACL changes rely on this: an
+/// `ALLOW` ACL must not take effect if an earlier `DENY` ACL could not be created.
 ///
 /// Not thread-safe: after [#start], each step runs when the previous one has ended.
 final class CombinedCall {

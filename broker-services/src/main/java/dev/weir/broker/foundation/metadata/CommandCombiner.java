@@ -21,13 +21,15 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
-/// Batches the commands that this node sends to the controller, because a call and a metadata batch
-/// cost far more than one more record. Commands of the same kind from the same caller are sent as
-/// one [ControllerCommand.Combined], and each still gets its own result.
+/// Batches the commands that this node sends to the controller, because a separate call with its
+/// own metadata batch costs far more than one more record in a shared batch. Commands of the same
+/// kind from the same caller are sent as one [ControllerCommand.Combined], and each still gets its
+/// own result.
 ///
-/// - The commands that are submitted within [#together] are sent when it ends.
-/// - Any other command is sent at once, unless one like it is in flight. It then waits for that
-///   one, but only briefly, because that call may hang on a controller that has been replaced.
+/// - The commands that are submitted within [#together] are sent when that method ends.
+/// - Any other command is sent at once, unless a call with the same kind of command from the same
+///   caller is in flight. The command then waits for that call, but only briefly, because the call
+///   may hang on a controller that has been replaced.
 ///
 /// Thread-safe; no method blocks. The callers bound the number of commands.
 public final class CommandCombiner {

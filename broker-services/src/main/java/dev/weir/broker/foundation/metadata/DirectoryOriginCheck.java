@@ -10,15 +10,17 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 
-/// Checks, before a starting node opens its replicas, that the cluster's metadata descends from the
-/// metadata under which they were written (ADR 0045).
+/// Checks, before a starting node opens its replicas, that the cluster's metadata continues the
+/// history of the metadata under which the replicas were written (ADR 0045).
 ///
 /// Metadata that was restored from an older copy reuses leader epochs that the logs already
-/// contain, so replicas with different records could appear to match. Two cases are still safe.
-/// After `weir recover-quorum`, replicas compare checksums as well as epochs. And partitions of
-/// topics that the metadata lacks are only kept on disk, not served.
+/// contain, so replicas with different records could appear to match. Older metadata is
+/// nevertheless safe in two cases. First, after `weir recover-quorum`, replicas compare checksums
+/// as well as epochs. Second, partitions of topics that the metadata lacks are only kept on disk,
+/// not served.
 ///
-/// @param origins the origins of the node's data directories at its start
+/// @param origins for each data directory, the position in the metadata history at which the
+///   directory was last used before this start
 public record DirectoryOriginCheck(List<DirectoryOrigin> origins) {
 
     public DirectoryOriginCheck {

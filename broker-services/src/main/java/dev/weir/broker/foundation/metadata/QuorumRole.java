@@ -13,8 +13,10 @@ import java.util.UUID;
 /// @param directoryId the id of its metadata directory; empty if it runs no quorum member
 /// @param quorumAddress the address that it advertises to voters
 /// @param voterAddresses the internal addresses of the voters in its view
-/// @param committed present if it leads the quorum and no voter change is in progress
-/// @param metadataId distinguishes the cluster's metadata from reformatted metadata
+/// @param committed the committed set of voters; present only if the node leads the quorum and no
+///   voter change is in progress
+/// @param metadataId distinguishes the cluster's metadata from metadata that was created by
+///   formatting a node again
 /// @param startsOwnQuorum whether its configuration file would start a new quorum if the node were
 ///   formatted again
 /// @param isSuspended whether it has stopped its quorum member because its metadata disk is full

@@ -15,9 +15,10 @@ import java.util.concurrent.atomic.AtomicBoolean;
 /// Reports to the controller how many replicas this node can host, once an upgrade is finalized
 /// (ADR 0049).
 ///
-/// A node that started below [dev.weir.common.FeatureLevels#GROWTH_LEVEL] has registered without
-/// its limit, so the other nodes do not know its heap. The report is repeated until the metadata
-/// contains the limit.
+/// If a node started while the cluster's feature level was below
+/// [dev.weir.common.FeatureLevels#GROWTH_LEVEL], the node registered without its replica limit. The
+/// other nodes then do not know how many replicas fit into its heap. The report is repeated until
+/// the metadata contains the limit.
 ///
 /// Thread-safe; never blocks.
 public final class ReplicaLimitReporter implements AutoCloseable {

@@ -12,7 +12,7 @@ import java.util.UUID;
 /// A topic on which the caller of a request is authorized, with its partitions at one metadata
 /// offset. Immutable.
 ///
-/// @param partitions indexed by partition number
+/// @param partitions the topic's partitions, indexed by partition number
 public record TopicMetadata(UUID topicId, String name, List<PartitionState> partitions) {
 
     /// Wraps a topic without copying its partitions.

@@ -21,8 +21,8 @@ import java.util.function.Function;
 /// log.
 ///
 /// @param quorum this node's member of the quorum
-/// @param historyExecutor a bounded executor for history reads, which take up to a few hundred
-///   milliseconds
+/// @param historyExecutor a bounded executor for reads of the metadata history, which take up to a
+///   few hundred milliseconds
 public record VoterMetadataReplica(MetadataQuorum quorum, Executor historyExecutor)
         implements MetadataReplica {
     @Override

@@ -21,9 +21,9 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /// Tracks the open connections of a node's client listener, and closes those of blocked users. The
-/// protocol adapters report who uses each one.
+/// protocol adapters report who uses each connection.
 ///
-/// It must be subscribed to the metadata. Thread-safe; never blocks.
+/// The owner must subscribe the registry to metadata changes. Thread-safe; never blocks.
 public final class ClientConnectionRegistry implements ImageListener {
 
     private static final int MAX_CLIENT_ID_LENGTH = 255;

@@ -13,8 +13,9 @@ import io.netty.util.AsciiString;
 
 import java.util.OptionalInt;
 
-/// Runs a gRPC channel's connections over a [PeerEncryption]. gRPC's own TLS support cannot share
-/// the handler with the gateway's connections, and would check host names instead of node ids.
+/// Runs a gRPC channel's connections over a [PeerEncryption]. gRPC's own TLS support is not used,
+/// because it cannot share its TLS handler with the gateway's connections, and would check host
+/// names instead of node ids.
 ///
 /// This class uses gRPC's Netty internals, so retest it with each gRPC upgrade.
 final class EncryptingNegotiator

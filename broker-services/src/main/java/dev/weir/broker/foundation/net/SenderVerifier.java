@@ -22,13 +22,13 @@ import java.util.Optional;
 import java.util.function.BiConsumer;
 import java.util.function.IntFunction;
 
-/// Compares the node that a call on the internal listener claims to come from with the certificate
-/// of its connection. A node therefore cannot register, send heartbeats or acknowledge records as
-/// another node.
+/// Checks that the sender's node id in a call on the internal listener matches the certificate of
+/// the call's connection. A node therefore cannot register, send heartbeats or acknowledge records
+/// as another node.
 ///
-/// The interceptor checks the [ContextHeader], and handlers check the ids in their messages with
-/// [#check]. A plaintext call, which only a listener in `insecure.listeners` accepts, may claim any
-/// node. Thread-safe.
+/// A gRPC interceptor checks the node id in the [ContextHeader], and RPC handlers check the node
+/// ids in their messages with [#check]. A plaintext call, which only a listener in
+/// `insecure.listeners` accepts, may claim to come from any node. Thread-safe.
 public final class SenderVerifier implements ServerInterceptor {
     private static final Context.Key<IntFunction<Optional<Status>>> CHECK =
             Context.key("weir-sender-check");

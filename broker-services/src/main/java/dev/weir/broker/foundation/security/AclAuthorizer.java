@@ -25,9 +25,10 @@ import java.util.stream.Stream;
 ///
 /// The exception is a listener that requires no credentials. Its callers may do everything that no
 /// ACL denies, as with Kafka's `allow.everyone.if.no.acl.found`. Their operations on the cluster
-/// cannot be denied, because there may be no super user to remove such an ACL.
+/// resource cannot be denied, because there may be no super user to remove an ACL that denies them.
 ///
-/// It must be subscribed to the metadata for its listeners to run. Thread-safe; never blocks.
+/// The authorizer reports ACL changes only if its owner subscribes it to metadata changes.
+/// Thread-safe; never blocks.
 public final class AclAuthorizer implements Authorizer, ImageListener {
     private final Supplier<? extends NavigableSet<Acl>> acls;
     private final Predicate<Principal> isAllowedByDefault;

@@ -12,8 +12,9 @@ import java.util.Map;
 import java.util.NavigableSet;
 import java.util.concurrent.ConcurrentHashMap;
 
-/// Remembers the decisions of [AclEvaluator], because clients repeat the same requests. Any change
-/// of the ACLs discards them, and so does reaching [#MAX_ENTRIES]. Thread-safe; never blocks.
+/// Remembers the decisions of [AclEvaluator], because clients repeat the same requests. The cache
+/// is cleared whenever the ACLs change or its size reaches [#MAX_ENTRIES]. Thread-safe; never
+/// blocks.
 final class AclDecisionCache {
     /// Limits the cache to a few megabytes.
     private static final int MAX_ENTRIES = 16_384;

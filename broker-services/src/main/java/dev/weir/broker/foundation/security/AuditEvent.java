@@ -6,8 +6,9 @@ import dev.weir.common.StableConstants;
 /// A login or a denied request, for the [AuditLog]. It must not contain a secret. The log truncates
 /// long values.
 ///
-/// @param principal the principal's name; for a failed login, the claimed name if it is the name of
-///   an existing user, and otherwise empty, because users type passwords into the wrong field
+/// @param principal the principal's name. For a failed login, it is the name that the client gave,
+///   or empty if no such user exists, because an unknown name may be a password typed into the
+///   wrong field
 /// @param host the client's IP address, or empty if it has none
 /// @param protocol the client's protocol, such as `grpc`, `kafka` or `console`
 /// @param action for a login, the mechanism, such as `certificate` or `SCRAM-SHA-256`; for a

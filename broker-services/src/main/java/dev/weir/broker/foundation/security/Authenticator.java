@@ -9,8 +9,8 @@ import java.net.SocketAddress;
 /// this. It checks no credentials: that is the task of
 /// [dev.weir.broker.foundation.security.authn.AuthenticationService].
 ///
-/// A real node always uses [#NONE]. Tests substitute another one to act as several users without
-/// TLS.
+/// A real node always uses [#NONE]. Tests substitute another implementation to act as several users
+/// without TLS.
 ///
 /// Implementations must be thread-safe and must not block, because they are called on network
 /// threads.

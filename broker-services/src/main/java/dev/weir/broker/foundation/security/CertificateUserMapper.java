@@ -15,7 +15,8 @@ import java.util.Optional;
 import javax.security.auth.x500.X500Principal;
 
 /// Determines the principal of a client's certificate by `ssl.principal.mapping.rules` (KIP-371).
-/// The rules name users only: they neither apply to nor yield a super user or a node. Thread-safe.
+/// The rules are for ordinary users only: they neither apply to nor yield a super user or a node.
+/// Thread-safe.
 public final class CertificateUserMapper {
     /// Has no rules, and names users as [CertificateIdentity] does.
     public static final CertificateUserMapper NONE = new CertificateUserMapper(null);

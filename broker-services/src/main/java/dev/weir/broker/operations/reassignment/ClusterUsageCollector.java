@@ -25,7 +25,8 @@ import java.util.concurrent.Executor;
 /// that does not respond is left out. Thread-safe; never blocks.
 ///
 /// @param nodeId the id of this node
-/// @param executor runs the stages that depend on a collection, which may compute a plan
+/// @param executor runs the code that processes the collected usage, such as computing a
+///   reassignment plan
 public record ClusterUsageCollector(
         int nodeId,
         LocalUsageSource local,

@@ -30,7 +30,7 @@ import java.util.concurrent.CompletionStage;
 /// 1. The node is marked as decommissioning, so it gets no new replicas and gives up its
 ///    leaderships.
 /// 2. Its replicas are reassigned.
-/// 3. If it is a voter, another node takes its vote.
+/// 3. If it is a voter, another node replaces it in the quorum.
 /// 4. It is marked as decommissioned, and the controller unregisters it as soon as it stops.
 ///
 /// Thread-safe. All calls require `ALTER` on the cluster. A rejected request throws, or fails its

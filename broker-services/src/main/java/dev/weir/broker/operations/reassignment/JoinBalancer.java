@@ -31,10 +31,11 @@ import java.util.concurrent.atomic.AtomicBoolean;
 /// Balances the cluster when new nodes have joined it, as [JoinBalancePolicy] decides.
 ///
 /// Every node runs an instance, but only the one on the active controller's node acts. The joining
-/// nodes are recorded in the metadata, so the next controller continues after a failure. No timer
-/// runs while no live node is joining.
+/// nodes are recorded in the metadata, so the next controller continues after a failure. A timer
+/// runs only while a live node is joining.
 ///
-/// Thread-safe. At most one check is scheduled or running at a time, and it owns the other state.
+/// Thread-safe. At most one check is scheduled or running at a time, and only that check accesses
+/// the unsynchronized fields.
 public final class JoinBalancer implements ImageListener {
     private static final Logger LOG = LoggerFactory.getLogger(JoinBalancer.class);
     private static final long CHECK_INTERVAL_MS = 1_000;

@@ -41,9 +41,9 @@ import java.util.concurrent.CompletionStage;
 
 /// Plans, starts, cancels and lists partition reassignments. Stateless and thread-safe.
 ///
-/// Changes require `ALTER` or `OPERATE` on the cluster, and queries `DESCRIBE`. A change that names
-/// a topic also requires `DESCRIBE` on that topic. Other changes apply to all topics, but their
-/// plans, warnings and errors name only those that the caller may describe.
+/// Changes require `ALTER` or `OPERATE` on the cluster, and queries require `DESCRIBE`. A change
+/// that names a topic also requires `DESCRIBE` on that topic. Other changes apply to all topics,
+/// but their plans, warnings and errors name only the topics that the caller may describe.
 ///
 /// A change completes when the target replicas are committed, not when the data has been copied.
 /// With `validateOnly`, it returns the same plan and changes nothing. A rejected request throws, or

@@ -38,10 +38,11 @@ import java.util.stream.Stream;
 ///
 /// Lowering the replication factor copies nothing, so nothing else would find corruption before the
 /// replicas that can repair it are deleted. The replicas are scanned one at a time. Progress is not
-/// stored, so a restarted node scans again. A replica that is known to be corrupt is scanned once
-/// the scrubber has repaired it.
+/// stored, so a restarted node scans again. A replica that is known to be corrupt is scanned only
+/// after the scrubber has repaired it.
 ///
-/// Thread-safe. At most one check is scheduled or running at a time, and it owns the other state.
+/// Thread-safe. At most one check is scheduled or running at a time, and only that check accesses
+/// the unsynchronized fields.
 public final class RemainingReplicaVerifier implements ImageListener {
     private static final Logger LOG = LoggerFactory.getLogger(RemainingReplicaVerifier.class);
     private static final long CHECK_INTERVAL_MS = 250;

@@ -25,13 +25,14 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
-/// Creates, deletes and lists ACLs. Changes require `ALTER` on the cluster and lists `DESCRIBE`, as
-/// in Kafka. A caller that only has Weir's `GRANT` permission on some resources may manage the ACLs
-/// that [AclAuthority] allows. A change completes when this node has applied it. Thread-safe.
+/// Creates, deletes and lists ACLs. Changes require `ALTER` on the cluster, and listing requires
+/// `DESCRIBE`, as in Kafka. A caller that only has Weir's `GRANT` permission on some resources may
+/// manage the ACLs that [AclAuthority] allows. A change completes when this node has applied it.
+/// Thread-safe.
 ///
 /// Every method throws [ApiException] if it rejects the whole request. A large request takes
-/// several metadata batches. ACLs that deny are created first and deleted last, so the steps in
-/// between permit nothing that is forbidden both before and after.
+/// several metadata batches. ACLs that deny are created first and deleted last, so an operation
+/// that is forbidden both before and after the request is never permitted between its batches.
 public final class AclService {
     private static final ItemType<AclFilter> FILTERS =
             new ItemType<>(

@@ -15,7 +15,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.StringJoiner;
 
-/// Builds the health warning for replicas on a node whose compaction does not keep up, or cannot
+/// Builds the health warning for a node's replicas whose compaction does not keep up, or cannot
 /// remove deleted keys. Stateless.
 public final class CompactionProblem {
 

@@ -23,8 +23,8 @@ import java.util.function.Supplier;
 
 /// Keeps one user from using up the limit on consumer groups that have their own configuration
 /// ([GroupConfigPolicy#maxGroups]). Each user gets a [FairShare] of that limit. The metadata does
-/// not record who created a configuration, so it counts for every user that may alter it.
-/// Thread-safe.
+/// not record who created a configuration, so a configuration counts against the share of every
+/// user that may alter it. Thread-safe.
 final class GroupConfigShare {
 
     /// Everything about a caller on which its permissions depend.

@@ -9,7 +9,7 @@ import java.util.Optional;
 
 /// The result of a request whose items succeed or fail separately.
 ///
-/// @param errors in the order of the request's items; empty for an item that is now in effect
+/// @param errors the error of each item, in request order; empty for an item that is now in effect
 /// @param metadataOffset a metadata offset that includes the changes
 public record ItemOutcomes(List<Optional<ApiError>> errors, long metadataOffset) {
     /// Returns the metadata offset.

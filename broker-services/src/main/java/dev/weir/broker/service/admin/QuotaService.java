@@ -21,8 +21,9 @@ import java.util.SortedMap;
 import java.util.concurrent.CompletionStage;
 import java.util.stream.Stream;
 
-/// Changes and lists client quotas. Changes require `ALTER_CONFIGS` on the cluster and lists
-/// `DESCRIBE_CONFIGS`, as in Kafka. A change completes when this node has applied it. Thread-safe.
+/// Changes and lists client quotas. Changes require `ALTER_CONFIGS` on the cluster, and listing
+/// requires `DESCRIBE_CONFIGS`, as in Kafka. A change completes when this node has applied it.
+/// Thread-safe.
 ///
 /// Every method throws [ApiException] if it rejects the whole request.
 public final class QuotaService {

@@ -32,11 +32,12 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
 
-/// Manages the users that log in with a password. Changes require `ALTER` on the cluster and lists
-/// `DESCRIBE`, as in Kafka. A change completes when this node has applied it. Thread-safe.
+/// Manages the users that log in with a password. Changes require `ALTER` on the cluster, and
+/// listing requires `DESCRIBE`, as in Kafka. A change completes when this node has applied it.
+/// Thread-safe.
 ///
-/// A password is converted to verifiers here and goes no further. No method returns a verifier.
-/// Every method throws [ApiException] if it rejects the whole request.
+/// A password is converted to SCRAM verifiers here, and is neither stored nor passed on. No method
+/// returns a verifier. Every method throws [ApiException] if it rejects the whole request.
 public final class UserService {
     /// The length of the longest password, in UTF-16 code units.
     public static final int MAX_PASSWORD_LENGTH = 1_024;

@@ -11,7 +11,7 @@ import java.util.List;
 /// @param previous the node ids of the voters before the change, ascending
 /// @param steps all planned Raft configuration changes; empty if the quorum already had the
 ///   requested voters
-/// @param completedSteps how many of them were committed
+/// @param completedSteps how many of the steps were committed
 /// @param warnings one sentence for each drawback of the requested voters
 public record VoterChangeResult(
         List<Integer> previous, List<Step> steps, int completedSteps, List<String> warnings) {

@@ -19,8 +19,9 @@ import java.util.function.Function;
 /// Changes the voters of the metadata quorum to a target set of nodes, while the cluster serves
 /// clients (ADR 0031). No node has to be restarted. Thread-safe; no method blocks.
 ///
-/// Changes are idempotent: if a call fails or its deadline passes between two steps, calling it
-/// again continues. A rejected request throws, or fails its stage with, an [ApiException].
+/// Changes are idempotent: if a call fails or its deadline passes between two steps, repeating the
+/// call continues with the remaining steps. A rejected request throws, or fails its stage with, an
+/// [ApiException].
 public final class VoterChangeService {
     /// The largest supported quorum. Every further voter slows down each commit.
     public static final int MAX_VOTERS = 9;

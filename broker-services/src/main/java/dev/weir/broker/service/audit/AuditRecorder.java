@@ -24,10 +24,10 @@ import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
-/// A node's [AuditLog]. It collects events for [#DELAY_MS], and then writes them with one append at
-/// a time. A failed append is repeated until it succeeds, so an entry can be stored twice. Events
-/// that the [AuditBuffer] cannot hold meanwhile are dropped and counted; requests never wait for
-/// the log.
+/// A node's [AuditLog]. It collects events for [#DELAY_MS], and then writes them, with at most one
+/// append in flight. A failed append is repeated until it succeeds, so an entry can be stored
+/// twice. Events that the [AuditBuffer] cannot hold meanwhile are dropped and counted; requests
+/// never wait for the log.
 ///
 /// It does nothing while there are no events. Thread-safe.
 public final class AuditRecorder implements AuditLog {

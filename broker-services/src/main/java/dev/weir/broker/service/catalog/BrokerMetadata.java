@@ -7,7 +7,7 @@ import dev.weir.metadata.record.BrokerRegistration;
 /// A registered broker. As in Kafka, every caller may see the brokers.
 ///
 /// @param isFenced whether the broker has no live session
-/// @param isShuttingDown whether the broker has begun a controlled shutdown, from which on it
+/// @param isShuttingDown whether the broker has begun a controlled shutdown, during which it
 ///   accepts no new connections
 public record BrokerMetadata(
         BrokerRegistration registration,

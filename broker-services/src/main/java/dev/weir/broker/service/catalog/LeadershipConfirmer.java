@@ -25,14 +25,14 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 
-/// Confirms that a partition had no newer leader when a request arrived. A leader that was cut off
-/// or paused cannot tell that from its own state.
+/// Confirms that a partition's leader had not been replaced when a request arrived. A leader that
+/// was cut off or paused cannot tell that from its own state.
 ///
-/// It therefore queries other nodes until the local metadata is known to be recent enough
+/// This class therefore queries other nodes until the local metadata is known to be recent enough
 /// ([LeadershipQueries]), and then looks up the leader epoch. It writes nothing to the metadata
 /// log.
 ///
-/// Thread-safe; never blocks. All state is confined to the executor.
+/// Thread-safe; never blocks. All state is confined to one executor.
 public final class LeadershipConfirmer {
 
     private static final Logger LOG = LoggerFactory.getLogger(LeadershipConfirmer.class);

@@ -9,20 +9,22 @@ import java.util.Objects;
 import java.util.OptionalLong;
 
 /// Decides when a partition leader can be sure that it had not been replaced at the time a request
-/// arrived. For that, its metadata must include every leader that had served clients by then. This
-/// class tracks the queries that a [LeadershipConfirmer] sends to establish this.
+/// arrived. For that, its metadata must include the election of every leader that had served
+/// clients by then. This class tracks the queries that a [LeadershipConfirmer] sends to establish
+/// this.
 ///
 /// A query goes to a node or to the controller. It succeeds when the local metadata has become as
-/// new as that target's, and counts only for requests that arrived before it started. Successful
-/// queries to either of these sets are sufficient:
+/// new as the metadata of the query's target. A query counts only for requests that arrived before
+/// it started. Successful queries to either of these sets are sufficient:
 ///
-/// - **All replicas of the partition.** The first successor of the leader is one of them, and has
-///   applied its election before it serves anything. This needs no controller.
-/// - **The controller and a majority of the voters in its term**, as in Raft's ReadIndex. No later
-///   controller existed then, so this one knew of every election.
+/// - **All replicas of the partition.** The first successor of the leader is one of them, and
+///   applies its own election to its metadata before it serves anything. This needs no controller.
+/// - **The controller and a majority of the voters in its term**, as in Raft's ReadIndex. The
+///   voters confirm that no later controller existed, so the queried controller knew of every
+///   election.
 ///
-/// Each target has at most one query in flight, which all requests share. Times only order events;
-/// no duration matters. Not thread-safe.
+/// Each target has at most one query in flight, which all requests share. Timestamps are used only
+/// to order events, never to measure durations. Not thread-safe.
 final class LeadershipQueries {
 
     /// The target that stands for the active controller. All others are node ids.

@@ -38,9 +38,10 @@ import java.util.concurrent.TimeoutException;
 /// Serves all reads of the cluster metadata, with authorization, from this node's copy. Offsets are
 /// read through `OffsetLookupService`, and groups through the group services.
 ///
-/// As in Kafka, the brokers and the caller's own topics require no permission on the cluster. The
-/// history and watches require `DESCRIBE` on it. A rejected request throws, or fails its stage
-/// with, an [ApiException].
+/// As in Kafka, reading the brokers and the topics that the caller may describe requires no
+/// permission on the cluster. Reading the metadata history and watching for changes require
+/// `DESCRIBE` on the cluster. A rejected request throws, or fails its stage with, an
+/// [ApiException].
 ///
 /// Thread-safe; never blocks.
 public final class MetadataReadService {

@@ -15,8 +15,8 @@ import java.util.Map;
 ///
 /// Kafka lists a failed broker in its metadata until the broker's session expires, and some clients
 /// rely on that: they look for a new coordinator after a connection to the old one fails, but not
-/// after it has vanished from the list (confluentinc/librdkafka#5511). Weir can fence a node within
-/// milliseconds, so it keeps listing the node for [#RETENTION_MS].
+/// after that broker has vanished from the list (confluentinc/librdkafka#5511). Weir can fence a
+/// node within milliseconds, so it keeps listing the node for [#RETENTION_MS].
 ///
 /// Thread-safe. Images must be applied in order.
 public final class RecentlyFencedNodes implements ImageListener {

@@ -8,7 +8,8 @@ import java.util.List;
 
 /// Records of one partition that a [ConsumeStream] sends to its client in one message.
 ///
-/// @param id identifies the delivery in the client's acknowledgement; a stream counts from 1
-/// @param records in offset order, and never empty. They share no memory with their batches, so the
-///   receiver may keep them
+/// @param id identifies the delivery in the client's acknowledgement; a stream numbers its
+///   deliveries from 1
+/// @param records at least one record, in offset order. They share no memory with their batches, so
+///   the receiver may keep them
 public record ConsumeDelivery(long id, TopicPartition partition, List<Record> records) {}

@@ -21,10 +21,12 @@ import java.util.Map;
 /// which offsets the group must commit before the stream ends.
 ///
 /// The stream waits for the whole group, so that it can take over from a member that fails. It
-/// reads the high watermarks twice: first the *targets* that it waits for, and then the *limits* up
-/// to which it reads. With one pass, two members that start during writes could each wait for an
-/// offset beyond the other's limit. With two, the targets of the member that finishes its first
-/// pass earliest are within all members' limits, so it ends and releases its partitions.
+/// reads the high watermarks twice. The first pass gives the *targets*, which the group must
+/// commit. The second pass gives the *limits*, up to which this stream reads. With a single pass,
+/// two members that start during writes could each wait for an offset beyond the other's limit.
+/// With two passes, the member that gets its targets first does so before any member gets its
+/// limits. The group can therefore reach those targets, so that member ends and releases its
+/// partitions.
 ///
 /// Not thread-safe. Methods that query the cluster block, and throw [ClientException].
 final class ConsumeEndOffsets {

@@ -20,11 +20,12 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
-/// Passes the `result` requests of a [ConsumeStream] to a [ResultCommitter], which is created for
-/// the first of them, and fails it when the member's partitions change in a way that could count a
-/// record twice.
+/// Passes the `result` requests of a [ConsumeStream] to a [ResultCommitter], which is created when
+/// the first such request arrives. Makes the committer fail when the stream's assigned partitions
+/// change in a way that could count a record twice.
 ///
-/// Thread-safe. Requests arrive on the adapter's threads, and commits start on the stream's thread.
+/// Thread-safe. Requests arrive on the protocol adapter's threads, and commits start on the
+/// stream's thread.
 final class ConsumeResults {
 
     private final Supplier<ResultCommitter> newCommitter;

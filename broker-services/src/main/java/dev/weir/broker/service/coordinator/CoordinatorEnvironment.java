@@ -11,7 +11,8 @@ import java.util.Optional;
 import java.util.concurrent.Executor;
 
 /// The thread, timers, clock, metadata and logs that a [CoordinatorRuntime] uses. A node provides a
-/// [NodeCoordinatorEnvironment], and the simulator its own. Thread-safe; no method blocks.
+/// [NodeCoordinatorEnvironment], and the simulator provides its own implementation. Thread-safe; no
+/// method blocks.
 public interface CoordinatorEnvironment extends Executor {
 
     /// Runs a task on the coordinator thread after a delay. Tasks with equal delays keep their

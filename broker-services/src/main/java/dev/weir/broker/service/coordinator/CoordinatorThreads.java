@@ -11,7 +11,7 @@ import java.util.function.Function;
 /// Specifies how a node runs its group and transaction coordinators: the number of threads, the
 /// environment of each thread, and the limit on the state that they load.
 ///
-/// @param count the most threads for one coordinator; at least 1
+/// @param count the maximum number of threads for one coordinator; at least 1
 /// @param environments creates the environment of one thread
 public record CoordinatorThreads(
         int count,

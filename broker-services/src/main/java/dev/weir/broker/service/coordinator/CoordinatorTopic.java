@@ -21,9 +21,9 @@ import java.util.UUID;
 /// Defines the compacted internal topic that stores a coordinator's state. Each key, such as a
 /// group id, maps to one of its partitions, whose leader is the coordinator for that key.
 ///
-/// @param partitionCount can never change, because it determines the partition of each key. It
-///   should exceed the node count of a cluster so that keys spread over all nodes; unused
-///   partitions cost nothing
+/// @param partitionCount the number of partitions. It can never change, because it determines the
+///   partition of each key. It should exceed the node count of a cluster so that keys spread over
+///   all nodes; unused partitions cost nothing
 /// @param configs the topic's configuration, apart from the cleanup policy
 public record CoordinatorTopic(String name, int partitionCount, Map<String, String> configs) {
 

@@ -10,11 +10,12 @@ import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 
 /// Holds one [DiskReserveShare] for each nearly full disk on which a coordinator stores its state.
-/// That object divides the disk's remaining space among clients.
+/// A `DiskReserveShare` divides the disk's remaining space among clients.
 ///
 /// The coordinator's shards, one for each partition, run on several threads, and must not promise
-/// the same free space twice. A shard therefore runs under the lock of its disk's object. While a
-/// disk has ample space, its shards share no object and run in parallel. Thread-safe.
+/// the same free space twice. A shard therefore runs under the lock of its disk's
+/// `DiskReserveShare`. While a disk has ample space, its shards share no lock and run in parallel.
+/// Thread-safe.
 final class DiskReserveShares {
     private final Map<UUID, DiskReserveShare> byDirectory = new ConcurrentHashMap<>();
 

@@ -11,7 +11,8 @@ import java.util.Queue;
 import java.util.SequencedMap;
 
 /// A task queue that serves users round-robin, and the tasks of each user in order. Without
-/// authentication, each IP address counts as one user, whose turns are shared by its client ids.
+/// authentication, each IP address counts as one user, and the client ids at that address share
+/// that user's turns.
 ///
 /// Not thread-safe.
 final class FairTaskQueue {

@@ -26,8 +26,9 @@ import java.util.function.BooleanSupplier;
 /// which starts with the first task.
 ///
 /// Client tasks wait in a [FairTaskQueue], and are passed to the thread one at a time. One client's
-/// backlog therefore delays neither other clients nor commits and timers. The queues need no limit,
-/// because streams and calls already limit the events that they have in flight.
+/// backlog therefore delays neither other clients nor commits and timers. The number of waiting
+/// tasks needs no limit, because streams and calls already limit the events that they have in
+/// flight.
 public final class NodeCoordinatorEnvironment implements CoordinatorEnvironment, AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(NodeCoordinatorEnvironment.class);

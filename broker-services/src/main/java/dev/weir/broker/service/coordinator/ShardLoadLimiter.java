@@ -17,9 +17,10 @@ import java.util.concurrent.atomic.AtomicLong;
 /// Keeps a node from loading more coordinator state than its heap can hold (ADR 0050).
 ///
 /// After a cluster has shrunk or its heaps were reduced, the partitions of a coordinator's topic
-/// can hold several times their memory limits. Node failures alone never cause that. If a node ran
-/// out of memory while loading them, the next leader would load them and fail too. The node
-/// therefore leaves some partitions unloaded, and reports them in the cluster's health.
+/// can hold several times as much state as their memory limits allow. Node failures alone never
+/// cause that. If a node ran out of memory while loading such partitions, the next leader would
+/// load them and fail too. The node therefore leaves some partitions unloaded, and reports them in
+/// the cluster's health.
 ///
 /// Thread-safe; never blocks.
 public final class ShardLoadLimiter {

@@ -47,11 +47,12 @@ import java.util.function.ToLongFunction;
 /// Serves records and offsets to consumers of any protocol, and authorizes their requests.
 ///
 /// Streams, reads, searches and offset lookups are routed to the partition's leader. Kafka's
-/// clients find the leader themselves, so their adapter asks for this node's replica instead.
+/// clients find the leader themselves, so the Kafka protocol adapter reads from this node's replica
+/// instead.
 ///
-/// Thread-safe; never blocks. Methods throw an [ApiException] for a request that is invalid, not
-/// authorized, or cannot wait for the caller's quota. Their futures fail, and can be cancelled, as
-/// described for [LeaderRouter#call].
+/// Thread-safe; never blocks. Methods throw an [ApiException] for a request that is invalid, is not
+/// authorized, or exceeds the caller's quota and cannot be delayed. The returned futures fail, and
+/// can be cancelled, as described for [LeaderRouter#call].
 public final class FetchService {
 
     /// This node's replica of a partition on which the caller is authorized. It may be a follower.

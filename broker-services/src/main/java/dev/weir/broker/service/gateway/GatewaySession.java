@@ -25,8 +25,8 @@ import java.util.function.IntPredicate;
 import java.util.function.Supplier;
 
 /// Relays the requests of one client connection to leaders and coordinators on other nodes. Each
-/// session has its own connections to those nodes, and sends the client's identity when it opens
-/// one.
+/// session has its own connections to those nodes, and sends the client's identity when it opens a
+/// connection.
 ///
 /// Not thread-safe: confined to the event loop of the client's connection.
 public final class GatewaySession implements AutoCloseable {

@@ -27,9 +27,9 @@ import java.util.concurrent.TimeUnit;
 /// Limits the TLS handshakes that a gateway, a node that relays client requests, has in progress
 /// with each other node. Further connections wait for their turn before they connect.
 ///
-/// A gateway opens connections for each of its clients. When they all reconnect, it would otherwise
-/// exceed the other node's `tls.handshakes.max.per.ip`, which would then also refuse this node's
-/// replication and controller connections.
+/// A gateway opens connections for each of its clients. If all clients reconnected at once, an
+/// unthrottled gateway would exceed the other node's `tls.handshakes.max.per.ip`. The other node
+/// would then also refuse this node's replication and controller connections.
 ///
 /// Thread-safe; never blocks.
 final class HandshakeThrottle implements PeerEncryption {

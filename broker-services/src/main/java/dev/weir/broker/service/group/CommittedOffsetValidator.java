@@ -25,18 +25,19 @@ import java.util.concurrent.ConcurrentHashMap;
 /// Kafka consumer does (KIP-320).
 ///
 /// After an unclean election, new records take the offsets of the lost ones. An offset whose leader
-/// epoch is below the partition's last unclean election is therefore lowered to the end of its
+/// epoch predates the partition's last unclean election is therefore lowered to the end of its
 /// epoch in the leader's log. The stored offset does not change. An offset is returned as it is if
 /// it has no epoch, or if the leader is unavailable, so that one partition cannot stop a whole
-/// group. The consumer also receives the epoch, with which it has the leader validate the offset
-/// before it reads.
+/// group. The consumer also receives the offset's epoch, so that it can ask the leader to validate
+/// the offset before it reads.
 ///
 /// If the partition has a leader and has had no unclean election since the offset's epoch, the
 /// epoch is not returned. The reason is that some Kafka clients always commit the same epoch. A
-/// consumer that took over their group and validated that epoch would rewind to where it ended.
+/// consumer that took over their group and validated that epoch would rewind to the end of that
+/// epoch.
 ///
-/// Thread-safe; never blocks. Results do not fail, and are complete on return unless a leader must
-/// be asked.
+/// Thread-safe; never blocks. The returned futures never fail, and are already complete unless a
+/// leader must be asked.
 public final class CommittedOffsetValidator {
     private static final Logger LOG = LoggerFactory.getLogger(CommittedOffsetValidator.class);
 

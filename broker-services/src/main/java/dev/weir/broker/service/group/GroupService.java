@@ -41,7 +41,8 @@ import java.util.stream.Stream;
 ///
 /// [#list], [#describe], [#delete] and [#openMemberStream] can be used on any node, and find the
 /// coordinator. All other requests must be made on the node that [#findCoordinator] returns, and
-/// fail with `NOT_COORDINATOR` elsewhere. Both nodes authorize a forwarded request.
+/// fail with `NOT_COORDINATOR` elsewhere. A forwarded request is authorized both by the forwarding
+/// node and by the coordinator.
 ///
 /// Thread-safe; never blocks or throws. Results fail with an [ApiException], and may complete on
 /// the coordinator thread, which callers must not block.

@@ -27,8 +27,9 @@ import java.util.concurrent.Executor;
 /// Connects a group member's stream to the group coordinator on this node. It converts the member's
 /// requests to coordinator events, and the coordinator's output to responses.
 ///
-/// Requests must be sent in the executor of its [RoutedMemberStream], which ends the stream if
-/// [#send] throws an [ApiException], and ignores all responses after the end.
+/// Requests must be sent in the executor of the owning [RoutedMemberStream]. That class ends the
+/// stream if [#send] throws an [ApiException], and ignores any response that arrives after the
+/// stream has ended.
 final class LocalMemberStream implements MemberStream, CoordinatorListener<GroupEffect> {
     /// A member never needs more, because it can combine several commits into one.
     private static final int MAX_PENDING_COMMITS = 64;

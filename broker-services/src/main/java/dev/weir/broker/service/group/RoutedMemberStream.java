@@ -30,8 +30,8 @@ import java.util.function.BiConsumer;
 /// Authorizes a member's stream and connects it to the group's coordinator, on this node or
 /// another.
 ///
-/// Until the first response, the stream follows coordinator changes. After that, a change ends it
-/// with an error and the member rejoins with its id.
+/// If the coordinator changes before the first response, the stream connects to the new
+/// coordinator. A later change ends the stream with an error and the member rejoins with its id.
 ///
 /// Thread-safe. Events are processed serially, on the threads that report them.
 final class RoutedMemberStream implements MemberStream, Route.Listener {

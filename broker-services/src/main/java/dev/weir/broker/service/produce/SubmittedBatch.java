@@ -22,8 +22,9 @@ import java.util.concurrent.atomic.AtomicBoolean;
 /// fails. If the local replica turns out not to be the leader, the batch is forwarded to the
 /// leader.
 ///
-/// On every path, the listener is told once that the bytes are released, and then at most once of
-/// the outcome. Thread-safe.
+/// Whatever happens to the batch, the submitter's listener is notified exactly once that the
+/// batch's bytes are released. After that, it is notified at most once of success or failure.
+/// Thread-safe.
 final class SubmittedBatch implements ProduceListener {
 
     final String topic;

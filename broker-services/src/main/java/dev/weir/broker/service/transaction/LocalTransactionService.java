@@ -38,8 +38,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.LongFunction;
 
 /// Handles the transaction requests that must be made at the coordinator: those of Kafka clients,
-/// which find it themselves, and those that [TransactionService] has routed. Each method authorizes
-/// its caller.
+/// which find the coordinator themselves, and those that [TransactionService] has routed. Each
+/// method authorizes its caller.
 ///
 /// Thread-safe; never blocks or throws. Results may complete on the coordinator thread, which
 /// callers must not block. They fail with an [ApiException]:
@@ -48,8 +48,8 @@ import java.util.function.LongFunction;
 /// |---|---|
 /// | `NOT_COORDINATOR` | This node is not the coordinator, or is still loading. |
 /// | `CONCURRENT_TRANSACTIONS` | The client must repeat the request on the same connection. |
-/// | `PRODUCER_FENCED` | Another instance holds the id. |
-/// | `TRANSACTION_ABORTED` | The transaction was aborted without its client. |
+/// | `PRODUCER_FENCED` | Another producer instance holds the transactional id. |
+/// | `TRANSACTION_ABORTED` | The transaction was aborted without the client asking for it. |
 /// | `UNKNOWN_TRANSACTIONAL_ID` | The id does not exist, or has another producer id. |
 /// | `NODE_OVERLOADED`, `ACL_DENIED`, `INVALID_REQUEST` | As for any request. |
 public final class LocalTransactionService {

@@ -22,10 +22,10 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /// Delivers the [TransactionMessage]s between transaction coordinators and the partitions in their
-/// transactions. Each goes to the leader of the recipient's partition.
+/// transactions. Each message goes to the leader of the recipient's partition.
 ///
 /// A message for this node is delivered on the calling thread, without being encoded. A message is
-/// dropped if the partition has no leader, and one that came from another node is never forwarded
+/// dropped if the partition has no leader. A message that came from another node is never forwarded
 /// again.
 ///
 /// Thread-safe; never blocks.

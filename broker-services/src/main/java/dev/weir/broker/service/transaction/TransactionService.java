@@ -30,7 +30,8 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /// Handles the transaction requests that can be made on any node. It finds the coordinator, and
-/// retries while that changes. Both nodes authorize a forwarded request.
+/// retries if the coordinator changes. A forwarded request is authorized both by the forwarding
+/// node and by the coordinator.
 ///
 /// Thread-safe; never blocks or throws. Results fail as described for [LocalTransactionService].
 public final class TransactionService {

@@ -7,8 +7,8 @@ import org.junit.jupiter.api.Test;
 
 import java.util.stream.IntStream;
 
-/// Tests how many keepalives the ends of a replication stream send, and that each tolerates the
-/// other's.
+/// Tests how many keepalives the leader and the follower send on a replication stream. Neither side
+/// may consider a healthy peer silent.
 class KeepalivePolicyTest {
     private final KeepalivePolicy leader = new KeepalivePolicy(false);
     private final KeepalivePolicy follower = new KeepalivePolicy(true);

@@ -15,8 +15,8 @@ import java.util.List;
 import java.util.UUID;
 import java.util.stream.IntStream;
 
-/// Tests which retries [SessionRetryLimiter] lets followers send while a thousand requests to start
-/// replication are unanswered.
+/// Tests how [SessionRetryLimiter] paces the retries of followers when a thousand of their requests
+/// to start replication are unanswered.
 class SessionRetryLimiterTest {
 
     private static final List<TopicIdPartition> PARTITIONS =

@@ -6,7 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/// Tests how long an incomplete request of 30 MB may keep its memory after a fast start.
+/// Tests how long an incomplete request of 30 MB may keep its memory if its first bytes arrive
+/// quickly and the client then slows down.
 class ArrivalMonitorTest {
 
     private static final long NEVER_MS = 60_000;

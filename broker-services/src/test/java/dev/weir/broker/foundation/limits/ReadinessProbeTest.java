@@ -20,7 +20,7 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.UUID;
 
-/// Tests the conditions of [Probe#READINESS] on node 1.
+/// Tests when [Probe#READINESS] reports a node as ready. The node under test has id 1.
 class ReadinessProbeTest {
 
     private final NodeReadiness state = new NodeReadiness();

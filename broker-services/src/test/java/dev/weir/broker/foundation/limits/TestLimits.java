@@ -8,7 +8,7 @@ import dev.weir.time.Clock;
 
 import java.util.Map;
 
-/// Triggers the limits of this package for the tests of services.
+/// Lets the tests of services trigger this package's limits, for example by setting a quota.
 public final class TestLimits {
 
     private TestLimits() {}

@@ -20,7 +20,8 @@ import java.util.List;
 import java.util.NavigableSet;
 import java.util.TreeSet;
 
-/// Tests the limit on ACLs that applies to users who manage them through the `GRANT` permission.
+/// Tests that a user who manages ACLs through the `GRANT` permission cannot create so many ACLs
+/// that other such users can create none.
 class AclAuthorityTest {
 
     private final NavigableSet<Acl> acls = new TreeSet<>();

@@ -12,8 +12,8 @@ import org.junit.jupiter.api.Test;
 import java.util.List;
 import java.util.OptionalLong;
 
-/// Tests which responses from other nodes confirm that a partition leader has not been replaced,
-/// and that concurrent requests share the queries for them.
+/// Tests which responses from other nodes confirm that a partition leader has not been replaced.
+/// Also tests that concurrent requests share the queries to those nodes.
 class LeadershipQueriesTest {
 
     private static final List<Integer> REPLICAS = List.of(1, 4);

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 
 import java.util.Map;
 
-/// Tests when a stream with `until_end` ends.
+/// Tests when a `Consume` stream ends if the client has set `until_end`.
 class ConsumeEndOffsetsTest {
 
     @AutoClose private final ConsumeFixture fixture = new ConsumeFixture();

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 
 import java.util.Map;
 
-/// Tests how a slow client, its quota and the memory budgets limit a stream.
+/// Tests how a slow client, its quota and the memory budgets limit a `Consume` stream.
 class ConsumeFlowControlTest {
 
     @AutoClose private final ConsumeFixture fixture = new ConsumeFixture();

@@ -19,7 +19,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 
-/// Tests a stream whose client sends results, which are committed in transactions.
+/// Tests a `Consume` stream whose client sends back output records, which are committed in
+/// transactions.
 class ConsumeResultsTest {
 
     @AutoClose private final ConsumeFixture fixture = new ConsumeFixture();

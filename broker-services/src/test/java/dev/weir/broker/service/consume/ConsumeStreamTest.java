@@ -18,7 +18,8 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 
-/// Tests the deliveries, commits, rebalances and end of a stream whose client sends `processed`.
+/// Tests the deliveries, commits, rebalances and end of a `Consume` stream whose client
+/// acknowledges records with `processed` messages.
 class ConsumeStreamTest {
 
     @AutoClose private final ConsumeFixture fixture = new ConsumeFixture();

@@ -25,7 +25,8 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 
-/// Tests how the coordinator partitions that one of three nodes leads are spread over its threads.
+/// Tests how a node spreads the coordinator partitions that it leads over its threads. The cluster
+/// has three nodes.
 @Timeout(60)
 class CoordinatorPoolTest {
     private static final CoordinatorTopic TOPIC = new CoordinatorTopic("__counters", 24, Map.of());

@@ -36,8 +36,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.LongFunction;
 import java.util.stream.Stream;
 
-/// Tests when the transaction coordinator starts, its limit on calls, and the health problems that
-/// it reports.
+/// Tests the transaction coordinator's deferred start, its limit on concurrent calls, and the
+/// health problems that it reports.
 class TransactionCoordinatorTest {
 
     private final NodeProblemRegistry problems = new NodeProblemRegistry();

@@ -14,16 +14,17 @@ import java.util.stream.Collectors;
 /// The contents of a backup. The names of the components of this record, and of the records that it
 /// contains, are the field names of the stored format.
 ///
-/// @param clusterId the source cluster. It only keeps other clusters out of the directory, and is
-///   not restored.
+/// @param clusterId the id of the source cluster. It only prevents another cluster from being
+///   backed up into the same directory, and is not restored.
 /// @param run the number of completed runs of `weir backup create`
 /// @param createdAtMs the start of the last run, in milliseconds since the Unix epoch
 /// @param topics the current and former versions of the topics, sorted by name and run
 /// @param groupConfigs the configuration overrides of consumer groups, by group
 /// @param security the ACLs and quotas; null if no run has read them
-/// @param heldOffsets null if the group offsets are those that the last run read
-/// @param position the timeline position of the source cluster, from which the metadata of a later
-///   run must descend; null if the cluster had none
+/// @param heldOffsets describes why the backup has kept the group offsets of an earlier run; null
+///   if the group offsets are those that the last run read
+/// @param position the source cluster's position in its metadata history. The metadata that a later
+///   run sees must descend from it. Null if the cluster had no position
 public record BackupManifest(
         String clusterId,
         int run,

@@ -12,10 +12,11 @@ import java.util.List;
 /// Lists the records and group offsets that are missing from the selected topics of a backup. `weir
 /// backup create`, `verify` and `restore` all use it for their reports.
 ///
-/// @param missing the failures first
-/// @param heldOffsets null if the group offsets are those of the last run
-/// @param offsetsAheadOf the names of the topics that may lack output of input which the groups
-///   have already consumed
+/// @param missing the missing ranges of records, with those caused by failures listed first
+/// @param heldOffsets describes why the backup has kept the group offsets of an earlier run; null
+///   if the group offsets are those of the last run
+/// @param offsetsAheadOf the names of the topics whose backup may lack an application's output,
+///   although the backed-up group offsets mark the corresponding input as consumed
 public record BackupShortfall(
         List<Entry> missing, @Nullable HeldOffsets heldOffsets, List<String> offsetsAheadOf) {
     private static final int MAX_DESCRIBED_RANGES = 20;

@@ -6,7 +6,8 @@ import dev.weir.common.StableConstants;
 /// Marks an older copy of a topic that a backup still keeps, and gives the reason: the topic was
 /// deleted, or the cluster may have lost records that this copy has.
 ///
-/// @param sequence counts, from 1, the former versions that have the same name and run
+/// @param sequence a number, starting at 1, that distinguishes older copies with the same topic
+///   name and backup run
 public record FormerVersion(Cause cause, int sequence) {
 
     /// The event that ended a version.

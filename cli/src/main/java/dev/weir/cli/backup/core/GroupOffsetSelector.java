@@ -16,13 +16,14 @@ import java.util.stream.IntStream;
 ///
 /// An application that has committed an offset may have written its results to any topic. If a
 /// backup had the offset but not the results, the application would skip that input after a
-/// restore. Offsets are therefore stored only if every topic was copied up to an end offset that
-/// was read after them. Otherwise the backup keeps the latest offsets for which that is true, and
-/// remembers the new ones as pending.
+/// restore. Group offsets are therefore stored only if every topic was copied up to an end offset
+/// that was read after the group offsets. Otherwise the backup keeps the latest offsets for which
+/// that is true, and remembers the new ones as pending.
 ///
 /// The kept offsets were checked against the topics of an earlier run. If a topic has been added or
 /// copied again since then and its copy is incomplete, the offsets are marked as possibly ahead of
-/// that topic. They are not reset, because the backup may have their last copy.
+/// that topic. They are not reset, because the backup may hold the only remaining copy of those
+/// offsets.
 public final class GroupOffsetSelector {
     private GroupOffsetSelector() {}
 

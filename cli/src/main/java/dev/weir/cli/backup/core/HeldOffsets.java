@@ -6,14 +6,16 @@ import org.jspecify.annotations.Nullable;
 import java.util.List;
 
 /// Notes that the last run of a backup kept older consumer group offsets, because it could not read
-/// the current ones or could not copy all records written before them. See [GroupOffsetSelector].
+/// the current ones or could not copy all records that had been written when the current ones were
+/// read. See [GroupOffsetSelector].
 ///
-/// @param readAtMs the start of the run that read them, in milliseconds since the Unix epoch; 0 if
-///   all groups are at the start of their partitions
-/// @param failure why the last run could not read the offsets; null if it could
-/// @param pending newer offsets, which a later run uses once it has copied their records
-/// @param aheadOf the IDs of the topics that may lack records which were written before the offsets
-///   were read; null if there are none
+/// @param readAtMs the start of the run that read the kept offsets, in milliseconds since the Unix
+///   epoch; 0 if all groups are at the start of their partitions
+/// @param failure why the last run could not read the current offsets; null if it could
+/// @param pending newer offsets, which a later run uses once it has copied all records that had
+///   been written when they were read
+/// @param aheadOf the IDs of the topics that may lack records which were written before the kept
+///   offsets were read; null if there are none
 public record HeldOffsets(
         long readAtMs,
         @Nullable String failure,

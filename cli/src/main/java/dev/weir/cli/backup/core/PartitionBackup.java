@@ -12,13 +12,14 @@ import java.util.stream.Collectors;
 ///
 /// @param logStartOffset the first retained offset, inclusive. The first segment may begin earlier.
 /// @param endOffset the end of the records, exclusive
-/// @param segments in offset order
+/// @param segments the segments that hold the records, in offset order
 /// @param lastBatch the last batch of the last segment, or `null` if there are no segments
-/// @param syncedAtMs the start of the last run that copied the partition to its end or, if there is
-///   none, of the run that began to copy it; in milliseconds since the Unix epoch
+/// @param syncedAtMs the start of the last backup run that copied the partition to its end, in
+///   milliseconds since the Unix epoch. If no run has reached the end, it is the start of the run
+///   that began the copy.
 /// @param divergences how often the cluster's log was found to have diverged from the backup
-/// @param leaderEpoch the leader epoch in which all batches were read; null if there were several,
-///   or it is unknown
+/// @param leaderEpoch the leader epoch in which all batches were read; null if they were read in
+///   several epochs, or the epoch is unknown
 /// @param missing the offsets that could not be copied, in order; null if there are none. No
 ///   segment spans a missing range.
 public record PartitionBackup(

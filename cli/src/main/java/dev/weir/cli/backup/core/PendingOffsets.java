@@ -7,11 +7,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/// Consumer group offsets that a backup has read but may not use yet. They become usable once the
-/// backup has all records that had been written when they were read. See [GroupOffsetSelector].
+/// Consumer group offsets that a backup has read but must not use yet. They become usable once the
+/// backup has all records that had been written when the offsets were read. See
+/// [GroupOffsetSelector].
 ///
-/// @param readAtMs the start of the run that read them, in milliseconds since the Unix epoch
-/// @param offsets by topic ID, group and partition
+/// @param readAtMs the start of the backup run that read the offsets, in milliseconds since the
+///   Unix epoch
+/// @param offsets the committed offsets, by topic ID, group and partition
 /// @param endOffsets end offsets that were read after `offsets`, by topic ID and partition. A
 ///   partition is absent until a run has read its end offset.
 public record PendingOffsets(

@@ -20,10 +20,11 @@ import java.util.TreeMap;
 /// @param configs the topic's configuration overrides
 /// @param inheritedConfigs the source cluster's defaults that decide which records the topic
 ///   accepts and retains
-/// @param partitions indexed by partition number
+/// @param partitions the backed-up records, indexed by partition number
 /// @param groups the committed offsets, by group and partition number; none exceeds its partition's
 ///   end offset
-/// @param former null for a current version, and for a former one that an older release wrote
+/// @param former the details that only a former version has; null if `isFormer` is false, or if an
+///   older release of Weir wrote this version
 public record TopicBackup(
         String name,
         String id,

@@ -19,8 +19,9 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 
-/// Applies a client's TLS settings and credentials to the calls on the channel to one node, and
-/// replaces the channel's connection when its certificate is rejected. Thread-safe.
+/// Applies a client's TLS settings and credentials to the calls on the channel to one node. If the
+/// certificate of the channel's connection is rejected, this class replaces the connection.
+/// Thread-safe.
 final class ChannelSecurity {
     /// The minimum timeout of a call that waits for a TLS connection. The first handshake of a
     /// process can take longer than the deadlines of lookups and liveness probes.

@@ -9,13 +9,13 @@ import java.util.function.Predicate;
 
 /// Decides whether the failure of one short call shows that its node is unresponsive.
 ///
-/// Silence just before the deadline is not sufficient evidence. The response may be queued behind a
-/// large message while the link stalls or this process is paused, for example by garbage
-/// collection. The node therefore counts as alive if message data arrived at any time during the
-/// call. Pings and stream resets do not count, because a node sends them even if it cannot serve
-/// requests.
+/// A node is not necessarily unresponsive if nothing arrived from it just before the call's
+/// deadline. The response may be queued behind a large message while the link stalls or this
+/// process is paused, for example by garbage collection. The node therefore counts as alive if
+/// message data arrived at any time during the call. Pings and stream resets do not count, because
+/// a node sends them even if it cannot serve requests.
 ///
-/// Created when the call starts. [#onFailure] may be called once, on any thread.
+/// An instance is created when the call starts. [#onFailure] may be called once, on any thread.
 public final class LivenessCheck {
 
     /// The time that the network thread gets to read pending data. After a pause of this process,

@@ -29,7 +29,7 @@ import java.util.function.Supplier;
 ///
 /// Invariant: between steps, [#processedOffset] is where the group would resume. No transaction is
 /// open then, so a rebalance has nothing to wait for. The transformer runs before the transaction
-/// begins, so a slow one neither blocks readers nor runs into the transaction timeout.
+/// begins, so a slow transformer neither blocks readers nor runs into the transaction timeout.
 ///
 /// Runs on the consumer's polling thread.
 final class TransformPipeline implements ProcessingProgress, AutoCloseable {

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.client.internal.core;
 
-/// A position in a partition, with the leader epoch that identifies the log in which it was reached
-/// (KIP-320). If that epoch ends below the offset in the leader's log, the log has lost records.
+/// A position in a partition, with a leader epoch for detecting log truncation (KIP-320). If that
+/// epoch ends before `offset` in the leader's log, the log has lost records.
 ///
 /// @param offset the offset of the next record to read
 /// @param leaderEpoch the leader epoch of the last consumed record, or [FetchPosition#NO_EPOCH]

@@ -31,8 +31,8 @@ import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Supplier;
 
-/// Implements [OffsetPreservingWriter] with one produce stream, which the first batch opens. Not
-/// thread-safe.
+/// Implements [OffsetPreservingWriter] with one produce stream, which is opened when the first
+/// batch is written. Not thread-safe.
 public final class DefaultOffsetPreservingWriter implements OffsetPreservingWriter {
 
     private final NodeConnections nodes;

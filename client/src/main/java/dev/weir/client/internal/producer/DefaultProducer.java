@@ -36,7 +36,7 @@ import java.util.concurrent.ThreadLocalRandom;
 ///
 /// The calling thread encodes each record directly into its partition's open batch, under the
 /// partition's lock, and the sender thread takes whole batches. There is therefore one thread
-/// handoff per batch instead of per record, and the lock is held only for one copy.
+/// handoff per batch instead of per record, and the lock is held only while one record is copied.
 public final class DefaultProducer implements Producer, ProducerStats.Source {
 
     private static final Logger LOG = LoggerFactory.getLogger(DefaultProducer.class);

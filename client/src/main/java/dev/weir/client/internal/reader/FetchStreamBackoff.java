@@ -7,8 +7,9 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
-/// Spaces the fetch streams to a node that keeps refusing them. Partitions retry independently, so
-/// each would otherwise open a stream, and HTTP/2 servers close connections with many resets.
+/// Delays new fetch streams to a node that keeps refusing them. Without this delay, every partition
+/// would open its own stream, because partitions retry independently. HTTP/2 servers close a
+/// connection on which many streams are reset.
 ///
 /// Not thread-safe. Holds one entry per node whose last stream was refused.
 final class FetchStreamBackoff {

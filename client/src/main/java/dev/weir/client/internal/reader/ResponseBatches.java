@@ -8,7 +8,8 @@ import org.jspecify.annotations.Nullable;
 
 import java.nio.ByteBuffer;
 
-/// Iterates over the record batches of one fetch response, and can look at the header of the next.
+/// Iterates over the record batches of one fetch response, and can peek at the header of the next
+/// batch.
 ///
 /// Not thread-safe.
 final class ResponseBatches {

@@ -13,7 +13,7 @@ import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
 
 /// Remembers the leaders of a topic for one second, so that a tool that visits every partition does
-/// not describe the whole topic for each of them. A stale address is harmless, because a node
+/// not describe the whole topic for each partition. A stale address is harmless, because a node
 /// forwards requests to the current leader. Thread-safe.
 public final class LeaderAddressCache {
     private static final long MAX_AGE_NS = TimeUnit.SECONDS.toNanos(1);

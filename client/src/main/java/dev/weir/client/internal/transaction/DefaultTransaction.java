@@ -15,8 +15,9 @@ import java.util.Map;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.StampedLock;
 
-/// Implements [Transaction]. It passes records to the producer and offsets to the session, and
-/// keeps the first error, which prevents the commit.
+/// Implements [Transaction]. It passes records to the transactional producer, and offsets to the
+/// session with the transaction coordinator. It remembers the first error, because a transaction
+/// with an error must not commit.
 final class DefaultTransaction implements Transaction {
 
     private final DefaultProducer producer;

@@ -27,11 +27,13 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 
 /// The dialogue of one application instance with its transaction coordinator, over a series of
-/// [TransactStream]s. It obtains the identity of each transaction, and ends the transaction.
+/// [TransactStream]s. It obtains the producer identity (id and epoch) for each transaction, and
+/// ends the transaction.
 ///
-/// A transaction never outlives its stream. After a break, an unanswered commit is repeated on a
-/// new stream to learn its outcome. The next start names the latest identity, so that a fenced
-/// instance cannot fence its successor.
+/// A transaction never outlives its stream. If the stream breaks before a commit is answered, the
+/// commit is repeated on a new stream to learn its outcome. When the session starts again, it sends
+/// its latest producer identity, so that an instance that has been fenced cannot fence the instance
+/// that replaced it.
 ///
 /// Calls block and must not overlap, except for [#close].
 public final class TransactionSession {

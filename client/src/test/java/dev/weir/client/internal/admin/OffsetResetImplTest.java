@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 
 import java.util.OptionalLong;
 
-/// Checks that the result is readable in a log.
+/// Checks that `toString` of an offset reset is readable in a log message.
 class OffsetResetImplTest {
 
     @Test

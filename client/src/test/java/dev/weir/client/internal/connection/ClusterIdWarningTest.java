@@ -37,7 +37,8 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/// Tests which warnings the client logs when an address stops responding or changes its cluster.
+/// Tests which warnings the client logs when an address stops responding or starts to lead to a
+/// different cluster.
 class ClusterIdWarningTest {
 
     /// Makes the addresses unique, because concurrent tests share the logger.

@@ -11,8 +11,8 @@ import org.junit.jupiter.api.Test;
 import java.util.OptionalLong;
 import java.util.stream.LongStream;
 
-/// Tests the leader epochs of a position that started at offset 10 in epoch 1, and has read offsets
-/// 10 and 11 in epoch 2, and 12 and 13 in epoch 3.
+/// Tests the leader epochs that a fetch position tracks. The position starts at offset 10 in epoch
+/// 1. It then advances over offsets 10 and 11 in epoch 2, and over offsets 12 and 13 in epoch 3.
 class FetchPositionTest {
 
     private final FetchPosition cursor = at(10);

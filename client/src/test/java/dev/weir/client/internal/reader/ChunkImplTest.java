@@ -7,7 +7,7 @@ import org.junit.jupiter.api.Test;
 
 import java.nio.ByteBuffer;
 
-/// Checks that the result is readable in a log.
+/// Checks that `toString` of a chunk of batches is readable in a log message.
 class ChunkImplTest {
 
     @Test

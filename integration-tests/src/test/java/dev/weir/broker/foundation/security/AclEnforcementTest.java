@@ -56,8 +56,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 
-/// Tests real clients against the ACLs of a secure cluster, and that a change of ACLs reaches the
-/// streams and sessions that are already open. Each test has its own user, topics and group.
+/// Tests real clients against the ACLs of a secure cluster. Also tests that a change of ACLs
+/// reaches the streams and sessions that are already open. Each test has its own user, topics and
+/// group.
 @Tag("long")
 @Timeout(90)
 class AclEnforcementTest {

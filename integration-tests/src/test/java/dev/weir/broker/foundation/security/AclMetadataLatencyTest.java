@@ -25,7 +25,7 @@ import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManager;
 
 /// Reports the time of a Kafka Metadata request over TLS, with 7,000 ACLs and 500 topics.
-/// `AclAuthorizerTest` bounds the work.
+/// `AclAuthorizerTest` checks that unrelated ACLs do not add to the work of authorizing a topic.
 @Tag("clients")
 @Isolated("The latencies would include the load of other tests")
 class AclMetadataLatencyTest {

@@ -42,8 +42,8 @@ import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.function.LongPredicate;
 
-/// Tests on three secure nodes that only its user can bump a producer's epoch, and that every
-/// replica charges a producer to the user that writes.
+/// Tests on three secure nodes that one user cannot bump the epoch of another user's producer. Also
+/// tests that every replica charges a producer's state to the user that writes with that producer.
 @Tag("long")
 @Timeout(180)
 class ProducerIsolationTest {

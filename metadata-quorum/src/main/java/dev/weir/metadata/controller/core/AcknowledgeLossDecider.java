@@ -16,8 +16,8 @@ import java.util.OptionalLong;
 /// recovery may have lost records.
 ///
 /// An acknowledgement identifies the event by its epoch. It is stored only if that is the latest
-/// such event and is not acknowledged yet, so that it cannot cover a later loss. Others are
-/// ignored.
+/// such event and is not acknowledged yet, so that it cannot cover a later loss. All other
+/// acknowledgements are ignored.
 final class AcknowledgeLossDecider {
 
     private AcknowledgeLossDecider() {}

@@ -16,8 +16,9 @@ import java.util.stream.Stream;
 /// Handles [AlterReassignments]: stores the target replicas, which [ReassignmentScheduler] then
 /// works towards.
 ///
-/// A cancel makes the original replicas the target. It is therefore subject to the same rules as
-/// any other reassignment, and never removes a replica that the partition depends on.
+/// Cancelling a reassignment makes the original replicas the target. A cancellation is therefore
+/// subject to the same rules as any other reassignment, and never removes a replica that the
+/// partition depends on.
 final class AlterReassignmentsDecider {
 
     private AlterReassignmentsDecider() {}

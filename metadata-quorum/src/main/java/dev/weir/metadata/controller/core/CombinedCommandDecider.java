@@ -18,9 +18,9 @@ import java.util.Optional;
 /// Handles [ControllerCommand.Combined], which carries several controller commands, its *parts*. It
 /// processes them in order until their records fill one metadata batch.
 ///
-/// Parts that are rejected or only validated write no records, but still take time. The decision
-/// therefore also ends after [#MAX_VISITED_PARTITIONS]. The remaining parts are sent again, and
-/// queue behind the commands of other users.
+/// Parts that are rejected or only validated write no records, but still take time. Processing
+/// therefore also stops once it has visited [#MAX_VISITED_PARTITIONS] partitions. The remaining
+/// parts are sent again, and queue behind the commands of other users.
 final class CombinedCommandDecider {
     static final int MAX_VISITED_PARTITIONS = 10_000;
 

@@ -12,10 +12,11 @@ import java.util.stream.Stream;
 /// one.
 ///
 /// The controller may fail after any batch. The changes of partitions therefore come first, and the
-/// records that say that the command has happened, such as a registration, come last. A partial
-/// result is then a valid state in which the command has not happened: its sender has no response
-/// and repeats it, and the decision changes the remaining partitions. In the opposite order, a node
-/// could be registered while some ISRs still trusted the logs that it has lost.
+/// records that say that the command has happened, such as a broker's registration, come last. A
+/// partial result is then a valid state in which the command has not happened: its sender has no
+/// response and repeats the command, and the controller then changes the remaining partitions. In
+/// the opposite order, a node could be registered while it was still in the ISR of partitions whose
+/// logs it has lost.
 final class DecisionSplitter {
 
     private DecisionSplitter() {}

@@ -14,8 +14,8 @@ import java.util.List;
 /// its metadata was restored from an older copy (ADR 0045). Otherwise it could assign values that
 /// the logs of some nodes already contain.
 ///
-/// The size of the step is random, because the metadata that was lost may have made such a step
-/// from the same state.
+/// The size of the step is random, because an earlier controller may already have made such a step
+/// from the same state, in the part of the metadata that was lost.
 final class EpochSkip {
 
     static final int MIN_EPOCHS = 2_000;

@@ -22,8 +22,9 @@ import java.util.List;
 /// There is no step to two replicas, because `min.insync.replicas` would then be 2, and the failure
 /// of either node would stop all consumer groups.
 ///
-/// The audit topic also loses replicas when the cluster shrinks. Every secure cluster has it, and
-/// it cannot be deleted, so it would otherwise prevent the decommission.
+/// For the audit topic, the replication factor is also lowered when the cluster shrinks. Every
+/// secure cluster has this topic and cannot delete it, so its replicas would otherwise prevent
+/// brokers from being decommissioned.
 final class InternalTopicReplication {
 
     private InternalTopicReplication() {}

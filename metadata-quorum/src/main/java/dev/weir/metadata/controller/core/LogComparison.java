@@ -15,9 +15,9 @@ import java.util.Optional;
 /// Chooses the leader of a partition when no live replica is known to have all committed records.
 ///
 /// The leader is always the candidate with the *longest log*: the one whose last batch has the
-/// highest leader epoch and, among those, the highest offset. The cases differ only in the replicas
-/// that they wait for, and in whether the election is unclean, which means that it may lose
-/// committed records. Source: KIP-966 and ADR 0046. Stateless.
+/// highest leader epoch and, among those, the highest offset. Only two things depend on the
+/// situation: which replicas the controller waits for, and whether the election is unclean, which
+/// means that it may lose committed records. Source: KIP-966 and ADR 0046. Stateless.
 final class LogComparison {
 
     private LogComparison() {}

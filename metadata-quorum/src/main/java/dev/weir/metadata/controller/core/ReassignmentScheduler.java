@@ -18,13 +18,14 @@ import java.util.TreeMap;
 ///
 /// 1. The new replicas are appended to the replica list, for at most
 ///    [ReassignmentConfig#maxConcurrent] partitions per receiving node at a time.
-/// 2. They catch up and join the ISR like any other follower. If the target is instead a single one
-///    of the existing replicas, that one verifies its log; see [VerifiedReplicasDecider].
-/// 3. One record then removes the other replicas, sets the replication factor and, if the leader
-///    was removed or the target has another preferred leader, elects a target replica.
+/// 2. They catch up and join the ISR like any other follower. If the target instead consists of
+///    just one existing replica, that replica verifies its log; see [VerifiedReplicasDecider].
+/// 3. One metadata record then removes the other replicas, sets the replication factor and, if the
+///    leader was removed or the target has another preferred leader, elects a target replica.
 ///
-/// The next step is a function of the metadata, the live brokers and the reports that they repeat,
-/// so any controller continues where the previous one stopped. An instance computes one batch.
+/// The next step is a function of the metadata, the live brokers and the reports that brokers keep
+/// resending, so any controller continues where the previous one stopped. An instance computes one
+/// batch of metadata records.
 final class ReassignmentScheduler {
 
     private final DecisionContext context;

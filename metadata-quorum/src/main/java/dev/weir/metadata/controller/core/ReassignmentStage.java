@@ -10,8 +10,8 @@ import dev.weir.metadata.record.PartitionState;
 import java.util.List;
 import java.util.function.IntPredicate;
 
-/// The stage of one partition's reassignment, which is also the condition that it waits for. The
-/// controller acts on the stage, and status reports describe it.
+/// The stage of one partition's reassignment. Each stage names the condition that the reassignment
+/// is waiting for. The controller acts on the stage, and status reports describe it.
 public sealed interface ReassignmentStage {
 
     /// The new replicas have not been added yet, because their nodes are receiving other

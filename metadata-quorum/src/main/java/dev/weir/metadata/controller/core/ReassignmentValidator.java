@@ -15,8 +15,9 @@ import java.util.List;
 import java.util.Optional;
 import java.util.TreeSet;
 
-/// Validates replica lists against a metadata image. The controller has the last word; a service
-/// can use the same checks to report an error for each partition of a request. Stateless.
+/// Validates replica lists against a metadata image. The controller's validation is authoritative,
+/// but a service that handles client requests can use the same checks to report an error for each
+/// partition of a request. Stateless.
 public final class ReassignmentValidator {
 
     private ReassignmentValidator() {}

@@ -21,8 +21,9 @@ import java.util.TreeSet;
 /// - A member of its ISR is on a broker that is not active, or that has a failed directory.
 /// - Its leader is on a broker that is not fit to lead.
 ///
-/// The image's totals show whether any broker meets the last two conditions. Only then are all
-/// partitions visited. An instance is valid for one [DecisionContext], and is not thread-safe.
+/// The per-broker totals in the metadata image show whether any partition can meet one of the last
+/// two conditions. Only then are all partitions visited. An instance is valid for one
+/// [DecisionContext], and is not thread-safe.
 final class ReconciliationCandidates {
     private final DecisionContext context;
     private final SortedSet<Integer> impairedMembers = new TreeSet<>();

@@ -21,10 +21,11 @@ import java.util.UUID;
 /// Decides in which order partitions get new leaders and ISRs after an event that affects many of
 /// them, such as the failure of a broker (ADR 0053).
 ///
-/// Every node must apply a whole batch before any of its partitions recovers. The first batch is
-/// therefore for the partitions that brokers have reported as recently written. The others form a
-/// backlog. It starts after a short delay, which leaves the CPU to the recovering clients, and has
-/// one batch in flight at a time, so that heartbeats and commands are not held up.
+/// Every node must apply a whole metadata batch before any partition in that batch recovers. The
+/// first batch is therefore for the partitions that brokers have reported as recently written. The
+/// others form a backlog. Work on the backlog starts after a short delay, which leaves the CPU to
+/// the recovering clients, and has one batch in flight at a time, so that heartbeats and commands
+/// are not held up.
 ///
 /// The order does not affect safety (ADR 0011). A partition in the backlog is in the same state as
 /// before the failure was detected. Owned by the controller and kept in memory only.

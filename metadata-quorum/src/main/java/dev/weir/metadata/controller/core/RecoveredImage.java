@@ -22,9 +22,9 @@ import java.util.UUID;
 
 /// Computes the metadata with which a cluster continues after `weir recover-quorum` (ADR 0032).
 ///
-/// The lost voters may have committed changes that the survivor lacks, and brokers and clients may
-/// have acted on them. The result reuses no leader epoch, producer id, registration number or
-/// metadata offset of those changes.
+/// The lost voters may have committed changes that the surviving voter lacks, and brokers and
+/// clients may have acted on them. The result reuses no leader epoch, producer id, registration
+/// number or metadata offset that those changes may have assigned.
 public final class RecoveredImage {
     private static final long SKIPPED_PRODUCER_IDS = 1_000_000_000_000L;
 

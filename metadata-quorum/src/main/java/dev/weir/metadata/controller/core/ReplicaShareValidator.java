@@ -16,11 +16,11 @@ import java.util.TreeMap;
 
 /// Rejects new partitions and reassignments that would give one user more than its [FairShare] of a
 /// broker's replicas. The share applies to each broker, because a client can choose the brokers,
-/// and a full broker prevents the new partitions that need it. New partitions must also fit the
-/// share of the cluster's limit.
+/// and a broker at its replica limit blocks every new partition that needs a replica there. New
+/// partitions must also fit the user's share of the cluster-wide replica limit.
 ///
-/// Only users are limited. Super users, nodes and the clients of a cluster without authentication
-/// may create replicas up to the limit.
+/// Shares apply only to ordinary users. Super users, nodes and the clients of a cluster without
+/// authentication may create replicas up to the limit.
 final class ReplicaShareValidator {
 
     private ReplicaShareValidator() {}

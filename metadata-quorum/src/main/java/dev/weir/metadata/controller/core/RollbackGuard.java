@@ -21,15 +21,17 @@ import java.util.TreeSet;
 /// Keeps a controller whose metadata was restored from an older copy from assigning leader epochs
 /// and producer ids a second time (ADR 0045).
 ///
-/// A voter cannot tell a restore from a restart. Only the observers can reveal it, because their
-/// calls identify the last metadata that they have applied. The check runs after a *cold start*, in
-/// which a node becomes the controller before any other controller has registered its process. The
-/// controller then makes no change until each observer has either confirmed the metadata, or had
-/// the epochs of its partitions advanced by [EpochSkip]. A sole voter first waits for the observers
-/// that may be running, because they all call it.
+/// A voter cannot tell a restore from a restart. Only the observers can reveal a restore, because
+/// their calls to the controller identify the last metadata that they have applied. The check runs
+/// after a *cold start*, in which a node becomes the controller without having registered with
+/// another controller since it started. The controller then makes no change until each observer has
+/// either confirmed the metadata, or had the epochs of its partitions advanced by [EpochSkip]. A
+/// sole voter first waits for the observers that may be running, because they have no other voter
+/// to call.
 ///
-/// If more observers than half the number of voters prove a rollback, at any time, the controller
-/// makes no further change. One observer therefore cannot stop a quorum of several voters.
+/// If at any time the number of observers that prove a restore exceeds half the number of voters,
+/// the controller makes no further change. One observer therefore cannot stop a quorum of several
+/// voters.
 ///
 /// Not thread-safe: owned by the controller.
 final class RollbackGuard {

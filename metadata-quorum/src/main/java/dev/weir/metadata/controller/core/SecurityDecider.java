@@ -25,8 +25,9 @@ import java.util.Optional;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
-/// Handles a [SecurityCommand]. Each item is checked against the state that the items before it
-/// leave, and an item that changes nothing writes no record. An instance serves one command.
+/// Handles a [SecurityCommand]. The command's items are checked in order, each against the state
+/// that results from the earlier items. An item that changes nothing writes no record. An instance
+/// serves one command.
 final class SecurityDecider {
 
     /// The maximum number of ACLs that one command deletes, if they fit a metadata batch.

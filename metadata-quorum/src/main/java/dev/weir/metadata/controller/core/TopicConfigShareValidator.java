@@ -16,8 +16,8 @@ import java.util.Optional;
 /// topic configurations. Every node keeps the configuration of all topics, including those that it
 /// does not host.
 ///
-/// The owner of a topic pays for its configuration. The topics that no user owns have one common
-/// share, and internal topics are never rejected.
+/// A topic's configuration counts against the share of the topic's owner. The topics that no user
+/// owns have one common share, and internal topics are never rejected.
 final class TopicConfigShareValidator {
 
     private TopicConfigShareValidator() {}

@@ -8,7 +8,7 @@ import java.util.concurrent.TimeUnit;
 
 /// Wakes a log appender when there is a new entry or a response. The appender looks for work and
 /// then waits, and Ratis 3.3.0 loses a signal between the two steps, so that the work waits for the
-/// next heartbeat. Here, such a signal ends the next wait.
+/// next heartbeat. This class remembers such a signal, so that the next wait returns at once.
 ///
 /// Thread-safe, for one waiting thread.
 final class AppenderSignal extends AwaitForSignal {

@@ -15,8 +15,8 @@ import java.util.function.BiConsumer;
 ///
 /// The address in use is replaced only when calls to it fail and the voter responds at another
 /// address from `quorum.voters` or from the Raft configuration. An address that a voter announces
-/// is never used directly, because the caller may be a clone. The leader must record it in the Raft
-/// configuration first.
+/// is never used directly, because the announcement may come from a clone of that voter. The leader
+/// must record the address in the Raft configuration first.
 ///
 /// Voters are identified by peer id, and addresses have the form `host:port`. Thread-safe.
 public final class VoterAddressBook {

@@ -20,8 +20,8 @@ import java.net.InetSocketAddress;
 import java.util.Objects;
 import java.util.Optional;
 
-/// Decides how connections to and from quorum ports are secured, and compares the voter that a
-/// message names with the certificate of its connection. Thread-safe.
+/// Decides how connections to and from quorum ports are secured. Also checks that the voter id in a
+/// message matches the certificate of the connection on which the message arrived. Thread-safe.
 public final class VoterConnections {
     /// The connections of a node without TLS.
     public static final VoterConnections PLAINTEXT = new VoterConnections(null);

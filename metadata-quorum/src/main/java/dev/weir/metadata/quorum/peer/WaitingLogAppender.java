@@ -13,9 +13,9 @@ import org.jspecify.annotations.Nullable;
 
 /// Replicates the leader's log to one follower, and waits while it has nothing to send. The
 /// appender of Ratis 3.3.0 runs in a busy loop if the follower is unreachable, or responds to
-/// heartbeats but not to entries (ADR 0005). In other cases it waits for the next heartbeat
-/// although the follower lacks entries, which can delay a commit until the leader counts as
-/// stalled.
+/// heartbeats but not to entries (ADR 0005). In other cases Ratis's appender waits for the next
+/// heartbeat although the follower lacks entries, which can delay a commit until the leader counts
+/// as stalled.
 final class WaitingLogAppender extends GrpcLogAppender {
     /// The longest wait while the follower has not acknowledged the whole log. Ratis does not wake
     /// the appender when a stream fails.

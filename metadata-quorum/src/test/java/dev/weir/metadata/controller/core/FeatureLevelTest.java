@@ -23,8 +23,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 
-/// Tests that new record types wait for their feature level, because an older node halts when it
-/// reads one.
+/// Tests that the controller does not write a new type of metadata record until the cluster has
+/// reached the feature level for that type. An older node would halt on reading such a record.
 class FeatureLevelTest {
 
     private static final ConfigScope GROUP = new ConfigScope.Group("billing");

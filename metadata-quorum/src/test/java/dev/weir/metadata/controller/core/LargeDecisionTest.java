@@ -31,8 +31,8 @@ import java.util.UUID;
 import java.util.stream.IntStream;
 
 /// Tests controller commands whose records exceed one metadata batch, on brokers with the highest
-/// node ids and the maximum number of replicas. The harness decodes every batch, which enforces its
-/// size.
+/// node ids and the maximum number of replicas. The harness decodes every batch, and decoding fails
+/// if a batch is too large.
 class LargeDecisionTest {
 
     private static final int NODE = Integer.MAX_VALUE;

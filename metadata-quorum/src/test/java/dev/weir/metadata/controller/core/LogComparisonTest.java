@@ -31,7 +31,8 @@ import java.util.OptionalInt;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
-/// Tests the elections of partitions in which no live replica is known to be complete.
+/// Tests leader elections for partitions in which no live replica is known to have all committed
+/// records.
 class LogComparisonTest {
 
     private static PartitionState offline(List<Integer> isr, List<Integer> torn) {

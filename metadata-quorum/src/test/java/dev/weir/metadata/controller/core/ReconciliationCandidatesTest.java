@@ -26,7 +26,7 @@ import java.util.Random;
 import java.util.TreeMap;
 
 /// Tests that [ReconciliationCandidates] finds the partitions that need a new leader or ISR, by
-/// comparing it with running the leader election on every partition.
+/// comparing its result with the result of running the leader election on every partition.
 class ReconciliationCandidatesTest {
 
     @Test

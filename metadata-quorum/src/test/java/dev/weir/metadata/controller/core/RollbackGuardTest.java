@@ -19,7 +19,8 @@ import java.util.UUID;
 import java.util.stream.IntStream;
 
 /// Tests a controller whose metadata was restored from an older copy. In the tests, `copy` is that
-/// older metadata, and `lost` has the later changes. The topic has replicas on all five nodes.
+/// older metadata, and `lost` is the newer metadata that the restore discarded. The test topic has
+/// replicas on all five nodes.
 class RollbackGuardTest {
     private static final List<Integer> SOLE = List.of(1);
     private static final List<Integer> THREE = List.of(1, 2, 3);

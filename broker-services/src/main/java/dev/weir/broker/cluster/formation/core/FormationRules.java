@@ -18,8 +18,8 @@ import java.util.UUID;
 /// Decides whether a node that starts with empty directories creates a new cluster, joins an
 /// existing one or keeps waiting. The input is one round of responses from the configured nodes.
 ///
-/// A new cluster needs the response of every configured node, not of a majority, because a node
-/// that does not respond may hold the only copy of an existing cluster.
+/// A new cluster is created only if every configured node has responded. A majority is not enough,
+/// because a node that does not respond may hold the only copy of an existing cluster.
 public final class FormationRules {
     /// The outcome of one round.
     public sealed interface Decision {

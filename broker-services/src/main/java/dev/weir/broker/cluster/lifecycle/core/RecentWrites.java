@@ -14,7 +14,8 @@ import java.util.TreeSet;
 /// ([Heartbeat#writtenPartitions]) so that the controller fails them over first. It compares
 /// periodic samples of the log end offsets, and so adds no work to an append.
 ///
-/// Not thread-safe. Its memory use is proportional to the latest sample.
+/// Not thread-safe. Its memory use is proportional to the number of partitions in the latest
+/// sample.
 public final class RecentWrites {
     /// How long a partition is reported after a write.
     static final long WINDOW_MS = 5_000;

@@ -5,7 +5,8 @@ import dev.weir.api.v1.TopicPartitions;
 import dev.weir.broker.cluster.routing.model.PartitionCount;
 import dev.weir.broker.foundation.net.TopicRefs;
 
-/// Encodes the partition count updates of produce and fetch streams.
+/// Encodes the messages that tell the client of a produce or fetch stream a topic's current
+/// partition count.
 public final class PartitionCountProtos {
 
     private PartitionCountProtos() {}

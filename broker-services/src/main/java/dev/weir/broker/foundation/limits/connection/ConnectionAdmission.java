@@ -26,10 +26,11 @@ import java.util.function.IntConsumer;
 /// Limits the connections of one listener, whatever their protocol.
 ///
 /// After its TLS handshake, a connection is *pending*. Pending connections have a small limit of
-/// their own. At that limit, a new connection replaces one from the IP address that has the most. A
-/// connection is *admitted* when its principal is known, and only then counts toward the listener's
-/// limit. Peers without credentials therefore cannot use up the connections of users. A certificate
-/// admits its connection at once, and super users have a reserve above the limit.
+/// their own. At that limit, a new connection replaces a pending connection of the IP address that
+/// has the most of them. A connection is *admitted* when its principal is known, and only then
+/// counts toward the listener's limit. Peers without credentials therefore cannot use up the
+/// connections of users. A connection with a client certificate is admitted at once. Additional
+/// connections beyond the listener's limit are reserved for super users.
 ///
 /// Thread-safe; never blocks.
 public final class ConnectionAdmission {

@@ -15,12 +15,13 @@ import java.util.function.IntSupplier;
 import java.util.function.Supplier;
 
 /// Limits the bytes that one connection has read from its socket and cannot process yet: incomplete
-/// TLS records and frames, and the requests behind one that waits.
+/// TLS records and frames, and the requests that are queued behind a waiting request.
 ///
-/// These bytes count against the client's memory budget. While the client uses little of it, the
-/// socket is read in large pieces. As the budget fills, a read takes only the bytes that the
-/// protocol expects next plus 4 KiB, so each further stalled connection holds at most that much, or
-/// one TLS record. A connection is closed only if even that does not fit.
+/// These bytes count against the client's memory budget. While the client uses little of its
+/// budget, the socket is read in large pieces. As the budget fills, a read takes only the bytes
+/// that the protocol expects next plus 4 KiB, so each further stalled connection holds at most that
+/// much, or one TLS record. A connection is closed only if the budget has no room even for such a
+/// small read.
 ///
 /// Not thread-safe: its state is confined to the connection's event loop.
 public final class ReceiveBufferLimiter {

@@ -7,10 +7,11 @@ import java.util.function.Predicate;
 
 /// The token buckets of a node's clients, by [ClientQuota.Scope].
 ///
-/// A default quota gives every client id or user its own bucket, so their number must be limited.
-/// Only full buckets are evicted, so a client that has exceeded its quota gains nothing from an
-/// eviction. While the table is full, a user's further client ids share one bucket; at twice that
-/// size, further users share one too.
+/// A default quota gives every client id or user its own bucket, so the number of buckets must be
+/// limited. A bucket is evicted only when it has refilled completely, so a client that has exceeded
+/// its quota gains nothing from an eviction. While there are at least `maxBuckets` buckets, all new
+/// client ids of a user share one bucket. At twice that number, all new users share one bucket as
+/// well.
 ///
 /// Not thread-safe. Times are monotonic milliseconds.
 public final class QuotaBuckets {

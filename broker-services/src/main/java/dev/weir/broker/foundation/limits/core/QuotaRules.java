@@ -11,8 +11,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/// Finds the quota of a client with Kafka's precedence (KIP-55). For each key, the first of these
-/// entities that sets it applies:
+/// Finds the quota of a client with Kafka's precedence (KIP-55). Each quota key, such as
+/// `producer_byte_rate`, takes its value from the first of these entities for which the key is
+/// configured:
 ///
 /// 1. the user with the client id, with the default client id, or alone
 /// 2. the default user with the client id, with the default client id, or alone

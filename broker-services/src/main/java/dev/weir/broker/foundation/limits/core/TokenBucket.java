@@ -2,11 +2,12 @@
 package dev.weir.broker.foundation.limits.core;
 
 /// A token bucket whose balance may become negative, because the size of a request is known only
-/// after it was admitted. A negative balance is a **debt**, which the rate pays off.
+/// after it was admitted. A negative balance is a **debt**, which is paid off as the bucket
+/// refills.
 ///
-/// Unused rate accumulates for a limited time. Debt is not forgiven while the rate stays the same,
-/// so large requests are no way around the rate. Callers bound it by admitting further requests
-/// only after [#delayMs].
+/// Unused tokens accumulate for a limited time. Debt is not forgiven while the rate stays the same,
+/// so a client cannot evade the rate by sending large requests. Callers bound the debt by admitting
+/// further requests only after [#delayMs].
 ///
 /// Amounts are called bytes, but may be in any unit. Not thread-safe. Times are monotonic
 /// milliseconds.

@@ -19,8 +19,9 @@ import java.net.SocketAddress;
 /// Determines the principal of a client, for every protocol. Only the node that the client connects
 /// to authenticates it; other nodes receive the principal in the [RequestContext].
 ///
-/// A protocol adapter calls [#connect] for each connection, and asks the result for a [Login]. For
-/// anything that outlives a request, it uses [#watch] or [#isValid] to learn when the login ends.
+/// A protocol adapter calls [#connect] for each connection, and asks the returned object for a
+/// [Login]. For anything that outlives a request, the adapter uses [#watch] or [#isValid] to learn
+/// when the login ends.
 ///
 /// Without `tls.dir` the service is disabled: it ignores credentials, and has no threads.
 ///

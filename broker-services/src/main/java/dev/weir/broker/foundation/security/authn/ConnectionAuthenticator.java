@@ -26,8 +26,8 @@ import java.util.function.Supplier;
 
 /// Authenticates the client of one connection, or of one HTTP request, and records the outcomes.
 ///
-/// A password or token takes precedence over the certificate. If it is invalid, the client is
-/// refused, and is neither anonymous nor the certificate's user.
+/// A password or token takes precedence over the certificate. If the password or token is invalid,
+/// the client is refused; it does not fall back to anonymous access or to the certificate's user.
 ///
 /// Thread-safe; never blocks. Results complete on any thread and never exceptionally. Refusals of
 /// passwords and tokens are delayed by `connection.failed.authentication.delay.ms`.

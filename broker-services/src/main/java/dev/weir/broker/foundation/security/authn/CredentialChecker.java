@@ -22,8 +22,8 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 
-/// Checks the credentials of a node that has `tls.dir`, and watches them for expiry. It starts its
-/// threads at the first password or token, and ends them when they are idle.
+/// Checks clients' credentials on a node that has `tls.dir`, and watches them for expiry. It starts
+/// its threads when the first password or token arrives, and stops the threads when they are idle.
 ///
 /// Thread-safe; never blocks.
 final class CredentialChecker implements AutoCloseable {

@@ -11,7 +11,8 @@ import dev.weir.metadata.watch.ImageListener;
 import org.apache.kafka.common.security.scram.ScramCredential;
 import org.jspecify.annotations.Nullable;
 
-/// Reads the users' SCRAM verifiers and blocks from the metadata image. Thread-safe.
+/// Reads the users' SCRAM verifiers and the list of blocked users from the metadata image.
+/// Thread-safe.
 final class ImagePasswords implements StoredPasswords.Source {
 
     private final MetadataSource metadata;

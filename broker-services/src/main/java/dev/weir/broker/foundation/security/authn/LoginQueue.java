@@ -21,14 +21,16 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
-/// Runs the checks of passwords and tokens on a thread pool, and slows down addresses that fail.
+/// Runs the checks of passwords and tokens on a thread pool, and slows down client addresses whose
+/// logins fail.
 ///
-/// Each address has one check running at a time, so it cannot delay other addresses by more than
-/// that. After [#FREE_FAILURES] failures, each further one pauses the address. The pause precedes
-/// its next check, because a client that guesses passwords need not wait for a delayed response.
+/// Only one check runs at a time for each address, so an address can occupy only one thread. After
+/// [#FREE_FAILURES] failures, each further failure delays the address's next check. Delaying only
+/// the response would not help, because a client that guesses passwords need not wait for it.
 ///
-/// Many clients may share the address of a load balancer. Its checks therefore run in the order of
-/// their [Priority], and a full queue gives up a check of a lower priority for one of a higher.
+/// Many clients may share the address of a load balancer. The checks of one address therefore run
+/// in the order of their [Priority], and a full queue drops a lower-priority check to make room for
+/// a higher-priority check.
 ///
 /// Thread-safe.
 final class LoginQueue {

@@ -18,12 +18,12 @@ import java.util.function.Supplier;
 
 import javax.security.sasl.SaslException;
 
-/// A SCRAM login (RFC 5802) without channel binding. The messages, nonces and signatures are those
-/// of `kafka-clients`.
+/// A SCRAM login (RFC 5802) without channel binding. The messages, nonces and signatures are
+/// implemented by `kafka-clients`.
 ///
-/// Its `ScramSaslServer` is not used, because it refuses two kinds of clients: those with a name
-/// outside ASCII, and librdkafka before 2.6.1, which repeats its own nonce in its final message.
-/// Exceptions of `kafka-clients` quote the message, so they are dropped.
+/// Kafka's `ScramSaslServer` is not used, because it refuses two kinds of clients: those with a
+/// name outside ASCII, and librdkafka before 2.6.1, which repeats its own nonce in its final
+/// message. Exceptions of `kafka-clients` quote the client's message, so they are not passed on.
 final class ScramExchange implements SaslExchange {
 
     private static final int MAX_FIRST_MESSAGE_BYTES = 4_096;

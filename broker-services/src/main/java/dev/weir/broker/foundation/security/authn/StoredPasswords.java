@@ -22,9 +22,10 @@ import java.util.stream.IntStream;
 
 /// Checks passwords against the users' SCRAM verifiers in the metadata.
 ///
-/// A user who does not exist gets a decoy verifier that no password matches. Its salt is derived
-/// from the cluster id, which clients learn only after a login, so it is the same on every node and
-/// at every attempt. Its form and iteration count are those of an existing user.
+/// A user who does not exist gets a decoy verifier that no password matches. The decoy's salt is
+/// derived from the cluster id, so the salt is the same on every node and at every attempt. Clients
+/// learn the cluster id only after a login. The decoy's format and iteration count are those of an
+/// existing user.
 ///
 /// Thread-safe.
 final class StoredPasswords {

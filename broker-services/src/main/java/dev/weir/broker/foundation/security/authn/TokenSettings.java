@@ -13,7 +13,7 @@ import java.util.List;
 ///
 /// @param keysUrl the address of the issuer's JSON Web Key Set
 /// @param refreshMs the age at which the keys are fetched again
-/// @param audiences a token must name one of them
+/// @param audiences the accepted audiences; a token must name one of them
 /// @param userClaim the claim that holds the user name
 record TokenSettings(
         URI keysUrl,

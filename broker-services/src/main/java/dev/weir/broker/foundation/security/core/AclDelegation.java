@@ -14,9 +14,10 @@ import java.util.stream.Stream;
 /// Decides which ACLs a delegated administrator may create and delete. Such a user has `GRANT`, an
 /// ACL operation that Weir adds to Kafka's, on some resources.
 ///
-/// The user needs `GRANT`, and every operation that the ACL allows or denies, on all resources that
-/// the ACL covers. It needs these operations from all hosts that the ACL covers. No change can
-/// therefore give anybody, at any host, a permission that the user lacks there. Immutable.
+/// To create or delete an ACL, the user needs `GRANT` on all resources that the ACL covers. On
+/// those resources, the user must also be permitted every operation that the ACL allows or denies,
+/// from all hosts that the ACL covers. No change can therefore give anybody, at any host, a
+/// permission that the user lacks there. Immutable.
 public final class AclDelegation {
     private static final List<AclOperation> OPERATIONS =
             Stream.of(AclOperation.values())

@@ -20,12 +20,13 @@ import java.util.stream.Stream;
 /// Decides by Kafka's rules what one user may do from one host: an operation needs an ACL that
 /// allows it and none that denies it.
 ///
-/// The sorted set of the metadata image is the index, so there is nothing to rebuild when ACLs
-/// change. A decision takes a few logarithmic searches for each resource pattern of the user that
-/// covers the name, however many other users, resources and hosts have ACLs. Immutable.
+/// It searches the metadata image's sorted set of ACLs directly, so there is no index to rebuild
+/// when ACLs change. A decision takes a few logarithmic searches for each resource pattern of the
+/// user that matches the requested resource, however many other users, resources and hosts have
+/// ACLs. Immutable.
 ///
 /// @param acls all ACLs, in their natural order
-/// @param user the name without the prefix `User:`
+/// @param user the user's name without the prefix `User:`
 /// @param host the IP address, in the form that ACLs use
 public record AclEvaluator(NavigableSet<Acl> acls, String user, String host) {
 

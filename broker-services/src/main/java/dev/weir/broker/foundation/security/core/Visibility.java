@@ -6,9 +6,10 @@ import dev.weir.metadata.image.ClusterImage;
 import java.util.UUID;
 import java.util.function.Predicate;
 
-/// The topics and groups that a caller may describe; all others are hidden. Logic that evaluates
-/// the whole cluster receives it with its input. It takes hidden topics and groups into account for
-/// its decisions and totals, and consults this value wherever it would name or describe one.
+/// The topics and groups that a caller may describe; all others are hidden. Code that evaluates the
+/// whole cluster receives a `Visibility` with its input. Such code takes hidden topics and groups
+/// into account for its decisions and totals, and consults the `Visibility` before it names or
+/// describes a topic or group.
 ///
 /// @param topics tests the name of a topic, which need not exist
 /// @param groups tests the name of a group, which need not exist

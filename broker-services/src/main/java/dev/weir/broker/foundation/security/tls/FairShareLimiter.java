@@ -11,14 +11,16 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.SequencedSet;
 
-/// Limits the connections of a listener, or those in a handshake, in total and for each address.
+/// Limits a set of connections, both in total and for each IP address. The set is either all
+/// connections of a listener or only those that are in their TLS handshake.
 ///
-/// At the total limit, a new connection replaces the oldest one of the address that has the most.
-/// Peers that hold connections without using them therefore cannot lock out other addresses.
+/// At the total limit, a new connection replaces the oldest connection of the address that has the
+/// most connections. Peers that hold connections without using them therefore cannot lock out other
+/// addresses.
 ///
 /// Thread-safe.
 ///
-/// @param <C> a connection
+/// @param <C> the type of connections
 public final class FairShareLimiter<C> {
     private final int max;
     private final int maxPerAddress;

@@ -9,8 +9,9 @@ import io.netty.handler.codec.ByteToMessageDecoder;
 /// AES-GCM works only on arrays: from a direct buffer, it copies each record out and back through
 /// temporary arrays.
 ///
-/// An empty read moves the incomplete record into a direct buffer of its own size. A connection
-/// that waits for the rest then does not retain the buffer of a large read.
+/// When this class is passed an empty buffer, it moves any incomplete TLS record into a direct
+/// buffer that is just large enough. A connection that waits for the rest of the record then does
+/// not retain the buffer of a large read.
 enum HeapCumulator implements ByteToMessageDecoder.Cumulator {
     INSTANCE;
 

@@ -25,7 +25,7 @@ import javax.net.ssl.TrustManagerFactory;
 import javax.net.ssl.X509TrustManager;
 
 /// The conditions that a node's own certificates must meet, at start-up and on reload. A violation
-/// is a [TlsException] with the file and the remedy.
+/// is reported as a [TlsException] that names the file and the remedy.
 final class NodeCertificateChecks {
     private static final String SERVER_AUTH = "1.3.6.1.5.5.7.3.1";
     private static final String CLIENT_AUTH = "1.3.6.1.5.5.7.3.2";

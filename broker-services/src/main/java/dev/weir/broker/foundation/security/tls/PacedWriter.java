@@ -12,10 +12,10 @@ import java.nio.channels.ClosedChannelException;
 /// Hands a connection's output to the `SslHandler` only as fast as the socket takes it.
 ///
 /// By itself, the `SslHandler` encrypts everything that has been written at each flush. A large
-/// fetch response would block the event loop and be copied into direct memory at once, and the
-/// memory of a client that does not read would be released although its copy is still held. Here,
-/// the rest waits in the writer's own buffers, which remain accounted for, and counts towards the
-/// channel's writability.
+/// fetch response would block the event loop and be copied into direct memory at once. Also, if the
+/// client does not read, the response would no longer count as used memory although its encrypted
+/// copy is still held. With this class, output that the socket cannot take yet waits unencrypted.
+/// It still counts as used memory, and towards the channel's writability.
 ///
 /// Not thread-safe: its state is confined to the connection's event loop.
 final class PacedWriter extends ChannelDuplexHandler {

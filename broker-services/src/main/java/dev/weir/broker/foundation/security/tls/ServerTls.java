@@ -30,8 +30,9 @@ import javax.net.ssl.TrustManager;
 /// failed handshakes.
 ///
 /// Sessions are never resumed, because each engine has its own `SSLContext`. A resumed session
-/// would skip the certificates of both sides: a client would keep its access after its authority
-/// was dropped, and its old identity after a renewal.
+/// would skip the certificates of both sides: a client would keep its access after its certificate
+/// authority is no longer trusted, and would keep its old identity after its certificate is
+/// renewed.
 ///
 /// Thread-safe.
 public final class ServerTls {

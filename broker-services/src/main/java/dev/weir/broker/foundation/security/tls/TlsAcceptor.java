@@ -22,7 +22,8 @@ import java.util.function.IntSupplier;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLSession;
 
-/// Adds TLS to the connections of a Netty listener, below the detection of their protocol.
+/// Adds TLS to the connections of a Netty listener. A connection's protocol is detected after
+/// decryption.
 ///
 /// ```
 /// socket ⇄ HandshakeGate ⇄ SslHandler ⇄ PacedWriter ⇄ gRPC, Kafka or the console

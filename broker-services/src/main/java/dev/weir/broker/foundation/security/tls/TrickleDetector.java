@@ -6,10 +6,11 @@ import dev.weir.time.Clock;
 import java.util.concurrent.TimeUnit;
 
 /// Detects a peer that occupies a connection by sending something a few bytes at a time. A slow
-/// network does not match, because it still delivers full TCP segments, and neither does a peer
-/// that waits for flow control.
+/// network is not reported, because it still delivers full TCP segments, and neither is a peer that
+/// waits for flow control.
 ///
-/// It needs no timer, and reads the clock only for tiny pieces. Not thread-safe.
+/// It needs no timer, and reads the clock only when a very small piece of data arrives. Not
+/// thread-safe.
 public final class TrickleDetector {
     /// Less than half of the smallest full TCP segment.
     private static final int MAX_PIECE_BYTES = 255;

@@ -62,7 +62,8 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /// Diagnoses a partition or a record at its leader, and a consumer group at its coordinator. If
-/// there is none or it does not respond in time, this node responds from the metadata alone.
+/// that leader or coordinator does not exist or does not respond in time, this node responds from
+/// the metadata alone.
 ///
 /// Thread-safe; never blocks. A rejected request throws, or fails its result with, an
 /// [ApiException].

@@ -23,8 +23,8 @@ import java.util.function.Supplier;
 /// the disk, as [DiskSharePolicy] defines.
 ///
 /// The free space is measured only now and then. Until the next measurement, all growth of the
-/// directory's files is subtracted from it, so that no write rate can fill the disk between two
-/// measurements.
+/// directory's files is subtracted from the measured value, so that no write rate can fill the disk
+/// between two measurements.
 ///
 /// Thread-safe. It takes a lock only while the disk is nearly full.
 final class DiskShareAdmission implements DiskAdmission {

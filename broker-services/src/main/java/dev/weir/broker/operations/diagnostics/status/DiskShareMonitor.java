@@ -26,12 +26,12 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /// Keeps one user's topics from filling a disk for everybody. It gives each data directory a
-/// [DiskShareAdmission], supplies it with measurements of the free space, and reports whose writes
-/// are being rejected.
+/// [DiskShareAdmission], supplies that object with measurements of the free space, and reports
+/// whose writes are being rejected.
 ///
 /// Disk usage is added up for the user that owns each topic. A topic without an owner is treated as
-/// a user of its own, and internal topics are never rejected. Followers are limited like leaders,
-/// because a user can place followers on nodes that have none of its leaders.
+/// a user of its own, and writes to internal topics are never rejected. Followers are limited like
+/// leaders, because a user's topics can fill the disk of a node that hosts only their followers.
 ///
 /// Thread-safe; never blocks.
 public final class DiskShareMonitor {

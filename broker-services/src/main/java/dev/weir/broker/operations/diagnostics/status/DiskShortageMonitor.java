@@ -18,7 +18,7 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Function;
 
 /// Reports the shortages that the free bytes of the data directories do not show: a lack of inodes,
-/// and a full disk of a separate metadata directory.
+/// and a full metadata disk if the metadata directory is on a separate disk.
 ///
 /// Thread-safe; never blocks. The measurements run on a thread of their own, because they never
 /// return on a hung disk.

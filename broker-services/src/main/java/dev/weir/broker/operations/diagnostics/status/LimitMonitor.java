@@ -19,8 +19,9 @@ import java.util.Optional;
 import java.util.StringJoiner;
 import java.util.stream.Stream;
 
-/// Lists this node's limits with their use, and reports those that are nearly reached. The API, the
-/// metrics and the cluster's health all use this list. Thread-safe; never blocks.
+/// Lists this node's limits and how much of each is in use, and reports those that are nearly
+/// reached. The API, the metrics and the cluster's health all use this list. Thread-safe; never
+/// blocks.
 public final class LimitMonitor {
 
     private static final String TRANSACTIONS_REMEDY =

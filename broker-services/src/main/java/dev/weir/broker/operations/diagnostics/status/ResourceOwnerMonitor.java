@@ -32,9 +32,10 @@ import java.util.stream.Stream;
 ///
 /// For stored state, such as consumer groups, the owner is reported at once. A full budget for
 /// requests, however, is ordinary backpressure, and is reported only if it persists. The monitor
-/// samples each budget periodically. The largest owner gains a point if it is being refused, makes
-/// no progress, or holds its full share while another owner waits. Otherwise it loses two points.
-/// It is reported when it reaches [#REPORTED_POINTS], and until it has none left.
+/// samples each budget periodically and keeps a score for the owner that uses the most. A sample
+/// adds one point if that owner is being refused, makes no progress, or holds its full share while
+/// another owner waits. Any other sample subtracts two points. The owner is reported from when its
+/// score reaches [#REPORTED_POINTS] until the score is back at zero.
 ///
 /// Thread-safe; never blocks.
 public final class ResourceOwnerMonitor {

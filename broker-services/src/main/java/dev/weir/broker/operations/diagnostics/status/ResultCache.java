@@ -11,9 +11,9 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 
 /// A small LRU cache for the results of frequently repeated queries. Entries never expire, so the
-/// key must include everything that the result depends on, except for the caller's [Visibility]. A
-/// result is reused for every caller who gets the same answers to the visibility checks that
-/// produced it.
+/// key must include everything that the result depends on, except for the caller's [Visibility].
+/// The cache records which topics and groups a query checked for visibility, and reuses the result
+/// for any caller for whom those checks give the same answers.
 ///
 /// Thread-safe.
 public final class ResultCache<K, V> {

@@ -15,7 +15,7 @@ import java.util.function.Predicate;
 
 /// The parameters of a search of topics or groups.
 ///
-/// @param nameContains a case-insensitive substring; empty matches all
+/// @param nameContains text that the name must contain, ignoring case; empty matches all
 /// @param skip the number of leading rows to omit
 public record SearchQuery<F extends Enum<F>, O>(
         String nameContains, F filter, O order, boolean ascending, int skip, int limit) {

@@ -9,7 +9,7 @@ import java.util.HashMap;
 import java.util.List;
 
 /// Evens out the bytes per node by exchanging large replicas for small ones, without making the
-/// racks or the replica counts less even.
+/// spread over racks or the replica counts per node less even.
 ///
 /// Sizes change all the time, so small differences are tolerated. Otherwise every plan would copy
 /// data again. An instance serves one plan.

@@ -14,7 +14,7 @@ import java.util.Optional;
 /// that the nodes have reported. Immutable.
 ///
 /// @param nodes the reports by node id, without the nodes that are down or did not respond
-/// @param downForMs how long each fenced node has been down, without those for which it is unknown
+/// @param downForMs how long each fenced node has been down; omits nodes whose downtime is unknown
 /// @param visibility the topics that plans and reports may name
 public record ClusterUsage(
         ClusterImage image,

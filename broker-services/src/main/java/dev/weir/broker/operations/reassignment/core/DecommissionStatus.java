@@ -15,10 +15,11 @@ import java.util.TreeSet;
 ///
 /// @param plan the reassignments that the current step has started, or would start
 /// @param progress the reassignments that remove a replica from the node
-/// @param targetVoters the voters after the decommission; empty if the node is not a voter, except
-///   in the stage `COMPLETE`, which has the committed voters
-/// @param waitingFor a phrase that can follow "waiting for"; empty if the decommission is complete
-/// @param isBlocked whether that condition needs a node to return or an operator to intervene
+/// @param targetVoters the voters after the decommission, or empty if the node is not a voter. In
+///   the stage `COMPLETE`, it lists the quorum's committed voters
+/// @param waitingFor what the decommission waits for, as a phrase that can follow "waiting for";
+///   empty if the decommission is complete
+/// @param isBlocked whether the wait can end only if a node returns or an operator intervenes
 public record DecommissionStatus(
         Stage stage,
         PlacementPlan plan,

@@ -17,11 +17,12 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/// Predicts the use of each disk while reassignments run, and decides whether one more fits.
+/// Predicts the use of each disk while reassignments run, and decides whether there is space for
+/// one more reassignment.
 ///
 /// Space that a reassignment frees is never counted as available, because the order in which
-/// reassignments complete is not known. A new replica is expected in the node's directory with the
-/// fewest replicas, as the controller chooses it. Not thread-safe.
+/// reassignments complete is not known. A new replica is assumed to go to the node's directory with
+/// the fewest replicas, because the controller chooses that directory. Not thread-safe.
 final class DiskProjection {
     /// Logs leave 64 MiB free for the metadata, and grow in steps of several MiB.
     static final long RESERVED_BYTES = 72L << 20;

@@ -9,8 +9,8 @@ import java.util.Set;
 import java.util.function.BiPredicate;
 
 /// The search loop with which the planner balances replicas. It repeatedly shifts load from the
-/// most loaded node to the least loaded node that can take it. A pair of nodes that has failed once
-/// is not tried again. An instance serves one search.
+/// most loaded node to the least loaded node that can take it. If no load can be shifted between
+/// two nodes, that pair is not tried again. An instance serves one search.
 final class NodePairSearch {
     private final List<LayoutNode> nodes;
     private final Comparator<LayoutNode> byLoad;

@@ -10,7 +10,7 @@ import java.util.UUID;
 /// The disk space and replica sizes that one node reports. Immutable.
 ///
 /// @param disks the data directories whose file systems responded, the main one first
-/// @param replicas the requested replicas, without those whose size is not available
+/// @param replicas the sizes of the requested replicas; omits replicas whose size is not available
 public record NodeUsage(List<Disk> disks, Map<TopicIdPartition, Replica> replicas) {
     public NodeUsage {
         disks = List.copyOf(disks);

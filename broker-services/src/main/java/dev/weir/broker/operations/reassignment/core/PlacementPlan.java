@@ -12,10 +12,11 @@ import java.util.stream.Stream;
 
 /// New target replicas for a set of partitions, and their predicted effect. Immutable.
 ///
-/// @param partitions the partitions whose final replicas change, sorted by topic name and number
+/// @param partitions the partitions whose target replicas the plan changes, sorted by topic name
+///   and number
 /// @param minDurationMs the duration if the throttle is the only limit and nothing is written
 /// @param maxDurationMs the duration at the current write rates; empty if queued partitions grow
-///   much faster than the throttle allows to copy
+///   much faster than the throttle allows them to be copied
 /// @param nodes the effect on each registered node, sorted by node id
 /// @param withoutSpace the partitions that were left out for lack of disk space, each with the
 ///   cause and remedy

@@ -16,9 +16,11 @@ import java.util.stream.Stream;
 /// The progress of a set of unfinished reassignments, and the condition that each one waits for.
 /// Immutable.
 ///
-/// @param partitions the started reassignments first, and then by topic name and number
+/// @param partitions the progress of each partition, sorted with started reassignments first and
+///   then by topic name and number
 /// @param remainingMs the estimated time until all are complete; empty if one is blocked or is
-///   being verified, or if queued partitions grow much faster than the throttle allows to copy
+///   being verified, or if queued partitions grow much faster than the throttle allows them to be
+///   copied
 public record ReassignmentReport(List<Entry> partitions, OptionalLong remainingMs) {
     /// The report without reassignments.
     public static final ReassignmentReport EMPTY =

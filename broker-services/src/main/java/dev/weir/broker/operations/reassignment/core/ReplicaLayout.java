@@ -18,8 +18,8 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.ToIntFunction;
 
-/// The planner's working copy of the assignment of replicas to nodes. It starts from each
-/// partition's final replicas, so reassignments in progress count as complete.
+/// The planner's working copy of the assignment of replicas to nodes. It starts from the replicas
+/// that each partition will have once the reassignments in progress are complete.
 ///
 /// Nodes are sorted by id, and partitions by topic name and number. Ties are always resolved in
 /// that order, which makes plans deterministic. Not thread-safe.

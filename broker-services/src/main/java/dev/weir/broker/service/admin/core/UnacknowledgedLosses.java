@@ -17,8 +17,10 @@ import java.util.function.Predicate;
 ///
 /// @param partitions the visible partitions, sorted by topic name and index; at most
 ///   [AcknowledgeLoss#MAX_PARTITIONS], so that one command can acknowledge them
-/// @param totalPartitions also counts the hidden partitions and those beyond the limit
-/// @param recoveryEpoch the last quorum recovery; empty if there was none or it is acknowledged
+/// @param totalPartitions the number of all affected partitions, including those that are hidden
+///   from the caller or do not fit into `partitions`
+/// @param recoveryEpoch the epoch of the last quorum recovery; empty if there was none or it is
+///   acknowledged
 public record UnacknowledgedLosses(
         List<PartitionLoss> partitions, int totalPartitions, OptionalLong recoveryEpoch) {
 

@@ -12,11 +12,11 @@ import java.util.OptionalLong;
 import java.util.stream.Stream;
 
 /// Predicts an unclean election of one partition from the ends of its replicas' logs. The
-/// controller decides with its own reports, so a node that starts or stops meanwhile can change the
-/// result. Immutable.
+/// controller collects the log ends again for the real election, so a node that starts or stops
+/// meanwhile can change the result. Immutable.
 ///
-/// @param currentLeader empty if the partition is offline
-/// @param replicas in the order of the partition's replica list
+/// @param currentLeader the leader's node id; empty if the partition is offline
+/// @param replicas the state of each replica, in the order of the partition's replica list
 public record UncleanElectionPreview(
         String topic, int partition, OptionalInt currentLeader, List<Replica> replicas) {
 

@@ -13,9 +13,10 @@ import java.util.stream.Collectors;
 
 /// Splits a change of the quorum's voters into Raft configuration changes.
 ///
-/// Each step adds fewer voters than it keeps, as Ratis requires, except that a sole voter adds a
-/// second one. Within that limit, a step adds as many as possible. The quorum never shrinks before
-/// the last new voter has joined, and never has two directories of one node.
+/// Each step adds fewer voters than it keeps, as Ratis requires, except that a quorum of one voter
+/// may grow to two. Within that limit, a step adds as many as possible. The quorum never shrinks
+/// before the last new voter has joined, and never contains the same node twice with different
+/// directory ids.
 public final class VoterStepPlanner {
     /// The result of planning.
     public sealed interface Plan {

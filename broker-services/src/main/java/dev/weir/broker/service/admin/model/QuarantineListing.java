@@ -9,7 +9,7 @@ import java.util.OptionalLong;
 /// The result of listing the quarantine of one or more nodes. Each entry holds records that were
 /// removed from a replica, but kept on disk because they may be the last copy.
 ///
-/// @param entries at most [#MAX_ENTRIES]
+/// @param entries the listed entries; at most [#MAX_ENTRIES]
 /// @param omittedEntries the number of further entries
 /// @param unavailableNodes the nodes whose entries are unknown
 public record QuarantineListing(

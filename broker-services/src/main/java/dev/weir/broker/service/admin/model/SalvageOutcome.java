@@ -5,7 +5,8 @@ import dev.weir.log.salvage.SalvagePlan;
 
 import java.util.List;
 
-/// The result or preview of a salvage.
+/// The result or preview of a salvage, which rebuilds a partition from the intact parts of its
+/// damaged replicas.
 ///
-/// @param unavailableNodes the replicas that could not be scanned, ascending
+/// @param unavailableNodes the ids of the nodes whose replicas could not be scanned, ascending
 public record SalvageOutcome(SalvagePlan plan, List<Integer> unavailableNodes) {}

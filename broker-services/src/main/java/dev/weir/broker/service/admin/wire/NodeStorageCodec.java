@@ -21,8 +21,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
-/// Converts previews of the records that a configuration change would delete to and from protobuf.
-/// Stateless.
+/// Converts retention previews to and from protobuf. A preview describes the records that a
+/// configuration change would delete. Stateless.
 public final class NodeStorageCodec {
 
     private static final int MAX_LISTED_PARTITIONS = 1_000;

@@ -12,18 +12,19 @@ import java.util.Map;
 /// disk, whether it is the leader's or a follower's, use the same instance.
 ///
 /// Writes are counted by *owner*: the user, or without authentication the IP address. As with
-/// [dev.weir.common.FairShare], an owner may use only a fraction of the free space, so the heaviest
-/// one is refused first. An owner's *usage* is what it has written recently. For a request that
-/// adds state, usage also includes the state that the owner has added before, because compaction
-/// cannot free that.
+/// [dev.weir.common.FairShare], an owner may use only a fraction of the free space, so the owner
+/// that writes the most is refused first. An owner's *usage* is what it has written recently. For a
+/// request that adds state, usage also includes the state that the owner has added before, because
+/// compaction cannot free that.
 ///
 /// Leaders may fill a disk further than followers may. A request is admitted in either of two
 /// cases:
 ///
-/// - It takes at most 1/2 of the *spare* space, and its owner's usage is at most 1/8 of it. Spare
-///   space is what a follower could still append, less a margin and all owners' recent writes.
-/// - Its owner is *light*: request and usage together take at most 1/256 of what a leader can still
-///   append, less a margin, or at most 8 KiB.
+/// - The request takes at most 1/2 of the *spare* space, and its owner's usage is at most 1/8 of
+///   that space. Spare space is what a follower could still append, less a margin and all owners'
+///   recent writes.
+/// - The owner is *light*: the request and the owner's usage together take at most 8 KiB, or at
+///   most 1/256 of what a leader can still append after a margin is subtracted.
 ///
 /// Not thread-safe: the runtime locks the instance while a shard that uses it runs.
 public final class DiskReserveShare {

@@ -14,9 +14,10 @@ import java.util.stream.Collectors;
 ///
 /// A coordinator loads all state of its partition, even if a node with a larger heap or an earlier
 /// version has admitted it. One owner can then hold more than the whole limit, which would leave
-/// nothing for anybody. The amount beyond an owner's share is its *excess*. It counts against that
-/// owner only, and is the first to be released. [ResourceOwner#SYSTEM] may use the whole limit, so
-/// its excess is the amount beyond the share of a user.
+/// nothing for anybody. The amount beyond an owner's share is its *excess*. The excess does not
+/// reduce what other owners may use, and memory that the owner releases is deducted from its excess
+/// first. Although [ResourceOwner#SYSTEM] may use the whole limit, anything that it holds beyond an
+/// ordinary user's share also counts as excess.
 ///
 /// Amounts are in bytes. Not thread-safe.
 public final class FairShareWithExcess {

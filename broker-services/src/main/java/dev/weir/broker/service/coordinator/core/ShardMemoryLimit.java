@@ -17,12 +17,14 @@ import java.util.stream.Stream;
 /// memory is therefore divided by the highest number of such replicas on any node, and the limit
 /// grows as the topic is spread over more nodes.
 ///
-/// A node with a smaller heap must be able to load what the leader has admitted, so the limit
-/// follows the smallest node with a replica of the topic. Heaps are compared by the replica limits
-/// that the nodes have reported. Immutable.
+/// A node with a smaller heap must be able to load what the leader has admitted, so the limit is
+/// scaled to the smallest heap among the nodes with a replica of the topic. Each node reports how
+/// many replicas it can host, and that number serves as the measure of its heap. Immutable.
 ///
-/// @param baseBytes the limit at which this node can hold all shards; at least 1
-/// @param assumedBytes the highest limit while the heap of a node is unknown; at most `baseBytes`
+/// @param baseBytes the memory that each shard may use if this node must hold all shards; at least
+///   1
+/// @param assumedBytes the cap on a shard's limit while the heap size of any node with a replica is
+///   unknown; at most `baseBytes`
 public record ShardMemoryLimit(long baseBytes, long assumedBytes) {
 
     /// Creates a limit that assumes this node's heap for the nodes that have not reported theirs.

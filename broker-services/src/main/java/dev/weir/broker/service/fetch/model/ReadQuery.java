@@ -12,7 +12,8 @@ import java.util.List;
 /// The parameters of a single read of decoded records.
 ///
 /// @param maxRecords the maximum number of records, or 0 for the default
-/// @param maxBytes the maximum size of their keys, values and headers, or 0 for the node's limit
+/// @param maxBytes the maximum size of the records' keys, values and headers, or 0 for the node's
+///   limit
 /// @param maxWaitMs how long to wait if there are no records yet
 public record ReadQuery(
         ReadStartPosition start,

@@ -11,9 +11,10 @@ import java.util.OptionalLong;
 
 /// The parameters of a search for records in one partition, from newest to oldest.
 ///
-/// @param filter see [RecordSearchFilter]
-/// @param beforeOffset only lower offsets are searched; `Long.MAX_VALUE` for the whole log
-/// @param sinceMs older records do not match and end the search; `Long.MIN_VALUE` for no limit
+/// @param filter the condition that records must match; see [RecordSearchFilter]
+/// @param beforeOffset the offset below which to search; `Long.MAX_VALUE` for the whole log
+/// @param sinceMs the oldest timestamp to match. An older record ends the search; `Long.MIN_VALUE`
+///   for no limit
 /// @param maxRecords the maximum number of matches, or 0 for the default
 /// @param maxValueBytes the size to which keys and values are truncated, or 0 for the default
 public record SearchQuery(

@@ -11,14 +11,15 @@ import java.util.OptionalInt;
 
 /// A consumer's request to subscribe to one partition on a `FetchStream`.
 ///
-/// @param lastFetchedEpoch the leader epoch of the batch that the consumer read last. If it ends
-///   below the start offset in the leader's log, the subscription starts at its end
-/// @param maxBytes the size limit of one push, or 0 for the node's limit
+/// @param lastFetchedEpoch the leader epoch of the batch that the consumer read last. If, in the
+///   leader's log, that epoch ends below the requested start offset, the subscription starts where
+///   the epoch ends
+/// @param maxBytes the size limit of each response that the node pushes, or 0 for the node's limit
 /// @param rack the consumer's rack, which lets a leader in another rack name a preferred read
 ///   replica; empty to read from the leader
 /// @param isFromFollower whether to read from this node's replica even if it is a follower
 /// @param partitionCount the topic's partition count as the consumer knows it; if present, the
-///   consumer is notified when that is wrong
+///   consumer is notified when the actual count differs
 public record SubscriptionRequest(
         ReadTarget partition,
         ReadStartPosition start,

@@ -22,9 +22,10 @@ import java.util.TreeSet;
 /// while it has both classic members and members with server-side assignment (KIP-848).
 ///
 /// The classic members stay in their [ClassicGroup], which keeps their sessions and generations and
-/// fences their commits. This class takes the place of their leader: it assigns each generation the
-/// target partitions that nobody else may be reading, and starts a rebalance when those change.
-/// When the last other member has left, one more rebalance elects a leader again.
+/// fences their commits. This class takes the place of their group leader. In each generation, it
+/// assigns the classic members those of their target partitions that no other member may still be
+/// reading. It starts a rebalance when that set of partitions changes. When only classic members
+/// remain, one more rebalance elects a group leader again.
 ///
 /// Not thread-safe: driven by its [ConsumerGroup].
 final class ClassicMemberReconciler {

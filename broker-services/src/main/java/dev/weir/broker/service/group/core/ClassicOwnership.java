@@ -22,8 +22,9 @@ import java.util.TreeSet;
 /// Tracks the partitions that classic members may still be reading in a group that also has members
 /// with server-side assignment (KIP-848), so that no other member is assigned them.
 ///
-/// **Invariant:** a partition is released only by a generation whose assignment is in the log. The
-/// next coordinator therefore restores no classic member with a partition that has another owner.
+/// **Invariant:** a classic member's partition is released to other members only after the
+/// assignment that takes it away is in the log. After a failover, the new coordinator therefore
+/// never finds a classic member holding a partition that has another owner.
 ///
 /// Not thread-safe: driven by its [ClassicMemberReconciler].
 final class ClassicOwnership {

@@ -16,8 +16,8 @@ import java.util.function.Predicate;
 /// Holds the requests that a group coordinator delays until it learns the outcome of a transaction,
 /// oldest first.
 ///
-/// An application learns that its transaction is committed before the group does. Its next request
-/// waits so that it sees the transaction's offsets.
+/// An application learns that its transaction is committed before the group coordinator does. The
+/// application's next request waits so that it sees the transaction's offsets.
 ///
 /// Not thread-safe: owned by [GroupTransactions].
 final class DelayedRequests {

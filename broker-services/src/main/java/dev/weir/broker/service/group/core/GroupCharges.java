@@ -14,9 +14,10 @@ import java.util.function.ObjLongConsumer;
 /// Tracks which owners (users or clients) are charged for the memory of one consumer group.
 ///
 /// Several users may have access to a group. If its creator paid for everything, another user could
-/// use up the creator's share. Each owner therefore pays for the growth that it causes. The owner
-/// of each member and offset is not tracked, so freed memory is credited to the owner that frees
-/// it, and otherwise to those that have added to the group most recently.
+/// use up the creator's share. Each owner therefore pays for the growth that it causes. This class
+/// does not track who paid for each member or offset. Freed memory is deducted first from the
+/// charge of the owner that frees it, and any remainder from the charges of the owners that have
+/// added to the group most recently.
 ///
 /// Not thread-safe: owned by a [GroupMemoryAccount].
 final class GroupCharges {

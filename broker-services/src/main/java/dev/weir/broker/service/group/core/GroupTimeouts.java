@@ -13,7 +13,7 @@ import java.util.TreeSet;
 /// members and by the end of their retention.
 ///
 /// Computing these times takes a pass over a group's members or offsets. A change therefore only
-/// marks the group, and the index is updated when it is read.
+/// marks the group as changed, and the index is updated when it is read.
 ///
 /// Not thread-safe: driven by its [GroupCoordinatorShard].
 final class GroupTimeouts {

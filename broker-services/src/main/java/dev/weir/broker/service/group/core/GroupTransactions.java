@@ -30,7 +30,8 @@ import java.util.TreeSet;
 import java.util.stream.Stream;
 
 /// Tracks the transactions that commit offsets for the groups in one partition of
-/// `__consumer_offsets`. A [TransactionParticipant] exchanges the messages with their coordinators.
+/// `__consumer_offsets`. A [TransactionParticipant] exchanges messages with the transaction
+/// coordinators.
 ///
 /// The offsets of an open transaction block the next consumer of their partitions. If the member
 /// that sent them has left, this class may therefore request an abort before the transaction times
@@ -39,12 +40,13 @@ import java.util.stream.Stream;
 /// | The offsets came from | The abort is requested |
 /// |---|---|
 /// | A member with a stream | As soon as the member is gone |
-/// | A Kafka consumer | When it is gone, [#ABORT_DELAY_MS] after something began to wait for it |
+/// | A Kafka consumer | If it is gone, [#ABORT_DELAY_MS] after a wait for its offsets began |
 /// | No member | Never |
 ///
 /// A Kafka producer outlives its consumer, and most applications stop if their commit fails. So a
-/// rebalance alone never aborts a transaction. The request has no effect if the commit is first in
-/// the transaction coordinator's log; either way, the next consumer resumes at the right offset.
+/// rebalance alone never aborts a transaction. An abort request has no effect if the transaction
+/// coordinator has already logged the commit; either way, the next consumer resumes at the right
+/// offset.
 ///
 /// Not thread-safe: driven by its [GroupCoordinatorShard], which creates it on first use.
 final class GroupTransactions implements TransactionParticipant.Host<GroupTransactions.Write> {

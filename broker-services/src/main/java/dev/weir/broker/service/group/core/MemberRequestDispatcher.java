@@ -14,12 +14,14 @@ import java.util.HashSet;
 import java.util.Optional;
 
 /// Dispatches a group member's request by its protocol: classic, or with server-side assignment.
-/// One group can have members of both, so this class also enforces the rules for mixing them:
+/// One group can have members of both protocols, so this class also enforces the rules for mixing
+/// them:
 ///
-/// - The protocols can be mixed only if the coordinator can do the work of the classic leader.
-/// - A member id or an instance id belongs to one member. A static member replaces its predecessor
-///   of the other protocol, which is then fenced (KIP-345). A member with an open stream is never
-///   replaced.
+/// - The protocols can be mixed only if the coordinator can assign the classic members' partitions
+///   in place of their group leader.
+/// - A member id or an instance id belongs to one member. A static member that joins replaces a
+///   member of the other protocol with the same instance id. The old member is then fenced
+///   (KIP-345). A member with an open stream is never replaced.
 ///
 /// Not thread-safe: a view of its [Group].
 record MemberRequestDispatcher(

@@ -14,7 +14,7 @@ import java.util.stream.Stream;
 /// The limits apply to each partition instead of the whole node. A node must load every partition
 /// that it comes to lead, and a client can direct all its groups to one partition by its choice of
 /// group ids. With a limit for each partition, a node can always hold all partitions of which it
-/// has a replica, whichever leaders accepted their groups.
+/// has a replica, no matter which node led a partition when its groups were created.
 ///
 /// Thread-safe, but only a partition's coordinator thread may use its budget.
 public final class NodeGroupMemory {

@@ -15,7 +15,8 @@ import java.util.Optional;
 /// **Invariant:** as in Kafka, the committed offset is the one that was sent last among those of
 /// plain commits and committed transactions. The order in which transactions end does not matter.
 ///
-/// @param pending at most one for each producer, in the order in which they were sent
+/// @param pending the offsets of open transactions, at most one for each producer, in the order in
+///   which they were sent
 record PartitionOffsets(@Nullable CommittedOffset committed, List<PendingOffset> pending) {
 
     /// Returns the state after a commit outside a transaction.

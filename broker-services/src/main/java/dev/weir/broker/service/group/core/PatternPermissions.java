@@ -16,8 +16,8 @@ import java.util.function.Predicate;
 ///
 /// Permissions arrive with a member's requests and are not persisted, so after a failover a member
 /// is *unverified* until its next request. To keep the target assignment stable in the meantime,
-/// its pattern is assumed to match the topics that the group already consumes, but it is not
-/// assigned any further partition.
+/// its pattern is assumed to match the topics that the group already consumes, but the member is
+/// not assigned any further partition.
 final class PatternPermissions {
     private final MemberSessions sessions;
     private final Set<String> unverified = new TreeSet<>();

@@ -4,9 +4,9 @@ package dev.weir.broker.service.group.core;
 import dev.weir.replica.core.ProducerIdentity;
 
 /// An offset that a transaction has sent for one partition. It becomes the committed offset if the
-/// transaction commits, unless it is superseded, and is discarded if it aborts.
+/// transaction commits, unless it is superseded, and is discarded if the transaction aborts.
 ///
-/// @param offset its `committedAtMs` is the time of the request
+/// @param offset the offset to commit; its `committedAtMs` is the time of the request that sent it
 /// @param memberId the member that consumed the records; empty if the request named none
 /// @param isStreamMember whether that member holds a stream open instead of sending heartbeats
 /// @param isSuperseded whether an offset that was sent later has been committed

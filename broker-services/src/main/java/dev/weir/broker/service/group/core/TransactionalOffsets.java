@@ -16,8 +16,9 @@ import java.util.TreeSet;
 import java.util.function.Predicate;
 
 /// Manages one group's pending offsets, which are offsets sent by transactions that are still open.
-/// It decides which members may add them and which requests must wait for them, and finds those
-/// whose member has left. [GroupTransactions] learns whether the transactions commit.
+/// It decides which members may add them and which requests must wait for them, and finds the
+/// pending offsets whose member has left. [GroupTransactions] learns whether the transactions
+/// commit.
 ///
 /// [PartitionOffsets] decides which of several offsets for a partition takes effect.
 ///

@@ -18,7 +18,8 @@ import java.util.function.Predicate;
 /// that the caller may not describe.
 ///
 /// @param topicNames the names of the existing topics in `group`, by id
-/// @param hasHiddenAssignment whether a member owns, or is about to own, an omitted partition
+/// @param hasHiddenAssignment whether a member owns, or is about to own, a partition that is hidden
+///   from the caller
 public record VisibleGroup(
         GroupSnapshot group, Map<UUID, String> topicNames, boolean hasHiddenAssignment) {
 

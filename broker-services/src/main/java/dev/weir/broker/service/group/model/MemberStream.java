@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.Optional;
 
 /// The stream between a group member and its coordinator, which pushes the member's assignments.
-/// The open stream maintains the membership.
+/// The member stays in the group by keeping the stream open, instead of sending heartbeats.
 public interface MemberStream {
     /// A message from the member. Its fields have been validated.
     sealed interface Request {}

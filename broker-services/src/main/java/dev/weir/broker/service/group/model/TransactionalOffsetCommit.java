@@ -8,7 +8,7 @@ import java.util.List;
 
 /// A request to commit a group's offsets if a transaction commits.
 ///
-/// @param producer the identity of the transaction
+/// @param producer the producer id and epoch of the transaction
 /// @param member the member that consumed the records; see [#member(String, long)]
 public record TransactionalOffsetCommit(
         String transactionalId,

@@ -6,8 +6,9 @@ package dev.weir.broker.service.transaction.core;
 ///
 /// These clients use one epoch for all their transactions, so a request that was delayed on an
 /// abandoned connection looks like a current one. If a request arrives on a different connection
-/// than the previous one, it is therefore refused once with a retriable error. A client retries
-/// only a request that it is still waiting for.
+/// than the client's previous request, it is therefore refused once with a retriable error. A
+/// client retries only a request that it is still waiting for, so a stale request is not sent
+/// again.
 ///
 /// Some clients do not retry that error. Their request is accepted if its connection is the newest
 /// on which this coordinator has seen the client, because a client normally abandons a connection

@@ -5,7 +5,8 @@ package dev.weir.broker.service.transaction.core;
 /// [DelayedRequestFilter] uses it to recognize requests from a connection that the client has
 /// abandoned.
 ///
-/// @param number higher for a connection that the node has accepted later
+/// @param number the connection's number, which increases in the order in which the node accepts
+///   connections
 /// @param canRetry whether the client is known to repeat the request after
 ///   [TransactionResult.Retry]
 public record ProducerConnection(long number, boolean canRetry) {

@@ -4,7 +4,7 @@ package dev.weir.broker.service.transaction.core;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.replica.core.ParticipantRegistration;
 
-/// A record of `__transaction_state`. The last record of each [Key] is valid.
+/// A record of `__transaction_state`. A record replaces all earlier records with the same [Key].
 public sealed interface TransactionRecord {
     /// Returns the compaction key.
     Key key();

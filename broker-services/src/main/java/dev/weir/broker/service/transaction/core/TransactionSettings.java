@@ -6,12 +6,12 @@ import dev.weir.broker.service.coordinator.core.ShardMemoryLimit;
 
 /// The limits of a transaction coordinator.
 ///
-/// @param idExpirationMs the time after its last use, or after its timeout if that is longer, at
-///   which a transactional id is deleted
+/// @param idExpirationMs how long a transactional id may be unused before it is deleted. If the
+///   id's transaction timeout is longer, that timeout applies instead
 /// @param maxEpoch the highest epoch that is assigned before the producer id changes; from 1 to
 ///   [#MAX_EPOCH]
-/// @param shardLimit the limit on the estimated heap usage of one shard, which the owners of its
-///   ids share
+/// @param shardLimit the limit on the estimated heap usage of one partition of
+///   `__transaction_state`. The users and clients with ids in that partition share the limit
 public record TransactionSettings(
         long idExpirationMs, short maxEpoch, ShardMemoryLimit shardLimit) {
     /// Leaves one epoch for the marker of the last transaction.

@@ -28,8 +28,9 @@ import java.util.stream.Stream;
 import java.util.stream.StreamSupport;
 
 /// The deterministic state machine for all transactional ids in one partition of
-/// `__transaction_state`, valid for one leader epoch. It routes events to the
-/// [TransactionalIdCoordinator] of their id, which it keeps in a [TransactionalIdTable].
+/// `__transaction_state`, valid for one leader epoch. It routes each event to the
+/// [TransactionalIdCoordinator] for the event's id, and keeps those coordinators in a
+/// [TransactionalIdTable].
 ///
 /// The protocol follows KIP-98, KIP-360 and KIP-890, but writes only one record per transaction.
 /// See `docs/internals/transactions.md`.

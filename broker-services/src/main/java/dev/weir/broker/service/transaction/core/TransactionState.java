@@ -14,11 +14,14 @@ import java.util.Set;
 /// The durable state of one transactional id, apart from the partitions and groups in its
 /// transactions, which [ParticipantSet] tracks.
 ///
-/// @param identity the identity with which the producer writes now
-/// @param previousProducerId the producer id before its epochs last ran out, or -1
+/// @param identity the producer id and epoch with which the producer writes now
+/// @param previousProducerId the producer id that was last replaced because its epochs ran out, or
+///   -1
 /// @param decisionCount the number of transactions that have ended
-/// @param outcomes the outcomes that some participant has not acknowledged, oldest first
-/// @param lastEnd the last end that a client requested, with which a retry is answered
+/// @param outcomes the commits and aborts that some partition or group has not acknowledged, oldest
+///   first
+/// @param lastEnd the last commit or abort that a client requested, kept to answer a retry of that
+///   request
 /// @param lastUsedMs the time of the client's last change, in milliseconds since the Unix epoch
 public record TransactionState(
         String transactionalId,

@@ -8,12 +8,14 @@ import java.util.Optional;
 /// Aggregate statistics about the transactional ids in one or more partitions of
 /// `__transaction_state`.
 ///
-/// @param openCount the ids with a transaction that the coordinator knows to be open
-/// @param endingCount the ids with an outcome that some participant has not acknowledged
+/// @param openCount the number of ids with a transaction that the coordinator knows to be open
+/// @param endingCount the number of ids with a commit or abort that some partition or group has not
+///   acknowledged
 /// @param oldestOpenSinceMs when the oldest open transaction began, in milliseconds since the Unix
 ///   epoch; [Long#MAX_VALUE] if none is open
 /// @param usedBytes the estimated heap usage
-/// @param refusedOwner an owner that has used up its share of a shard, if there is one
+/// @param refusedOwner a user or client that has used up its share of a partition's memory, if
+///   there is one
 public record TransactionStatistics(
         int idCount,
         int openCount,

@@ -14,24 +14,27 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.UUID;
 
-/// Handles the requests and messages for one transactional id. It checks identities and initializes
-/// instances itself, and leaves the rest to the instance's [TransactionProtocol].
+/// Handles the requests and messages for one transactional id. It checks each request's *identity*
+/// (producer id and epoch) and initializes new producers. It leaves the rest to the producer's
+/// [TransactionProtocol].
 ///
 /// The table gives the next [Phase] for an event with the current identity. `+` means that the
-/// identity advances, and an empty cell that the phase stays. Every initialization aborts the open
+/// identity advances, and an empty cell means that the phase does not change. A *grant* permits a
+/// partition or group to accept the producer's writes. Every initialization aborts the open
 /// transaction, and leads to `UNUSED` with the next identity.
 ///
 /// | Phase | Add participants | Query for a grant | Commit or abort | Timeout |
 /// |---|---|---|---|---|
-/// | `UNUSED` | `LEGACY_OPEN` | `EPOCH_PER_TRANSACTION` | + if the client accepts it | |
+/// | `UNUSED` | `LEGACY_OPEN` | `EPOCH_PER_TRANSACTION` | + if the client accepts a new epoch | |
 /// | `EPOCH_PER_TRANSACTION` | | Granted | + | + |
 /// | `LEGACY_IDLE` | `LEGACY_OPEN` | Denied | Repeats the last response | |
 /// | `LEGACY_OPEN` | | Granted if added | `LEGACY_IDLE` | `LEGACY_ABORTED` |
 /// | `LEGACY_ABORTED` | Refused | Denied | `LEGACY_IDLE` after an abort | |
 ///
-/// A response that depends on the absence of a change is sent only after a commit
-/// ([ShardContext#proveLeadership]). An instance usually lives for one event, so [#pack] must cover
-/// every field of it and its parts.
+/// A coordinator that has been replaced may have stale state. A response that relies on the state
+/// being unchanged is therefore sent only after a write to the log has been committed
+/// ([ShardContext#proveLeadership]). An object of this class usually lives for only one event, so
+/// [#pack] must save all its fields, including those of the objects that it owns.
 ///
 /// Not thread-safe: used only on the coordinator thread.
 final class TransactionalIdCoordinator {

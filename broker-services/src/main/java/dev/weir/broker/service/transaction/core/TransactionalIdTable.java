@@ -20,10 +20,11 @@ import java.util.function.Function;
 /// Stores and indexes the transactional ids in one partition of `__transaction_state`, and accounts
 /// for their memory.
 ///
-/// Applications such as Flink take a new id for each transaction, so most ids are idle. As objects,
-/// an id takes about a kilobyte. Between requests, it is therefore kept as [PackedFields], and the
-/// ids of one client share that client's description. Packing loses nothing, so an id behaves the
-/// same in both forms, and using an idle id needs no check of the memory limit.
+/// Applications such as Flink take a new id for each transaction, so most ids are idle. The state
+/// of an id takes about a kilobyte as Java objects. Between requests, the state is therefore kept
+/// as [PackedFields], and the ids of one client share that client's description. Packing loses
+/// nothing, so an id behaves the same in both forms, and using an idle id needs no check of the
+/// memory limit.
 ///
 /// Not thread-safe: used only on the coordinator thread.
 final class TransactionalIdTable {

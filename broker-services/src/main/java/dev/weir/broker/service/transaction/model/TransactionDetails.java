@@ -11,7 +11,7 @@ import java.util.OptionalLong;
 
 /// A transactional id and its current transaction, as shown to operators.
 ///
-/// @param identity the identity with which the producer writes now
+/// @param identity the producer id and epoch with which the producer writes now
 /// @param coordinator the node id of the transaction coordinator
 /// @param client the principal, host and client id of the instance that holds the id
 /// @param openForMs how long the current transaction has been open; empty unless the state is

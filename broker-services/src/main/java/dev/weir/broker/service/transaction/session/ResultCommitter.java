@@ -21,10 +21,10 @@ import java.util.concurrent.CompletableFuture;
 /// Provides exactly-once processing on a gRPC `Consume` stream. The client sends back *results*,
 /// the output records for the input that it has processed. This class writes each result and
 /// commits the offsets of its input in one transaction. Results that arrive during a transaction
-/// join the next one.
+/// join the next transaction.
 ///
 /// The first failure is final, because a later transaction would commit offsets beyond the records
-/// whose results were aborted. The stream must end, and the next one resumes at the committed
+/// whose results were aborted. The stream must end, and the next stream resumes at the committed
 /// offsets.
 ///
 /// Thread-safe. No callback runs while the lock is held.

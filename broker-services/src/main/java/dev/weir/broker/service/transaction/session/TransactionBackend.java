@@ -13,7 +13,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 
 /// The services that a [TransactionSession] uses. Each call is authorized as the session's client,
-/// and is made once: the session retries. A method can throw an [ApiException] or fail with one.
+/// and is attempted only once, because the session handles retries. A method can throw an
+/// [ApiException] or return a future that fails with one.
 ///
 /// Thread-safe.
 interface TransactionBackend extends AutoCloseable {

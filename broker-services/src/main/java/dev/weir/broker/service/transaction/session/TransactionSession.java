@@ -22,8 +22,9 @@ import java.util.function.Supplier;
 /// Acts as a transactional producer on behalf of one gRPC client stream, and runs its transactions
 /// one after the other. Each transaction has its own *identity*, a producer id and epoch.
 ///
-/// - Requests take effect in the order of their arrival. Those behind a start, commit or abort wait
-///   for its response, because they need the identity that it returns.
+/// - Requests take effect in the order of their arrival. A request that follows a start, commit or
+///   abort waits until that operation completes, because the request needs the identity that the
+///   operation returns.
 /// - A commit goes to the coordinator only after all writes and offsets of its transaction are
 ///   stored. If one of them has failed, the transaction is aborted instead.
 /// - A session that ends for any reason aborts its current transaction.

@@ -28,8 +28,8 @@ import java.util.function.LongConsumer;
 /// Encodes and appends the records of one transaction, as a transactional producer would.
 ///
 /// Each partition has one batch in flight, so a retry cannot reorder records. Records that arrive
-/// meanwhile are combined into the next batch, however many writes they came in. After the first
-/// failure nothing more is sent.
+/// meanwhile are combined into the next batch, even if they came in separate write requests. After
+/// the first failure nothing more is sent.
 ///
 /// Thread-safe: the work runs in a [SerialExecutor] on the encoding threads.
 final class TransactionWriter {

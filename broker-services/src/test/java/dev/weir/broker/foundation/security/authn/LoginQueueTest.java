@@ -15,7 +15,8 @@ import java.util.PriorityQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 
-/// Tests the order of logins and the back-off, on a simulated clock.
+/// Tests the order in which logins are processed and the back-off after failed logins, on a
+/// simulated clock.
 class LoginQueueTest {
 
     private static final LoginResult ACCEPTED =

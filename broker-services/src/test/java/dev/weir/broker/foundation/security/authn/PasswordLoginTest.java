@@ -30,7 +30,7 @@ import java.util.function.UnaryOperator;
 
 import javax.security.sasl.SaslException;
 
-/// Tests SCRAM, PLAIN and Basic without a network.
+/// Tests SCRAM, PLAIN and HTTP Basic authentication without a network.
 class PasswordLoginTest {
 
     private static final Mechanism SCRAM = Mechanism.SCRAM_SHA_256;

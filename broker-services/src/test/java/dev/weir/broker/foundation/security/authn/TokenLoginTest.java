@@ -44,7 +44,8 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 
-/// Tests Bearer and OAUTHBEARER against an issuer that serves its keys over HTTP.
+/// Tests HTTP Bearer and SASL OAUTHBEARER authentication against a token issuer that serves its
+/// keys over HTTP.
 class TokenLoginTest {
 
     private static final String ISSUER = "https://issuer.example";

@@ -21,8 +21,8 @@ import javax.net.ssl.SSLSession;
 import javax.net.ssl.SSLSocket;
 import javax.net.ssl.TrustManager;
 
-/// A TLS client on plain JDK sockets, with the files of one directory. Its connections share an
-/// `SSLContext`, so it resumes sessions whenever the server allows it.
+/// A TLS client on plain JDK sockets, which reads its TLS files from one directory. Its connections
+/// share an `SSLContext`, so it resumes sessions whenever the server allows it.
 public final class TlsPeer {
     static final int TIMEOUT_MS = 30_000;
 

@@ -25,7 +25,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/// Tests when [PeerPinger] reuses its stream.
+/// Tests when [PeerPinger] reuses one stream for successive pings to another node.
 class PeerPingerTest {
     private static final PingResponse RESPONSE =
             PingResponse.newBuilder().setNodeId(2).setMetadataOffset(7).build();

@@ -7,7 +7,8 @@ import dev.weir.broker.foundation.security.core.Visibility;
 
 import org.junit.jupiter.api.Test;
 
-/// Tests that a cached result reaches only the callers who may see the same as its first caller.
+/// Tests that a cached result is shared only with callers who may see the same data as the caller
+/// for whom it was computed.
 class ResultCacheTest {
     @Test
     void resultIsReusedOnlyIfItsVisibilityChecksHaveTheSameAnswers() {

@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 
 import java.util.List;
 
-/// Tests when the cluster is balanced for joining nodes.
+/// Tests when replicas are rebalanced onto nodes that have joined the cluster.
 class JoinBalancePolicyTest {
     private final ClusterModel cluster =
             ClusterModel.ofNodes(5).topic("t", 1, "123").membership(4, BrokerMembership.JOINING);

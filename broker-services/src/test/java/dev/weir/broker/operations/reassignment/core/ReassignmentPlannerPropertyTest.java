@@ -20,8 +20,8 @@ import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/// Checks the invariants of reassignment plans for random clusters. `-Dplanner.seeds=N` runs more
-/// of them.
+/// Checks the invariants of reassignment plans for random clusters. `-Dplanner.seeds=N` tests more
+/// clusters.
 class ReassignmentPlannerPropertyTest {
     private static final int SEEDS = Integer.getInteger("planner.seeds", 60);
 

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 import java.util.List;
 import java.util.OptionalInt;
 
-/// Tests the predicted leader and loss of an unclean election.
+/// Tests the preview of an unclean election, which predicts the new leader and the loss of records.
 class UncleanElectionPreviewTest {
 
     /// Returns a replica whose records are of epoch 0 below `epochStart`, and of `epoch` from

@@ -10,7 +10,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /// Tests how the space that a nearly full disk has left for a coordinator is divided among clients,
-/// if compaction never frees any.
+/// if compaction never frees any space.
 class DiskReserveShareTest {
 
     private static final int MIB = 1 << 20;

@@ -31,8 +31,8 @@ import java.util.Random;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 
-/// Tests groups that have both classic members and members with server-side assignment. Every step
-/// of a member checks that no two members read the same partition.
+/// Tests groups that have both classic members and members with server-side assignment. Each time a
+/// member acts, the test checks that no two members read the same partition.
 class MixedGroupTest {
 
     private static final int PARTITIONS = 6;

@@ -22,7 +22,7 @@ import java.util.OptionalInt;
 import java.util.UUID;
 
 /// Tests that the transaction coordinator's memory for one partition of `__transaction_state` stays
-/// bounded, and that it recovers after reaching the limit.
+/// bounded, and that the coordinator recovers after reaching the limit.
 class TransactionShardLimitsTest {
 
     private static final long WEEK_MS = 7 * 24 * 3_600_000L;

@@ -28,7 +28,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 
-/// Tests the queue and the reconnects of the streams that carry transaction messages.
+/// Tests how the streams between nodes queue transaction messages and reconnect.
 class TransactionLinksTest {
 
     private static final TransactionMessage MESSAGE =

@@ -62,10 +62,10 @@ import java.util.stream.Stream;
 ///   and does not change the topic.
 /// - Every authorizer that the request reaches sees the user's principal, host and protocol.
 ///
-/// Control requests, for a permitted topic or by an administrator, show that a row is not rejected
-/// for some other reason.
+/// As a control, requests are also sent for a permitted topic or by an administrator. This shows
+/// that they are not rejected for a reason other than authorization.
 ///
-/// It also checks the [Requirements] of each API with ACLs, at the same three nodes.
+/// The test also checks the [Requirements] of each API with ACLs, at the same three nodes.
 class AuthorizationTableTest {
 
     private static final List<Integer> NODES = List.of(1, 2, 3);

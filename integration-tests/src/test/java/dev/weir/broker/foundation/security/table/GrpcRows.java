@@ -29,7 +29,8 @@ import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
 
-/// The requests that [AuthorizationTableTest] sends to the gRPC methods, one [Row] for each.
+/// The requests that [AuthorizationTableTest] sends to the gRPC methods, one [Row] for each
+/// request.
 ///
 /// Requests are in protobuf's text format, and `|` between spaces separates the messages of a
 /// stream. A request with `{ref}` stands for two rows, which refer to the topic by name and by id.

@@ -99,8 +99,8 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
-/// The requests that [AuthorizationTableTest] sends to the Kafka APIs, one [Row] for each. A row
-/// uses the newest version of its API unless it names another.
+/// The requests that [AuthorizationTableTest] sends to the Kafka APIs, one [Row] for each request.
+/// A row uses the newest version of its API unless it names another.
 record KafkaRows(SecretTopicCluster cluster) {
 
     private static final byte TOPIC = 2;

@@ -13,10 +13,12 @@ import java.util.stream.Stream;
 
 /// The permissions that one kind of request needs.
 ///
-/// @param api as in [Row]
+/// @param api the name of the gRPC method or Kafka API, as in [Row]
 /// @param variant distinguishes requests of the API that need different permissions; may be empty
-/// @param selector text that occurs in the request of the [Row] that stands for this kind
-/// @param needs all are needed; each is a list of alternatives, of which the first is reported
+/// @param selector selects the [Row] with which this requirement is tested: the row's request must
+///   contain this text
+/// @param needs the required permissions, as lists of alternatives. A caller needs one permission
+///   from each list. A denial reports the first permission of the list.
 /// @param note further rules, for the reference page
 record Requirement(
         String api, String variant, String selector, List<List<Permission>> needs, String note) {

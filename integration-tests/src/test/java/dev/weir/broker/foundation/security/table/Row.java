@@ -10,9 +10,10 @@ import java.util.function.Function;
 /// One request whose authorization [AuthorizationTableTest] checks.
 ///
 /// @param api the full name of a gRPC method, or the name of a `KafkaApi`
-/// @param request builds the request, or the first messages of a stream, for a subject
+/// @param request builds the request, or the first messages of a stream, for a given topic and
+///   group
 /// @param version the version of a Kafka request
-/// @param until the text that ends the reading of a stream; empty to read one response
+/// @param until the text to wait for in a stream's responses; if empty, only one response is read
 record Row(
         String api,
         Function<Subject, List<?>> request,

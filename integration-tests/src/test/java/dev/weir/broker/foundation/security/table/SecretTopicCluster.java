@@ -70,7 +70,8 @@ import java.util.stream.Stream;
 ///
 /// Node 1 leads the topics and coordinates the groups. Node 2 is a follower. Node 3 has no replica
 /// of the topics and is a Kafka gateway. The secret topic has records, a configuration, a
-/// reassignment that cannot finish, committed offsets, and members of both kinds of group.
+/// reassignment that cannot finish, and committed offsets. Members of both kinds of consumer group
+/// subscribe to it.
 final class SecretTopicCluster implements AutoCloseable {
 
     static final String OPEN = "open";

@@ -56,8 +56,8 @@ import java.util.stream.IntStream;
 
 import javax.net.ssl.SSLSocket;
 
-/// Tests which resources a client can hold before it logs in, and which clients can still connect
-/// when a listener is at its connection limit.
+/// Tests which resources a client can hold before it logs in. Also tests which clients can still
+/// connect when a listener is at its connection limit.
 @Tag("long")
 class ConnectionAdmissionTest {
     private static final int MAX_CONNECTIONS = 40;

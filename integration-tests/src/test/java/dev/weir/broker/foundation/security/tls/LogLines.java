@@ -9,7 +9,7 @@ import org.slf4j.LoggerFactory;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 
-/// Collects what one class logs, until it is closed.
+/// Collects the log messages of one class, until this collector is closed.
 final class LogLines extends AppenderBase<ILoggingEvent> implements AutoCloseable {
     private final ch.qos.logback.classic.Logger logger;
     private final List<String> lines = new CopyOnWriteArrayList<>();

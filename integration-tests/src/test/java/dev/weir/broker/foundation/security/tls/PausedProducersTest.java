@@ -28,8 +28,8 @@ import java.util.Map;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 
-/// Tests that producers with TLS hold little memory under backpressure, and lose nothing. The test
-/// fills the node's budgets itself.
+/// Tests that producers with TLS hold little memory under backpressure, and lose nothing. To cause
+/// the backpressure, the test itself fills the node's memory budgets.
 @Tag("long")
 @Timeout(120)
 class PausedProducersTest {

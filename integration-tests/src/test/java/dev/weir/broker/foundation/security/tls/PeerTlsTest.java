@@ -89,7 +89,8 @@ import java.util.function.Supplier;
 
 import javax.net.ssl.SSLException;
 
-/// Tests whom the internal and quorum ports of a node accept, and whom its peers connect to.
+/// Tests TLS between nodes. The internal and quorum ports must accept only nodes, and a node that
+/// connects must verify that it has reached the expected node.
 class PeerTlsTest {
     private static final byte[] PREFACE =
             "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n\0\0\0\4\0\0\0\0\0"

@@ -37,7 +37,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.IntFunction;
 
-/// Attacks the client listener. Each attack must be closed and counted, while others are served.
+/// Attacks the client listener. The node must close and count each attacking connection, and
+/// continue to serve other clients.
 @Tag("long")
 class TlsAbuseTest {
     private static final int MAX_HANDSHAKES = 64;

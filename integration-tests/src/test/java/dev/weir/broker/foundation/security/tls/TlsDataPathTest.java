@@ -37,7 +37,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 
-/// Sends records over TLS in amounts that exceed the socket's and the writer's buffers.
+/// Sends records over TLS in amounts that exceed the write buffers of a connection.
 @Tag("long")
 class TlsDataPathTest {
     private static final int RECORDS = 60;

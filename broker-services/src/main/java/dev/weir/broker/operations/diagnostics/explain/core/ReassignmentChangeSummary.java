@@ -16,9 +16,9 @@ import java.util.stream.Collectors;
 /// Summarizes the [ReplicasChanged] records of one metadata batch as a single sentence for the
 /// metadata history.
 ///
-/// A balance changes thousands of partitions in almost as many batches. The history therefore shows
-/// each request and the end of each topic's reassignment, but of the steps in between only the
-/// leader changes.
+/// Balancing the cluster changes thousands of partitions in almost as many batches. The history
+/// therefore shows each request and the end of each topic's reassignment. Of the steps in between,
+/// it shows only the leader changes.
 final class ReassignmentChangeSummary {
 
     private record Change(

@@ -9,8 +9,9 @@ import java.util.Optional;
 
 /// The diagnosis of a consumer group.
 ///
-/// @param findings most important first
-/// @param group empty if the group is unknown or its coordinator is unavailable
+/// @param findings the conclusions of the diagnosis, most important first
+/// @param group the group's details; empty if the group is unknown or its coordinator is
+///   unavailable
 /// @param nodeId the node that made the diagnosis
 /// @param metadataOffset the offset of that node's metadata
 public record GroupExplanation(

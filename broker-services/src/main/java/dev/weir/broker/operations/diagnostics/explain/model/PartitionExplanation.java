@@ -12,11 +12,13 @@ import java.util.Optional;
 
 /// The diagnosis of a partition or of one of its records.
 ///
-/// @param findings most important first
-/// @param state lacks the directories and internal epochs if it comes from another node
+/// @param findings the conclusions of the diagnosis, most important first
+/// @param state the partition's metadata; it lacks the replicas' directories and the internal
+///   epochs if the explanation was received from another node
 /// @param leaderAddress the leader's client address; empty if there is no leader
-/// @param log empty if the leader is unavailable
-/// @param content what the log contains at the record's offset; present if that is a batch
+/// @param log the leader's offsets and its view of the replicas; empty if the leader is unavailable
+/// @param content what the log contains at the record's offset; present only if the log has a
+///   record batch at that offset
 /// @param nodeId the node that made the diagnosis
 /// @param metadataOffset the offset of that node's metadata
 /// @param uncleanElection the log ends of the replicas; present if the partition has no leader

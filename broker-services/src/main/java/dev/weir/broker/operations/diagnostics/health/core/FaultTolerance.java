@@ -14,7 +14,7 @@ import java.util.stream.Collectors;
 /// Whether the cluster would survive one more failure. It describes the present state, so replicas
 /// and voters that are unavailable now are not counted on. Immutable.
 ///
-/// @param rackLoss empty unless every node has a rack
+/// @param rackLoss the effect of losing any one rack; empty unless every node has a rack
 /// @param commands the command lines that [LayoutAdvice] recommends
 public record FaultTolerance(Impact nodeLoss, Optional<Impact> rackLoss, List<String> commands) {
 

@@ -16,11 +16,12 @@ import java.util.List;
 
 /// Checks whether voters and replicas are placed so that the cluster tolerates the failure of a
 /// node or rack, and recommends commands that improve the placement. [TopicLayoutNotices] does this
-/// for topics. Unlike [FaultTolerance], it evaluates the assignment and not what is available now.
+/// for topics. Unlike [FaultTolerance], this class evaluates the assignment and not what is
+/// available now.
 ///
 /// Only a needlessly small quorum is reported as a health problem (a *finding*), because the
-/// restart of one node then stops the whole cluster, and one command always corrects it. Other
-/// weaknesses may be deliberate or may need more machines, so they are only informational
+/// restart of one node then stops the whole cluster, and one command always corrects the problem.
+/// Other weaknesses may be deliberate or may need more machines, so they are only informational
 /// *notices*. An instance serves one evaluation.
 final class LayoutAdvice {
     /// With fewer racks, one of them has at least half of the voters.

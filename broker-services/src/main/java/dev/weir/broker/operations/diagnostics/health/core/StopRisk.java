@@ -10,8 +10,8 @@ import java.util.TreeMap;
 /// Describes what would become unavailable if another node failed while a given node is stopped. It
 /// complements [SafeToStopResult], which considers only the stop itself.
 ///
-/// @param partitions the highest number of the stopped node's partitions that the failure of one
-///   other node would take below `min.insync.replicas`
+/// @param partitions how many of the stopped node's partitions would fall below
+///   `min.insync.replicas` if one other node failed, in the worst case
 /// @param losesQuorum whether the failure of another voter would leave the quorum without a
 ///   majority
 public record StopRisk(int partitions, boolean losesQuorum) {

@@ -19,10 +19,10 @@ import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
-/// Adds a notice to the health report for topics that the caller may describe and that would not
-/// survive the loss of a node or a rack, although the cluster's nodes allow a layout that would.
-/// Reassignments in progress count as complete. Takes one pass over the partitions. An instance
-/// serves one evaluation.
+/// Adds a notice to the health report for topics that would not survive the loss of a node or a
+/// rack, although a safe placement is possible on the cluster's nodes. Only topics that the caller
+/// may describe are reported. Reassignments in progress count as complete. Takes one pass over the
+/// partitions. An instance serves one evaluation.
 final class TopicLayoutNotices {
     private static final int RECOMMENDED_REPLICATION_FACTOR = 3;
 

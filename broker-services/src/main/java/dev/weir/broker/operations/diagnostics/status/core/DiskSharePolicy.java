@@ -6,10 +6,11 @@ import java.util.List;
 /// Decides whose writes a nearly full disk rejects, so that the topics of one owner, usually a
 /// user, cannot fill it for everybody.
 ///
-/// The last 5% of a disk, or at most 10 GiB, are a *reserve*. An owner must leave the same fraction
-/// of the reserve free as it holds of the disk. For example, an owner with 60% of the disk is
-/// rejected when less than 60% of the reserve is free. The largest owner is thus rejected first,
-/// and a small one can use almost all the space that remains. Stateless.
+/// The last 5% of a disk, or at most 10 GiB, are a *reserve*. An owner may write as long as the
+/// free fraction of the reserve is at least the fraction of the disk that the owner uses. For
+/// example, an owner with 60% of the disk is rejected when less than 60% of the reserve is free.
+/// The largest owner is thus rejected first, and a small one can use almost all the space that
+/// remains. Stateless.
 public final class DiskSharePolicy {
 
     private static final int RESERVE_DIVISOR = 20;

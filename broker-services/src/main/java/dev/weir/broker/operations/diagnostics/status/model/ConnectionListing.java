@@ -7,7 +7,8 @@ import java.util.List;
 
 /// The oldest connections that match a query.
 ///
-/// @param matches their number without the query's limit
+/// @param matches the total number of matching connections, including those beyond the query's
+///   limit
 /// @param unresponsiveNodes the nodes whose connections are unknown
 public record ConnectionListing(
         List<ClientConnection> connections, int matches, List<Integer> unresponsiveNodes) {}

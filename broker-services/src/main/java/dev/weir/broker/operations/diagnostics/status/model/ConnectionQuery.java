@@ -3,9 +3,9 @@ package dev.weir.broker.operations.diagnostics.status.model;
 
 import dev.weir.broker.foundation.net.ClientConnection;
 
-/// A filter on connections. An empty text matches everything.
+/// A filter on connections. An empty user, address or client id matches everything.
 ///
-/// @param nodeId 0 for all nodes
+/// @param nodeId the node whose connections are listed, or 0 for all nodes
 /// @param limit the maximum number of connections to return
 public record ConnectionQuery(String user, String address, String clientId, int nodeId, int limit) {
 

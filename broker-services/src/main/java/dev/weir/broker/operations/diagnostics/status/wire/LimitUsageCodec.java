@@ -4,7 +4,7 @@ package dev.weir.broker.operations.diagnostics.status.wire;
 import dev.weir.api.v1.LimitUnit;
 import dev.weir.common.LimitUsage;
 
-/// Converts a limit of a node and its use to and from its protobuf message.
+/// Converts the value and current usage of one of a node's limits to and from protobuf.
 public final class LimitUsageCodec {
 
     private LimitUsageCodec() {}

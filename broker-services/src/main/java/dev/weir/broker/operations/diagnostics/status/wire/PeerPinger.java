@@ -25,8 +25,9 @@ import java.util.concurrent.ConcurrentHashMap;
 /// Checks that other nodes respond at their internal addresses.
 ///
 /// Starting and ending a gRPC call costs several times as much as a message, so the pings to a node
-/// share one stream. A stream is reused only after the expected node has responded on it. If it
-/// ends instead, as with an older node, a unary call decides within the same deadline.
+/// share one stream. A stream is reused only after the expected node has responded on it. If the
+/// stream ends without a response, as it does when the node runs an older version, the ping is
+/// repeated as a unary call within the same deadline.
 ///
 /// Thread-safe; never blocks.
 public final class PeerPinger {

@@ -15,8 +15,8 @@ import java.util.function.Predicate;
 /// @param assigned the partitions of its latest assignment
 /// @param reported the partitions that it reported as owned when it last joined. A cooperative
 ///   consumer (KIP-429) may read them until it joins without them; an eager one reports none
-/// @param isVerified false if its permissions are unknown, because it joined at an earlier
-///   coordinator. `mayDescribe` then accepts only the topics of its assignment
+/// @param isVerified whether the member's permissions are known. They are unknown if it joined at
+///   an earlier coordinator, and `mayDescribe` then accepts only the topics of its assignment
 public record ClassicConsumer(
         ClassicMember member,
         Predicate<String> mayDescribe,

@@ -13,7 +13,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
 
-/// Tests what `weir explain` says about the transaction that readers wait for.
+/// Tests what `weir explain` says about an open transaction that blocks `read_committed` consumers.
 class OpenTransactionFindingsTest {
 
     private static final ProducerIdentity PRODUCER =

@@ -16,8 +16,8 @@ import org.junit.jupiter.api.Test;
 
 import java.util.List;
 
-/// Tests whether health reports that the cluster survives the loss of a node or a rack, and the
-/// commands that it recommends.
+/// Tests what the health report says about the cluster's ability to survive the loss of a node or a
+/// rack, including the commands that the report recommends.
 class FaultToleranceTest {
     private static final Impact SURVIVES = new Impact(true, 0);
 
