@@ -69,6 +69,8 @@ final class Payload {
         }
         // Ratis bundles 3 MB of BoringSSL, which Weir never loads.
         merged.keySet().removeIf(name -> name.contains("tcnative") && name.endsWith(".so"));
+        // Of Google's common protos, Weir and gRPC use only google.rpc.
+        merged.keySet().removeIf(name -> name.matches("com/google/(apps|cloud|longrunning)/.*"));
         moveNatives(merged, natives);
         OldClasses.addStackMaps(merged);
         try (var out =

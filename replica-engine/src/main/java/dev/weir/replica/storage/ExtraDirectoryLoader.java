@@ -176,7 +176,7 @@ final class ExtraDirectoryLoader {
                     .filter(found -> found.clusterId().equals(config.clusterId()))
                     .filter(found -> found.nodeId() == config.nodeId())
                     .map(LogDirectoryIdentity::directoryId);
-        } catch (StorageException | LogException _) {
+        } catch (StorageException | LogException e) {
             return Optional.empty();
         }
     }
