@@ -5,7 +5,7 @@ import java.nio.file.Files;
 import java.util.List;
 import java.util.function.Consumer;
 
-/// Repairs a test cluster whose metadata was restored from an older copy or created anew. It
+/// Repairs a test cluster whose metadata was restored from an older copy or created again. It
 /// follows the runbook's section "The metadata does not continue a node's timeline", acting as an
 /// operator who no longer has the voters' latest volumes. Not thread-safe.
 final class TimelineRemedies {

@@ -7,7 +7,7 @@ import dev.weir.common.TopicIdPartition;
 import java.util.List;
 
 /// Repairs the cluster of a [MistakeSimulation] after its metadata was restored from an older copy
-/// or created anew. It follows the runbook's section "The metadata does not continue a node's
+/// or created again. It follows the runbook's section "The metadata does not continue a node's
 /// timeline", as an operator would who no longer has the voters' latest volumes.
 final class MistakeTimelineRemedies {
     private static final String ORIGIN_FILE = "metadata-origin";

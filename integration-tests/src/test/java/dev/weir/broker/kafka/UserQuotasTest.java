@@ -32,7 +32,7 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
-/// Tests the quotas of authenticated users on a node with `tls.dir`.
+/// Tests the quotas of authenticated users on a node with TLS enabled.
 @Tag("long")
 @Timeout(60)
 class UserQuotasTest {

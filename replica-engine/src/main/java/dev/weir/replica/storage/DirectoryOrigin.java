@@ -9,7 +9,7 @@ import java.util.UUID;
 
 /// Identifies the state of the cluster metadata under which a data directory's partitions were last
 /// used. A starting node compares it with the current metadata, to detect that the metadata was
-/// restored from an older copy or created anew.
+/// restored from an older copy or created again.
 ///
 /// @param path the data directory
 /// @param position a position in the metadata log at or after the last change to the directory's

@@ -6,8 +6,8 @@ import dev.weir.metadata.record.QuorumVoter;
 import java.util.List;
 import java.util.UUID;
 
-/// What a node knows about whether its cluster has already been created. Nodes that start with
-/// empty directories exchange this state to decide whether to create the cluster or to join it.
+/// A node's knowledge of whether its cluster has already been created. Nodes that start with empty
+/// directories exchange this state to decide whether to create the cluster or to join it.
 public sealed interface FormationState {
     /// Returns the id of the cluster for which the node is configured.
     UUID clusterId();

@@ -39,8 +39,8 @@ import java.util.stream.Stream;
 ///
 /// | The offsets came from | The abort is requested |
 /// |---|---|
-/// | A member with a stream | As soon as the member is gone |
-/// | A Kafka consumer | If it is gone, [#ABORT_DELAY_MS] after a wait for its offsets began |
+/// | A member that uses gRPC | As soon as the member is gone |
+/// | A Kafka consumer | If it is gone, [#ABORT_DELAY_MS] after its offsets block a request |
 /// | No member | Never |
 ///
 /// A Kafka producer outlives its consumer, and most applications stop if their commit fails. So a

@@ -3,8 +3,8 @@ package dev.weir.broker.service.resend.wire;
 
 import dev.weir.client.Admin;
 
-/// Looks up a topic's cleanup policy in its description, which includes the policy even if the
-/// caller lacks `DESCRIBE_CONFIGS`.
+/// Checks whether a topic is compacted. It uses `DescribeTopic`, which returns `cleanup.policy`
+/// even if the caller lacks `DESCRIBE_CONFIGS`.
 public final class CleanupPolicyLookup {
 
     private CleanupPolicyLookup() {}

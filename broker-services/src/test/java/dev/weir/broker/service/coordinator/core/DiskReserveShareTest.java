@@ -9,8 +9,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/// Tests how the space that a nearly full disk has left for a coordinator is divided among clients,
-/// if compaction never frees any space.
+/// Tests how a coordinator divides its remaining disk space among clients when the disk is nearly
+/// full. The tests assume that compaction frees nothing.
 class DiskReserveShareTest {
 
     private static final int MIB = 1 << 20;

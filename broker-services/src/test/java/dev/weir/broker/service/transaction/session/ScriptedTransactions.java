@@ -11,8 +11,9 @@ import dev.weir.broker.foundation.limits.QuotaEnforcer;
 
 import java.util.List;
 
-/// Provides real [ResultCommitter]s on a [ScriptedBackend] to tests in which another thread starts
-/// the transactions. Each method that completes a call first waits for that call.
+/// Creates real [ResultCommitter]s whose requests go to a [ScriptedBackend], so that the test
+/// decides whether each succeeds. Another thread sends the requests, so each method waits for its
+/// request to arrive before it responds.
 public final class ScriptedTransactions {
 
     private final ScriptedBackend backend = new ScriptedBackend();

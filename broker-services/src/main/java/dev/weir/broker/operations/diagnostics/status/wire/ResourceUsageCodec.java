@@ -6,7 +6,8 @@ import dev.weir.common.FairShare.Holding;
 import dev.weir.common.ResourceOwner;
 import dev.weir.common.ResourceUsage;
 
-/// Converts the use of a node's memory limits to and from its protobuf message.
+/// Converts a [ResourceUsage] (a memory limit, the bytes in use, and who holds them) to and from
+/// protobuf.
 public final class ResourceUsageCodec {
 
     private ResourceUsageCodec() {}
