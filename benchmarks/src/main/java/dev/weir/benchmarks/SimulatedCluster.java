@@ -2,10 +2,10 @@
 package dev.weir.benchmarks;
 
 import dev.weir.common.Endpoint;
-import dev.weir.common.FeatureLevels;
 import dev.weir.common.IsrMember;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.common.config.ConfigKeys;
+import dev.weir.common.feature.FeatureLevels;
 import dev.weir.metadata.codec.MetadataBatchCodec;
 import dev.weir.metadata.controller.core.ActiveController;
 import dev.weir.metadata.controller.core.CommandOutcome;

@@ -6,7 +6,7 @@ import dev.weir.broker.foundation.limits.ResourceUsageRegistry;
 import dev.weir.broker.foundation.limits.SegmentMemory;
 import dev.weir.broker.foundation.limits.TopicMemory;
 import dev.weir.broker.foundation.limits.connection.ConnectionAdmission;
-import dev.weir.common.LimitUsage;
+import dev.weir.common.limits.LimitUsage;
 import dev.weir.metadata.config.GroupConfigPolicy;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.SecurityImage;

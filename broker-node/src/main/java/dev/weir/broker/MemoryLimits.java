@@ -14,7 +14,7 @@ import dev.weir.broker.foundation.limits.ResponseMemoryLimiter;
 import dev.weir.broker.foundation.limits.TopicMemory;
 import dev.weir.broker.foundation.net.NodeChannels;
 import dev.weir.broker.grpc.GrpcReceiveBudgets;
-import dev.weir.broker.service.coordinator.core.ShardMemoryLimit;
+import dev.weir.broker.service.coordinator.runtime.core.ShardMemoryLimit;
 import dev.weir.broker.service.group.GroupCoordinator;
 import dev.weir.broker.service.group.core.GroupMemoryBudget;
 import dev.weir.broker.service.group.core.NodeGroupMemory;

@@ -12,7 +12,7 @@ import dev.weir.broker.foundation.metrics.NodeMetric;
 import dev.weir.broker.foundation.metrics.NodeMetrics;
 import dev.weir.broker.operations.diagnostics.status.LimitMonitor;
 import dev.weir.broker.service.group.core.NodeGroupMemory;
-import dev.weir.common.LimitUsage;
+import dev.weir.common.limits.LimitUsage;
 import dev.weir.log.journal.Journal;
 import dev.weir.log.producer.ProducerStateBudget;
 import dev.weir.replica.CatchUpThrottles;

@@ -19,7 +19,7 @@ import dev.weir.broker.foundation.problem.core.NodeProblem;
 import dev.weir.broker.foundation.problem.core.Severity;
 import dev.weir.broker.service.admin.VoterChangeService;
 import dev.weir.common.Endpoint;
-import dev.weir.common.TimelinePosition;
+import dev.weir.common.timeline.TimelinePosition;
 import dev.weir.metadata.HaltCallback;
 import dev.weir.metadata.controller.IdentityProbe;
 import dev.weir.metadata.controller.RejectedRegistration;

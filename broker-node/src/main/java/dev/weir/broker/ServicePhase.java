@@ -11,8 +11,8 @@ import dev.weir.broker.foundation.security.Authorizer;
 import dev.weir.broker.service.admin.CompactionProblem;
 import dev.weir.broker.service.admin.RetentionWarningMonitor;
 import dev.weir.broker.service.catalog.ServerIdentity;
-import dev.weir.broker.service.coordinator.CoordinatorThreads;
-import dev.weir.broker.service.coordinator.ShardLoadLimiter;
+import dev.weir.broker.service.coordinator.runtime.CoordinatorThreads;
+import dev.weir.broker.service.coordinator.runtime.ShardLoadLimiter;
 import dev.weir.broker.service.group.GroupCoordinator;
 
 import java.time.Duration;

@@ -84,7 +84,7 @@ import dev.weir.broker.service.catalog.ServerIdentity;
 import dev.weir.broker.service.catalog.wire.MetadataPeers;
 import dev.weir.broker.service.consume.ConsumeService;
 import dev.weir.broker.service.consume.wire.ClientConsumeBackend;
-import dev.weir.broker.service.coordinator.CoordinatorThreads;
+import dev.weir.broker.service.coordinator.runtime.CoordinatorThreads;
 import dev.weir.broker.service.fetch.FetchService;
 import dev.weir.broker.service.gateway.GatewayService;
 import dev.weir.broker.service.group.GroupCoordinator;

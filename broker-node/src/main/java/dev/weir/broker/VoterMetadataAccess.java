@@ -9,7 +9,7 @@ import dev.weir.broker.foundation.metadata.VoterMetadataReplica;
 import dev.weir.broker.foundation.problem.core.HealthCode;
 import dev.weir.broker.foundation.problem.core.NodeProblem;
 import dev.weir.broker.foundation.problem.core.Severity;
-import dev.weir.common.TimelineRelation;
+import dev.weir.common.timeline.TimelineRelation;
 import dev.weir.mailbox.NamedThreadFactory;
 import dev.weir.metadata.quorum.MetadataQuorum;
 import dev.weir.metadata.quorum.peer.VoterAdmissionGate;

@@ -10,7 +10,7 @@ import dev.weir.broker.foundation.limits.ResourceUsageRegistry;
 import dev.weir.broker.foundation.limits.TopicMemory;
 import dev.weir.broker.foundation.limits.connection.ConnectionAdmission;
 import dev.weir.broker.service.group.GroupCoordinator;
-import dev.weir.common.ResourceOwner;
+import dev.weir.common.limits.ResourceOwner;
 import dev.weir.replica.core.ReplicationLane;
 
 import org.junit.jupiter.api.Test;

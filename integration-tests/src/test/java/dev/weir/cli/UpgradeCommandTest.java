@@ -15,7 +15,7 @@ import dev.weir.broker.kafka.RawKafkaClient;
 import dev.weir.broker.kafka.protocol.KafkaApi;
 import dev.weir.client.WeirClient;
 import dev.weir.common.Endpoint;
-import dev.weir.common.FeatureLevels;
+import dev.weir.common.feature.FeatureLevels;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.ImageSnapshotCodec;
 import dev.weir.metadata.record.BrokerRegistered;

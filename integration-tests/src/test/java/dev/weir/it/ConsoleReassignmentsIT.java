@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.api.v1.PartitionDescription;
 import dev.weir.client.ProducerRecord;
-import dev.weir.common.FeatureLevels;
+import dev.weir.common.feature.FeatureLevels;
 
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;

@@ -9,7 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
 import dev.weir.api.v1.PartitionDescription;
 import dev.weir.broker.kafka.RawKafkaClient;
 import dev.weir.broker.kafka.protocol.KafkaApi;
-import dev.weir.broker.service.coordinator.CoordinatorTopic;
+import dev.weir.broker.service.coordinator.runtime.CoordinatorTopic;
 import dev.weir.broker.service.group.GroupCoordinator;
 import dev.weir.broker.service.transaction.TransactionCoordinator;
 import dev.weir.client.AdminResults;

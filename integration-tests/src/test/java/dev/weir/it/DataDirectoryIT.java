@@ -20,7 +20,7 @@ import dev.weir.client.Admin;
 import dev.weir.client.AdminResults;
 import dev.weir.client.ClientException;
 import dev.weir.client.ConfigResource;
-import dev.weir.common.FeatureLevels;
+import dev.weir.common.feature.FeatureLevels;
 
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.common.TopicPartition;

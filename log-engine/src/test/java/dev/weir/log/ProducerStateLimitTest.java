@@ -6,10 +6,10 @@ import static dev.weir.log.producer.ProducerStates.RETRY_WINDOW_MS;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.weir.common.FairShare;
-import dev.weir.common.ResourceOwner;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.common.checksum.ChecksummedFrame;
+import dev.weir.common.limits.FairShare;
+import dev.weir.common.limits.ResourceOwner;
 import dev.weir.log.epoch.LeaderEpochHistory;
 import dev.weir.log.producer.ProducerBatchMetadata;
 import dev.weir.log.producer.ProducerOwner;

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/// Value types that the server modules and the command-line tool share, and [FairShare], the rule
-/// by which a resource is divided among its owners.
+/// Value types that the server modules and the command-line tool share.
 ///
 /// This package and its subpackages depend only on the JDK and perform no I/O, so every `.core`
 /// package may use them.

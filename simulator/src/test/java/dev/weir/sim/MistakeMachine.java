@@ -2,7 +2,7 @@
 package dev.weir.sim;
 
 import dev.weir.common.Endpoint;
-import dev.weir.common.TimelineRelation;
+import dev.weir.common.timeline.TimelineRelation;
 import dev.weir.log.checkpoint.BootId;
 import dev.weir.log.checkpoint.LogDirectoryIdentity;
 import dev.weir.log.error.LogException;

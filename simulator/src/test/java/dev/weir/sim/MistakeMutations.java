@@ -28,7 +28,7 @@ final class MistakeMutations {
                     new Mutation(
                                     "a timeline descends from every position on an earlier one",
                                     "LAST_COPY_DESTROYED REPLICAS_DIFFER FALSE_HEALTH",
-                                    "server-common/src/main/java/dev/weir/common/TimelineHistory.java",
+                                    "server-common/src/main/java/dev/weir/common/timeline/TimelineHistory.java",
                                     "position.offset() <= timelines.get(i + 1).branchOffset()",
                                     "true")
                             .withLikelySeed(605),

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.sim;
 
-import dev.weir.common.TimelinePosition;
-import dev.weir.common.TimelineRelation;
 import dev.weir.common.TopicIdPartition;
+import dev.weir.common.timeline.TimelinePosition;
+import dev.weir.common.timeline.TimelineRelation;
 import dev.weir.log.salvage.SalvagePlan;
 import dev.weir.metadata.controller.core.CommandOutcome;
 import dev.weir.metadata.controller.core.CommandResult;

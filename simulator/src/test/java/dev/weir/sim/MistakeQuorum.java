@@ -2,9 +2,9 @@
 package dev.weir.sim;
 
 import dev.weir.common.Endpoint;
-import dev.weir.common.TimelineRelation;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.common.config.ConfigKeys;
+import dev.weir.common.timeline.TimelineRelation;
 import dev.weir.metadata.controller.core.ActiveController;
 import dev.weir.metadata.controller.core.CommandOutcome;
 import dev.weir.metadata.controller.core.ControllerCommand;

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.sim;
 
-import dev.weir.common.TimelineRelation;
 import dev.weir.common.TopicIdPartition;
+import dev.weir.common.timeline.TimelineRelation;
 
 import java.util.List;
 

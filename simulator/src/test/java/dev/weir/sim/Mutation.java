@@ -26,7 +26,7 @@ record Mutation(
             "broker-services/src/main/java/dev/weir/broker/service/group/core/";
 
     private static final String COORDINATOR =
-            "broker-services/src/main/java/dev/weir/broker/service/coordinator/";
+            "broker-services/src/main/java/dev/weir/broker/service/coordinator/runtime/";
     private static final String CLASSIC =
             "broker-services/src/main/java/dev/weir/broker/service/group/classic/core/";
 

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.sim;
 
-import dev.weir.broker.service.coordinator.core.CoordinatorShard;
-import dev.weir.broker.service.coordinator.core.CoordinatorTimestamp;
-import dev.weir.broker.service.coordinator.core.DiskReserveShare;
+import dev.weir.broker.service.coordinator.runtime.core.CoordinatorShard;
+import dev.weir.broker.service.coordinator.runtime.core.CoordinatorTimestamp;
+import dev.weir.broker.service.coordinator.runtime.core.DiskReserveShare;
 import dev.weir.broker.service.group.core.GroupCoordinatorSettings;
 import dev.weir.broker.service.group.core.GroupCoordinatorShard;
 import dev.weir.broker.service.group.core.GroupCoordinatorShard.Input;

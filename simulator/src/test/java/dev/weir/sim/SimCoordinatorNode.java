@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.sim;
 
-import dev.weir.broker.service.coordinator.CoordinatorEnvironment;
-import dev.weir.broker.service.coordinator.CoordinatorListener;
-import dev.weir.broker.service.coordinator.CoordinatorRuntime;
-import dev.weir.broker.service.coordinator.CoordinatorTopic;
-import dev.weir.broker.service.coordinator.core.CoordinatorTimestamp;
+import dev.weir.broker.service.coordinator.runtime.CoordinatorEnvironment;
+import dev.weir.broker.service.coordinator.runtime.CoordinatorListener;
+import dev.weir.broker.service.coordinator.runtime.CoordinatorRuntime;
+import dev.weir.broker.service.coordinator.runtime.CoordinatorTopic;
+import dev.weir.broker.service.coordinator.runtime.core.CoordinatorTimestamp;
 import dev.weir.broker.service.group.GroupCoordinator;
 import dev.weir.broker.service.group.core.GroupCoordinatorShard.Input;
 import dev.weir.broker.service.group.core.GroupEffect;

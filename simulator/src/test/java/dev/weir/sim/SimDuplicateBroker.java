@@ -6,7 +6,7 @@ import dev.weir.broker.cluster.lifecycle.core.LifecycleEffect;
 import dev.weir.broker.cluster.lifecycle.core.LifecycleEvent;
 import dev.weir.broker.cluster.lifecycle.core.LifecycleSettings;
 import dev.weir.common.Endpoint;
-import dev.weir.common.FeatureLevels;
+import dev.weir.common.feature.FeatureLevels;
 import dev.weir.metadata.controller.core.CommandOutcome;
 import dev.weir.metadata.controller.core.ControllerCommand.RegisterBroker;
 

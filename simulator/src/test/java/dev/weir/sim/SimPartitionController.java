@@ -2,9 +2,9 @@
 package dev.weir.sim;
 
 import dev.weir.common.Endpoint;
-import dev.weir.common.FeatureLevels;
 import dev.weir.common.IsrMember;
 import dev.weir.common.TopicIdPartition;
+import dev.weir.common.feature.FeatureLevels;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.record.BrokerFenced;
 import dev.weir.metadata.record.BrokerRegistered;

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.sim;
 
-import dev.weir.broker.service.coordinator.CoordinatorEnvironment;
-import dev.weir.broker.service.coordinator.CoordinatorListener;
-import dev.weir.broker.service.coordinator.CoordinatorRecordCodec;
-import dev.weir.broker.service.coordinator.CoordinatorRuntime;
-import dev.weir.broker.service.coordinator.CoordinatorTopic;
-import dev.weir.broker.service.coordinator.core.CoordinatorShard;
-import dev.weir.broker.service.coordinator.core.CoordinatorTimestamp;
+import dev.weir.broker.service.coordinator.runtime.CoordinatorEnvironment;
+import dev.weir.broker.service.coordinator.runtime.CoordinatorListener;
+import dev.weir.broker.service.coordinator.runtime.CoordinatorRecordCodec;
+import dev.weir.broker.service.coordinator.runtime.CoordinatorRuntime;
+import dev.weir.broker.service.coordinator.runtime.CoordinatorTopic;
+import dev.weir.broker.service.coordinator.runtime.core.CoordinatorShard;
+import dev.weir.broker.service.coordinator.runtime.core.CoordinatorTimestamp;
 import dev.weir.broker.service.group.GroupCoordinator;
 import dev.weir.broker.service.group.core.GroupCoordinatorSettings;
 import dev.weir.broker.service.group.core.GroupCoordinatorShard;
@@ -24,8 +24,8 @@ import dev.weir.broker.service.transaction.core.TransactionSettings;
 import dev.weir.broker.service.transaction.core.TransactionShard;
 import dev.weir.broker.service.transaction.core.TransactionSnapshot;
 import dev.weir.broker.service.transaction.wire.TransactionRecordCodec;
-import dev.weir.common.ResourceOwner;
 import dev.weir.common.TopicIdPartition;
+import dev.weir.common.limits.ResourceOwner;
 import dev.weir.log.sim.CrashPolicy;
 import dev.weir.log.sim.SimulatedDisk;
 import dev.weir.metadata.image.ClusterImage;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.sim;
 
-import dev.weir.broker.service.coordinator.CoordinatorListener;
+import dev.weir.broker.service.coordinator.runtime.CoordinatorListener;
 import dev.weir.broker.service.group.classic.core.ClassicRequest;
 import dev.weir.broker.service.group.core.AssignmentStrategy;
 import dev.weir.broker.service.group.core.GroupEffect;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.sim;
 
-import dev.weir.broker.service.coordinator.CoordinatorTopic;
+import dev.weir.broker.service.coordinator.runtime.CoordinatorTopic;
 import dev.weir.broker.service.group.GroupCoordinator;
 import dev.weir.common.TopicIdPartition;
 

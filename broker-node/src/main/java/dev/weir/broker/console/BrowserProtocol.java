@@ -10,8 +10,8 @@ import dev.weir.broker.foundation.metrics.RefusalCause;
 import dev.weir.broker.foundation.net.ClientConnectionRegistry;
 import dev.weir.broker.foundation.net.ProtocolDetector;
 import dev.weir.broker.foundation.security.Principal;
-import dev.weir.common.FairShare;
-import dev.weir.common.ResourceOwner;
+import dev.weir.common.limits.FairShare;
+import dev.weir.common.limits.ResourceOwner;
 
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandler;

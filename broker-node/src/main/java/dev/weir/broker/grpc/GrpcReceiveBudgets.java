@@ -2,7 +2,7 @@
 package dev.weir.broker.grpc;
 
 import dev.weir.broker.foundation.limits.MemoryBudget;
-import dev.weir.common.ResourceOwner;
+import dev.weir.common.limits.ResourceOwner;
 
 /// The memory budgets that limit open gRPC calls, and the request bytes that have arrived but have
 /// not reached a handler yet. Kafka connections share the budgets `buffers` and `connections`.

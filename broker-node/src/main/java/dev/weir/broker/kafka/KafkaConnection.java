@@ -10,7 +10,7 @@ import dev.weir.broker.foundation.limits.connection.ConnectionSlot;
 import dev.weir.broker.foundation.limits.connection.ReceiveBufferLimiter;
 import dev.weir.broker.foundation.net.ClientConnectionRegistry;
 import dev.weir.broker.foundation.security.RequestContext;
-import dev.weir.common.ResourceOwner;
+import dev.weir.common.limits.ResourceOwner;
 import dev.weir.mailbox.SerialExecutor;
 import dev.weir.time.Clock;
 

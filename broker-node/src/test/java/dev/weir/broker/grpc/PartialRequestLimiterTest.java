@@ -17,8 +17,8 @@ import dev.weir.api.v1.ProduceResponse;
 import dev.weir.api.v1.ProduceServiceGrpc;
 import dev.weir.api.v1.RecordSet;
 import dev.weir.broker.foundation.limits.MemoryBudget;
-import dev.weir.common.FairShare;
-import dev.weir.common.ResourceOwner;
+import dev.weir.common.limits.FairShare;
+import dev.weir.common.limits.ResourceOwner;
 import dev.weir.testkit.TcpProxy;
 
 import io.grpc.CallOptions;

@@ -15,7 +15,7 @@ import dev.weir.api.v1.ProduceServiceGrpc;
 import dev.weir.broker.foundation.limits.MemoryBudget;
 import dev.weir.broker.foundation.limits.RequestScheduler;
 import dev.weir.broker.foundation.net.ApiErrorMapper;
-import dev.weir.common.ResourceOwner;
+import dev.weir.common.limits.ResourceOwner;
 
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.broker.foundation.limits.ArrivalMonitor;
 import dev.weir.broker.foundation.limits.MemoryBudget;
-import dev.weir.common.ResourceOwner;
+import dev.weir.common.limits.ResourceOwner;
 
 import io.netty.buffer.Unpooled;
 

@@ -24,7 +24,7 @@ import dev.weir.broker.service.fetch.TestFetchService;
 import dev.weir.broker.service.fetch.model.ReadBounds;
 import dev.weir.broker.service.fetch.model.ReadTarget;
 import dev.weir.broker.service.fetch.model.SubscriptionRequest;
-import dev.weir.common.ResourceOwner;
+import dev.weir.common.limits.ResourceOwner;
 import dev.weir.log.segment.LogSlice;
 import dev.weir.metadata.record.BrokerRegistration;
 import dev.weir.record.RecordBatch;

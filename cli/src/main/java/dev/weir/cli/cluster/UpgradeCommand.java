@@ -12,7 +12,7 @@ import dev.weir.cli.output.TextTable;
 import dev.weir.cli.output.WaitReasonPrinter;
 import dev.weir.client.Admin;
 import dev.weir.client.WeirClient;
-import dev.weir.common.FeatureLevels;
+import dev.weir.common.feature.FeatureLevels;
 
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;

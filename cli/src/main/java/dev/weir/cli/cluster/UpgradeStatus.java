@@ -4,7 +4,7 @@ package dev.weir.cli.cluster;
 import dev.weir.api.v1.BrokerDescription;
 import dev.weir.api.v1.DescribeClusterResponse;
 import dev.weir.api.v1.NodeDescription;
-import dev.weir.common.FeatureLevels;
+import dev.weir.common.feature.FeatureLevels;
 
 import java.util.ArrayList;
 import java.util.Comparator;

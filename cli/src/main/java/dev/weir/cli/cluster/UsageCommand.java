@@ -9,7 +9,7 @@ import dev.weir.cli.output.JsonBuilder;
 import dev.weir.cli.output.ProtoJsonConverter;
 import dev.weir.cli.output.TextTable;
 import dev.weir.client.WeirClient;
-import dev.weir.common.ResourceOwner;
+import dev.weir.common.limits.ResourceOwner;
 import dev.weir.common.text.DisplayText;
 
 import picocli.CommandLine.Command;

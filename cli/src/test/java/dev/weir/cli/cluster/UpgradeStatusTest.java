@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.weir.cli.cluster.UpgradeStatus.Binary;
 import dev.weir.cli.cluster.UpgradeStatus.Node;
 import dev.weir.cli.cluster.UpgradeStatus.State;
-import dev.weir.common.FeatureLevels;
+import dev.weir.common.feature.FeatureLevels;
 
 import org.junit.jupiter.api.Test;
 

@@ -8,7 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.api.v1.PartitionDescription;
 import dev.weir.broker.TestCluster;
-import dev.weir.broker.service.coordinator.CoordinatorTopic;
+import dev.weir.broker.service.coordinator.runtime.CoordinatorTopic;
 import dev.weir.broker.service.group.GroupCoordinator;
 import dev.weir.client.WeirClient;
 import dev.weir.log.sim.DiskFault;

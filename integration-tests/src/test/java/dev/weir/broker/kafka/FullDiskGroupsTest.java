@@ -10,7 +10,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.weir.api.v1.PartitionDescription;
 import dev.weir.broker.TestCluster;
 import dev.weir.broker.kafka.protocol.KafkaApi;
-import dev.weir.broker.service.coordinator.CoordinatorTopic;
+import dev.weir.broker.service.coordinator.runtime.CoordinatorTopic;
 import dev.weir.client.AdminResults;
 import dev.weir.client.WeirClient;
 import dev.weir.log.disk.ReservedSpaceDisk;

@@ -8,7 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.broker.TestCluster;
 import dev.weir.broker.TestNode;
-import dev.weir.broker.service.coordinator.CoordinatorTopic;
+import dev.weir.broker.service.coordinator.runtime.CoordinatorTopic;
 import dev.weir.cli.CliRunResult;
 
 import org.apache.kafka.clients.admin.Admin;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.log.producer;
 
-import dev.weir.common.ResourceOwner;
+import dev.weir.common.limits.ResourceOwner;
 import dev.weir.record.RecordBatchFormat;
 
 import java.util.zip.CRC32C;

@@ -3,7 +3,7 @@ package dev.weir.log.producer;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.weir.common.ResourceOwner;
+import dev.weir.common.limits.ResourceOwner;
 import dev.weir.record.RecordBatchFormat;
 
 import org.junit.jupiter.api.Test;

@@ -6,7 +6,7 @@ import static dev.weir.record.RecordBatchFormat.FIRST_TRANSACTIONAL_PRODUCER_ID;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.weir.common.ResourceOwner;
+import dev.weir.common.limits.ResourceOwner;
 
 import org.junit.jupiter.api.Test;
 

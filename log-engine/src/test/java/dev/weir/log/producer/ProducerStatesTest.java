@@ -4,7 +4,7 @@ package dev.weir.log.producer;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.weir.common.ResourceOwner;
+import dev.weir.common.limits.ResourceOwner;
 import dev.weir.log.producer.ProducerStates.TruncationResult;
 import dev.weir.log.producer.SequenceCheck.Duplicate;
 import dev.weir.log.producer.SequenceCheck.FencedEpoch;

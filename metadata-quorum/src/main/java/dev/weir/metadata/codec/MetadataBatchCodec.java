@@ -39,8 +39,8 @@ public final class MetadataBatchCodec {
     }
 
     /// Compresses the records of an encoded batch. Only nodes that support
-    /// [dev.weir.common.FeatureLevels#GROWTH_LEVEL] can decode the result, whose bytes depend on
-    /// the version of zlib.
+    /// [dev.weir.common.feature.FeatureLevels#GROWTH_LEVEL] can decode the result, whose bytes
+    /// depend on the version of zlib.
     ///
     /// @param encoded a result of [#encode] of at most [MetadataBatch#MAX_UNCOMPRESSED_BYTES]
     public static byte[] compress(byte[] encoded) {

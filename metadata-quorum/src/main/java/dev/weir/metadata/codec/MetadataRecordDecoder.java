@@ -8,8 +8,8 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;
 import com.google.protobuf.Parser;
 
-import dev.weir.common.FeatureLevels;
-import dev.weir.common.ResourceOwner;
+import dev.weir.common.feature.FeatureLevels;
+import dev.weir.common.limits.ResourceOwner;
 import dev.weir.common.security.Acl;
 import dev.weir.common.security.QuotaKey;
 import dev.weir.common.security.ScramAlgorithm;

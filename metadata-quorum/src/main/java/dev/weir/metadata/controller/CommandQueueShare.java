@@ -3,8 +3,8 @@ package dev.weir.metadata.controller;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 
-import dev.weir.common.FairShare;
-import dev.weir.common.ResourceOwner;
+import dev.weir.common.limits.FairShare;
+import dev.weir.common.limits.ResourceOwner;
 import dev.weir.metadata.record.MetadataChangeAuthor;
 
 /// Limits each user to a [FairShare] of the controller's command queue, even if the user sends

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.controller;
 
-import dev.weir.common.TimelinePosition;
+import dev.weir.common.timeline.TimelinePosition;
 import dev.weir.metadata.HaltCallback;
 import dev.weir.metadata.controller.core.ActiveController;
 import dev.weir.metadata.controller.core.CommandOutcome;

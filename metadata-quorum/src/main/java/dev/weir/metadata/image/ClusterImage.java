@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.image;
 
-import dev.weir.common.FeatureLevels;
-import dev.weir.common.TimelinePosition;
-import dev.weir.common.TimelineRelation;
+import dev.weir.common.feature.FeatureLevels;
+import dev.weir.common.timeline.TimelinePosition;
+import dev.weir.common.timeline.TimelineRelation;
 import dev.weir.metadata.image.ApplyResult.Applied;
 import dev.weir.metadata.image.ApplyResult.SkipReason;
 import dev.weir.metadata.image.ApplyResult.Skipped;

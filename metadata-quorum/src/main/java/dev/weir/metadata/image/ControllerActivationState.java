@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.image;
 
-import dev.weir.common.TimelineHistory;
+import dev.weir.common.timeline.TimelineHistory;
 
 import java.util.UUID;
 

@@ -3,7 +3,7 @@ package dev.weir.metadata.image;
 
 import com.google.protobuf.CodedOutputStream;
 
-import dev.weir.common.TimelineHistory;
+import dev.weir.common.timeline.TimelineHistory;
 import dev.weir.metadata.MalformedMetadataException;
 import dev.weir.metadata.codec.MetadataProtoConverter;
 import dev.weir.metadata.codec.MetadataRecordCodec;

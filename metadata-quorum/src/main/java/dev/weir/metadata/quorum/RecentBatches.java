@@ -3,7 +3,7 @@ package dev.weir.metadata.quorum;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 
-import dev.weir.common.TimelinePosition;
+import dev.weir.common.timeline.TimelinePosition;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.record.MetadataBatch;
 

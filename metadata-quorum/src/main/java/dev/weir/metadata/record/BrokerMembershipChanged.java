@@ -6,7 +6,7 @@ import dev.weir.common.validation.ArgumentChecks;
 import java.util.UUID;
 
 /// A metadata record that sets the [BrokerMembership] of a node id. The membership outlives the
-/// broker's registration. Requires [dev.weir.common.FeatureLevels#REASSIGNMENT_LEVEL].
+/// broker's registration. Requires [dev.weir.common.feature.FeatureLevels#REASSIGNMENT_LEVEL].
 ///
 /// @param directoryId the broker's main log directory, which distinguishes a decommissioned node
 ///   from a new node with the same id

@@ -23,7 +23,7 @@ import java.util.UUID;
 /// @param weirVersionMin the lowest supported level of `weir.version`, inclusive
 /// @param weirVersionMax the highest supported level of `weir.version`, inclusive
 /// @param maxReplicas the number of replicas that fit the process's heap; empty if it registered
-///   below [dev.weir.common.FeatureLevels#GROWTH_LEVEL], until a [ReplicaLimitReported]
+///   below [dev.weir.common.feature.FeatureLevels#GROWTH_LEVEL], until a [ReplicaLimitReported]
 public record BrokerRegistration(
         int nodeId,
         UUID incarnation,

@@ -7,7 +7,7 @@ import java.util.UUID;
 
 /// A metadata record that stores that an operator has accepted a partition's possible loss of
 /// records. It changes neither the leader epoch nor the partition epoch. Requires
-/// [dev.weir.common.FeatureLevels#RECOVERY_LEVEL].
+/// [dev.weir.common.feature.FeatureLevels#RECOVERY_LEVEL].
 ///
 /// @param uncleanEpoch the partition's current [PartitionState#uncleanEpoch]; at least 1
 public record LossAcknowledged(UUID topicId, int partition, int uncleanEpoch)

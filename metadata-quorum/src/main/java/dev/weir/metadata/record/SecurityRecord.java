@@ -8,7 +8,7 @@ import dev.weir.common.security.ScramAlgorithm;
 import dev.weir.common.security.ScramVerifier;
 
 /// A metadata record that changes a user, an ACL or a quota. Requires feature level
-/// [dev.weir.common.FeatureLevels#SECURITY_LEVEL].
+/// [dev.weir.common.feature.FeatureLevels#SECURITY_LEVEL].
 public sealed interface SecurityRecord extends MetadataRecord {
     /// The kinds of entries that these records change.
     enum Subject {
@@ -35,7 +35,7 @@ public sealed interface SecurityRecord extends MetadataRecord {
     record CredentialRemoved(String user, ScramAlgorithm algorithm) implements SecurityRecord {}
 
     /// Blocks a user that is not blocked yet. Requires
-    /// [dev.weir.common.FeatureLevels#CLIENT_ISOLATION_LEVEL].
+    /// [dev.weir.common.feature.FeatureLevels#CLIENT_ISOLATION_LEVEL].
     record UserBlocked(String user) implements SecurityRecord {}
 
     /// Removes an existing block.

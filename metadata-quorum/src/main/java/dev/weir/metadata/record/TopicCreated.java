@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.record;
 
-import dev.weir.common.ResourceOwner;
+import dev.weir.common.limits.ResourceOwner;
 import dev.weir.common.validation.TopicNameValidator;
 
 import java.util.UUID;
@@ -11,7 +11,7 @@ import java.util.UUID;
 ///
 /// @param topicId a random id that is never reused
 /// @param owner pays for the topic's replicas; [ResourceOwner#UNKNOWN] below
-///   [dev.weir.common.FeatureLevels#CLIENT_ISOLATION_LEVEL]
+///   [dev.weir.common.feature.FeatureLevels#CLIENT_ISOLATION_LEVEL]
 public record TopicCreated(UUID topicId, String name, ResourceOwner owner)
         implements MetadataRecord {
 

@@ -3,7 +3,7 @@ package dev.weir.metadata.codec;
 
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.weir.common.FeatureLevels;
+import dev.weir.common.feature.FeatureLevels;
 import dev.weir.metadata.UnsupportedFeatureLevelException;
 import dev.weir.metadata.record.FeatureLevelSet;
 import dev.weir.metadata.v1.Batch;

@@ -3,7 +3,7 @@ package dev.weir.metadata.controller;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.weir.common.ResourceOwner;
+import dev.weir.common.limits.ResourceOwner;
 
 import org.junit.jupiter.api.Test;
 

@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.weir.common.DeletionBoundary;
-import dev.weir.common.TimelineHistory;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.common.config.ConfigScope;
+import dev.weir.common.timeline.TimelineHistory;
 import dev.weir.metadata.image.ApplyResult.Applied;
 import dev.weir.metadata.image.ApplyResult.SkipReason;
 import dev.weir.metadata.image.ApplyResult.Skipped;

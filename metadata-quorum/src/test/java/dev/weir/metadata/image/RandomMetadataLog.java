@@ -3,8 +3,8 @@ package dev.weir.metadata.image;
 
 import dev.weir.common.DeletionBoundary;
 import dev.weir.common.Endpoint;
-import dev.weir.common.ResourceOwner;
 import dev.weir.common.config.ConfigScope;
+import dev.weir.common.limits.ResourceOwner;
 import dev.weir.common.security.Acl;
 import dev.weir.common.security.AclOperation;
 import dev.weir.common.security.AclPatternType;

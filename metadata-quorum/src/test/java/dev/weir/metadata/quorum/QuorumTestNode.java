@@ -4,8 +4,8 @@ package dev.weir.metadata.quorum;
 import static dev.weir.testkit.Await.await;
 
 import dev.weir.common.Endpoint;
-import dev.weir.common.FeatureLevels;
 import dev.weir.common.config.ConfigKeys;
+import dev.weir.common.feature.FeatureLevels;
 import dev.weir.metadata.controller.BrokerSession;
 import dev.weir.metadata.controller.core.CommandOutcome;
 import dev.weir.metadata.controller.core.CommandOutcome.Committed;

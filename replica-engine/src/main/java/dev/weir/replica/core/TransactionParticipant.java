@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica.core;
 
-import dev.weir.common.FairShare;
-import dev.weir.common.ResourceOwner;
 import dev.weir.common.TopicIdPartition;
+import dev.weir.common.limits.FairShare;
+import dev.weir.common.limits.ResourceOwner;
 import dev.weir.log.producer.ProducerOwner;
 
 import org.jspecify.annotations.Nullable;

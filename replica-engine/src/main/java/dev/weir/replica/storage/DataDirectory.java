@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica.storage;
 
-import dev.weir.common.TimelineHistory;
 import dev.weir.common.TopicIdPartition;
+import dev.weir.common.timeline.TimelineHistory;
 import dev.weir.diskspace.Ballast;
 import dev.weir.log.DirectoryShortage;
 import dev.weir.log.FlushTicket;

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica.storage;
 
-import dev.weir.common.TimelinePosition;
 import dev.weir.common.TopicIdPartition;
+import dev.weir.common.timeline.TimelinePosition;
 import dev.weir.log.LogDirectory;
 import dev.weir.log.checkpoint.CheckpointFile;
 

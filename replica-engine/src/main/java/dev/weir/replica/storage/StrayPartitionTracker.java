@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica.storage;
 
-import dev.weir.common.TimelineHistory;
-import dev.weir.common.TimelineRelation;
 import dev.weir.common.TopicIdPartition;
+import dev.weir.common.timeline.TimelineHistory;
+import dev.weir.common.timeline.TimelineRelation;
 import dev.weir.log.LogDirectory;
 import dev.weir.log.error.LogException;
 import dev.weir.replica.Clocks;

@@ -3,8 +3,8 @@ package dev.weir.replica.core;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.weir.common.ResourceOwner;
 import dev.weir.common.TopicIdPartition;
+import dev.weir.common.limits.ResourceOwner;
 import dev.weir.log.producer.ProducerOwner;
 import dev.weir.record.RecordBatchFormat;
 

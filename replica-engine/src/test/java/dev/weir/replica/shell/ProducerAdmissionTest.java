@@ -3,7 +3,7 @@ package dev.weir.replica.shell;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.weir.common.ResourceOwner;
+import dev.weir.common.limits.ResourceOwner;
 import dev.weir.log.producer.ProducerOwner;
 import dev.weir.log.producer.ProducerStateBudget;
 import dev.weir.log.producer.ProducerStates;

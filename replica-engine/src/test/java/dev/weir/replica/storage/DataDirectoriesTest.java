@@ -3,8 +3,8 @@ package dev.weir.replica.storage;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.weir.common.TimelineHistory;
 import dev.weir.common.TopicIdPartition;
+import dev.weir.common.timeline.TimelineHistory;
 import dev.weir.log.LogConfig;
 import dev.weir.log.checkpoint.BootId;
 import dev.weir.log.checkpoint.DiskFailureMarker;

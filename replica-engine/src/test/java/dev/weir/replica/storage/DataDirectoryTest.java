@@ -6,8 +6,8 @@ import static dev.weir.testkit.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.weir.common.TimelineHistory;
 import dev.weir.common.TopicIdPartition;
+import dev.weir.common.timeline.TimelineHistory;
 import dev.weir.log.LogConfig;
 import dev.weir.log.LogDirectory;
 import dev.weir.log.LogDirectoryConfig;

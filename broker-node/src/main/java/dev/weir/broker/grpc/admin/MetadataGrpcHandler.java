@@ -38,7 +38,7 @@ import dev.weir.broker.service.catalog.NodeInfoService;
 import dev.weir.broker.service.catalog.QuorumProgressService;
 import dev.weir.broker.service.catalog.ReplicaDiskUsageService;
 import dev.weir.broker.service.catalog.ServerIdentity;
-import dev.weir.common.TimelinePosition;
+import dev.weir.common.timeline.TimelinePosition;
 
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;

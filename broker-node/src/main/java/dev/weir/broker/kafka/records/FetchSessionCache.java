@@ -6,8 +6,8 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.weir.broker.foundation.limits.MemoryBudget;
 import dev.weir.broker.foundation.security.Principal;
 import dev.weir.broker.foundation.security.RequestContext;
-import dev.weir.common.FairShare;
-import dev.weir.common.ResourceOwner;
+import dev.weir.common.limits.FairShare;
+import dev.weir.common.limits.ResourceOwner;
 import dev.weir.time.Clock;
 
 import org.jspecify.annotations.Nullable;

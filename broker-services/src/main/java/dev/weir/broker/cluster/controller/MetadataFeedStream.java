@@ -4,7 +4,7 @@ package dev.weir.broker.cluster.controller;
 import dev.weir.api.internal.v1.FeedMetadataResponse;
 import dev.weir.api.internal.v1.QuorumPeer;
 import dev.weir.api.internal.v1.QuorumView;
-import dev.weir.common.TimelinePosition;
+import dev.weir.common.timeline.TimelinePosition;
 import dev.weir.metadata.codec.MetadataProtoConverter;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.ImageSnapshotCodec;

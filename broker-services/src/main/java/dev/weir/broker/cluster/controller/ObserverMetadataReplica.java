@@ -7,7 +7,7 @@ import dev.weir.api.internal.v1.ReadHistoricalImageRequest;
 import dev.weir.api.internal.v1.ReadHistoricalImageResponse;
 import dev.weir.broker.foundation.metadata.MetadataReplica;
 import dev.weir.common.Endpoint;
-import dev.weir.common.TimelinePosition;
+import dev.weir.common.timeline.TimelinePosition;
 import dev.weir.metadata.HaltCallback;
 import dev.weir.metadata.MetadataException;
 import dev.weir.metadata.codec.MetadataProtoConverter;

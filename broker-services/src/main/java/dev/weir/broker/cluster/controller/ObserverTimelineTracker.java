@@ -3,8 +3,8 @@ package dev.weir.broker.cluster.controller;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 
-import dev.weir.common.TimelinePosition;
-import dev.weir.common.TimelineRelation;
+import dev.weir.common.timeline.TimelinePosition;
+import dev.weir.common.timeline.TimelineRelation;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.RecoveryEpoch;
 

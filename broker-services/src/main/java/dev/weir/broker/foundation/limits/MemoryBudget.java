@@ -2,9 +2,9 @@
 package dev.weir.broker.foundation.limits;
 
 import dev.weir.broker.foundation.limits.MemoryPool.Demand;
-import dev.weir.common.FairShare;
-import dev.weir.common.ResourceOwner;
-import dev.weir.common.ResourceUsage;
+import dev.weir.common.limits.FairShare;
+import dev.weir.common.limits.ResourceOwner;
+import dev.weir.common.limits.ResourceUsage;
 
 import org.jspecify.annotations.Nullable;
 

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.foundation.limits;
 
-import dev.weir.common.FairShare;
-import dev.weir.common.ResourceOwner;
+import dev.weir.common.limits.FairShare;
+import dev.weir.common.limits.ResourceOwner;
 
 import java.util.HashMap;
 import java.util.Map;

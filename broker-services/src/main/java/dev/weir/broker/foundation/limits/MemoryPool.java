@@ -5,8 +5,8 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 
 import dev.weir.broker.foundation.limits.MemoryBudget.Admission;
 import dev.weir.broker.foundation.limits.MemoryBudget.PartialRequest;
-import dev.weir.common.FairShare;
-import dev.weir.common.ResourceOwner;
+import dev.weir.common.limits.FairShare;
+import dev.weir.common.limits.ResourceOwner;
 
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;

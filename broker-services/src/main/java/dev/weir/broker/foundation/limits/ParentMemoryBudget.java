@@ -3,9 +3,9 @@ package dev.weir.broker.foundation.limits;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 
-import dev.weir.common.FairShare;
-import dev.weir.common.ResourceOwner;
-import dev.weir.common.ResourceUsage;
+import dev.weir.common.limits.FairShare;
+import dev.weir.common.limits.ResourceOwner;
+import dev.weir.common.limits.ResourceUsage;
 
 /// Limits the total memory of several [MemoryBudget]s, so that their individual limits can safely
 /// add up to more than the heap. Each owner (a user or client) has a share of this total. A request

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.foundation.limits;
 
-import dev.weir.common.FairShare;
-import dev.weir.common.LimitUsage;
-import dev.weir.common.ResourceUsage;
+import dev.weir.common.limits.FairShare;
+import dev.weir.common.limits.LimitUsage;
+import dev.weir.common.limits.ResourceUsage;
 
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;

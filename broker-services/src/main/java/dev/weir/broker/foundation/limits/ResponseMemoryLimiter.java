@@ -3,7 +3,7 @@ package dev.weir.broker.foundation.limits;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 
-import dev.weir.common.ResourceOwner;
+import dev.weir.common.limits.ResourceOwner;
 import dev.weir.time.Clock;
 
 import org.jspecify.annotations.Nullable;

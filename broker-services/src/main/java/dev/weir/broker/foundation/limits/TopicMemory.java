@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.foundation.limits;
 
-import dev.weir.common.FairShare;
-import dev.weir.common.LimitUsage;
-import dev.weir.common.ResourceOwner;
-import dev.weir.common.ResourceUsage;
+import dev.weir.common.limits.FairShare;
+import dev.weir.common.limits.LimitUsage;
+import dev.weir.common.limits.ResourceOwner;
+import dev.weir.common.limits.ResourceUsage;
 import dev.weir.metadata.image.TopicLimits;
 import dev.weir.metadata.image.TopicsImage;
 

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.foundation.metadata;
 
-import dev.weir.common.FeatureLevels;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.common.config.ConfigScope;
+import dev.weir.common.feature.FeatureLevels;
 import dev.weir.metadata.config.ConfigResolver;
 import dev.weir.metadata.config.TopicDefaults;
 import dev.weir.metadata.image.BrokerState;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.foundation.metadata;
 
-import dev.weir.common.FeatureLevels;
+import dev.weir.common.feature.FeatureLevels;
 import dev.weir.metadata.controller.ControllerGateway;
 import dev.weir.metadata.controller.core.ControllerCommand.ReportReplicaLimit;
 import dev.weir.metadata.image.ClusterImage;
@@ -16,9 +16,9 @@ import java.util.concurrent.atomic.AtomicBoolean;
 /// (ADR 0049).
 ///
 /// If a node started while the cluster's feature level was below
-/// [dev.weir.common.FeatureLevels#GROWTH_LEVEL], the node registered without its replica limit. The
-/// other nodes then do not know how many replicas fit into its heap. The report is repeated until
-/// the metadata contains the limit.
+/// [dev.weir.common.feature.FeatureLevels#GROWTH_LEVEL], the node registered without its replica
+/// limit. The other nodes then do not know how many replicas fit into its heap. The report is
+/// repeated until the metadata contains the limit.
 ///
 /// Thread-safe; never blocks.
 public final class ReplicaLimitReporter implements AutoCloseable {

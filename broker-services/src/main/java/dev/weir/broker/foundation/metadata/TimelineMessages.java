@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.foundation.metadata;
 
-import dev.weir.common.TimelinePosition;
+import dev.weir.common.timeline.TimelinePosition;
 
 /// Builds the error messages for a node that refuses the cluster's metadata because that metadata
 /// does not continue the history that the node has seen before, for example after the voters were

@@ -9,7 +9,7 @@ import dev.weir.broker.foundation.metadata.CommandCombiner;
 import dev.weir.broker.foundation.metadata.MetadataSource;
 import dev.weir.broker.foundation.security.Principal;
 import dev.weir.broker.foundation.security.RequestContext;
-import dev.weir.common.FeatureLevels;
+import dev.weir.common.feature.FeatureLevels;
 import dev.weir.metadata.controller.core.CommandOutcome;
 import dev.weir.metadata.controller.core.CommandRejection;
 import dev.weir.metadata.controller.core.CommandResult;

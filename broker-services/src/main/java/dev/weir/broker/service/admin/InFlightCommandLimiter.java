@@ -3,7 +3,7 @@ package dev.weir.broker.service.admin;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 
-import dev.weir.common.ResourceOwner;
+import dev.weir.common.limits.ResourceOwner;
 
 import org.jspecify.annotations.Nullable;
 

@@ -7,7 +7,7 @@ import dev.weir.broker.foundation.error.ControllerErrors;
 import dev.weir.broker.foundation.error.ErrorReason;
 import dev.weir.broker.foundation.metadata.CommandCombiner;
 import dev.weir.broker.foundation.security.RequestContext;
-import dev.weir.common.FeatureLevels;
+import dev.weir.common.feature.FeatureLevels;
 import dev.weir.common.security.AclOperation;
 import dev.weir.metadata.controller.core.CommandResult;
 import dev.weir.metadata.controller.core.ControllerCommand.SecurityCommand;

@@ -11,7 +11,7 @@ import dev.weir.broker.foundation.metadata.QuorumRoleAdmin;
 import dev.weir.broker.foundation.security.RequestContext;
 import dev.weir.broker.service.admin.core.VoterSelection;
 import dev.weir.broker.service.admin.core.VoterStepPlanner;
-import dev.weir.common.FeatureLevels;
+import dev.weir.common.feature.FeatureLevels;
 import dev.weir.metadata.controller.core.CommandResult;
 import dev.weir.metadata.controller.core.CommittedVoters;
 import dev.weir.metadata.controller.core.ControllerCommand;

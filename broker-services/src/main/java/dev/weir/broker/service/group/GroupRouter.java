@@ -13,15 +13,15 @@ import dev.weir.broker.foundation.metadata.MetadataSource;
 import dev.weir.broker.foundation.security.AccessControl;
 import dev.weir.broker.foundation.security.Authorizer.Operation;
 import dev.weir.broker.foundation.security.RequestContext;
-import dev.weir.broker.service.coordinator.CoordinatorListener;
-import dev.weir.broker.service.coordinator.CoordinatorRouter;
+import dev.weir.broker.service.coordinator.runtime.CoordinatorListener;
+import dev.weir.broker.service.coordinator.runtime.CoordinatorRouter;
 import dev.weir.broker.service.group.core.GroupCoordinatorShard.Input;
 import dev.weir.broker.service.group.core.GroupEffect;
 import dev.weir.broker.service.group.core.GroupError;
 import dev.weir.broker.service.group.core.GroupEvent;
 import dev.weir.broker.service.group.core.GroupSnapshot;
 import dev.weir.broker.service.group.model.GroupApiErrors;
-import dev.weir.common.FeatureLevels;
+import dev.weir.common.feature.FeatureLevels;
 
 import java.util.Objects;
 import java.util.Set;

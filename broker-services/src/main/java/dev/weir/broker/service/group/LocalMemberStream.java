@@ -7,13 +7,13 @@ import dev.weir.broker.foundation.error.ErrorReason;
 import dev.weir.broker.foundation.security.Authorizer.Operation;
 import dev.weir.broker.foundation.security.RequestContext;
 import dev.weir.broker.foundation.security.RequestedTopic;
-import dev.weir.broker.service.coordinator.CoordinatorListener;
+import dev.weir.broker.service.coordinator.runtime.CoordinatorListener;
 import dev.weir.broker.service.group.core.CommittedOffset;
 import dev.weir.broker.service.group.core.GroupEffect;
 import dev.weir.broker.service.group.core.GroupEvent;
 import dev.weir.broker.service.group.model.MemberStream;
-import dev.weir.common.ResourceOwner;
 import dev.weir.common.TopicIdPartition;
+import dev.weir.common.limits.ResourceOwner;
 import dev.weir.metadata.image.TopicImage;
 
 import java.util.List;

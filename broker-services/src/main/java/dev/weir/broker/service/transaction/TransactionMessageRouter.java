@@ -6,7 +6,7 @@ import dev.weir.broker.foundation.error.ApiException;
 import dev.weir.broker.foundation.error.ErrorReason;
 import dev.weir.broker.foundation.security.Principal;
 import dev.weir.broker.foundation.security.RequestContext;
-import dev.weir.broker.service.coordinator.CoordinatorTopic;
+import dev.weir.broker.service.coordinator.runtime.CoordinatorTopic;
 import dev.weir.broker.service.transaction.wire.TransactionLinks;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.image.ClusterImage;

@@ -9,7 +9,7 @@ import dev.weir.broker.foundation.net.PeerClient;
 import dev.weir.broker.foundation.security.AccessControl;
 import dev.weir.broker.foundation.security.Authorizer.Operation;
 import dev.weir.broker.foundation.security.RequestContext;
-import dev.weir.broker.service.coordinator.CoordinatorRouter;
+import dev.weir.broker.service.coordinator.runtime.CoordinatorRouter;
 import dev.weir.broker.service.transaction.core.DecisionCause;
 import dev.weir.broker.service.transaction.core.ProducerConnection;
 import dev.weir.broker.service.transaction.core.TransactionResult;

@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.entry;
 
 import dev.weir.common.Endpoint;
-import dev.weir.common.FeatureLevels;
-import dev.weir.common.TimelineRelation;
+import dev.weir.common.feature.FeatureLevels;
+import dev.weir.common.timeline.TimelineRelation;
 import dev.weir.metadata.controller.core.RecoveredImage;
 import dev.weir.metadata.image.ApplyResult;
 import dev.weir.metadata.image.ClusterImage;

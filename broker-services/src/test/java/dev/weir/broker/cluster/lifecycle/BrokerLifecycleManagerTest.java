@@ -7,7 +7,7 @@ import dev.weir.broker.EmptyPartitionRegistry;
 import dev.weir.broker.cluster.lifecycle.core.BrokerLifecycle;
 import dev.weir.broker.cluster.lifecycle.core.LifecycleSettings;
 import dev.weir.common.Endpoint;
-import dev.weir.common.FeatureLevels;
+import dev.weir.common.feature.FeatureLevels;
 import dev.weir.metadata.controller.BrokerSession;
 import dev.weir.metadata.controller.ControllerGateway;
 import dev.weir.metadata.controller.core.CommandOutcome;

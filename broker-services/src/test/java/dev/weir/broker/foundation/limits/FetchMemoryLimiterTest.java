@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.foundation.limits;
 
-import static dev.weir.common.ResourceOwner.SYSTEM;
+import static dev.weir.common.limits.ResourceOwner.SYSTEM;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.weir.common.ResourceOwner;
+import dev.weir.common.limits.ResourceOwner;
 import dev.weir.time.Clock;
 
 import org.junit.jupiter.api.Test;

@@ -6,8 +6,8 @@ import static dev.weir.testkit.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.broker.foundation.limits.MemoryBudget.Admission;
-import dev.weir.common.FairShare.Holding;
-import dev.weir.common.ResourceOwner;
+import dev.weir.common.limits.FairShare.Holding;
+import dev.weir.common.limits.ResourceOwner;
 
 import org.junit.jupiter.api.Test;
 

@@ -4,7 +4,7 @@ package dev.weir.broker.foundation.limits;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.weir.common.ResourceOwner;
+import dev.weir.common.limits.ResourceOwner;
 import dev.weir.time.Clock;
 
 import org.junit.jupiter.api.Test;

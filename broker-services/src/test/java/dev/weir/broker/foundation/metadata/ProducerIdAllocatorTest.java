@@ -6,7 +6,7 @@ import static dev.weir.log.producer.ProducerOwner.UNKNOWN;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.broker.foundation.metadata.ProducerIdAllocator.Result;
-import dev.weir.common.ResourceOwner;
+import dev.weir.common.limits.ResourceOwner;
 import dev.weir.log.producer.ProducerOwner;
 import dev.weir.metadata.controller.BrokerSession;
 import dev.weir.metadata.controller.ControllerGateway;

@@ -11,7 +11,7 @@ import dev.weir.broker.foundation.error.ApiException;
 import dev.weir.broker.foundation.security.Principal;
 import dev.weir.broker.foundation.security.RequestContext;
 import dev.weir.broker.foundation.security.RequestContext.Source;
-import dev.weir.common.ResourceOwner;
+import dev.weir.common.limits.ResourceOwner;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;

@@ -5,7 +5,7 @@ import static dev.weir.broker.service.admin.InFlightCommandLimiter.MAX_PER_OWNER
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.weir.common.ResourceOwner;
+import dev.weir.common.limits.ResourceOwner;
 
 import org.junit.jupiter.api.Test;
 

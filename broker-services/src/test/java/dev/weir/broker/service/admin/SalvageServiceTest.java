@@ -15,7 +15,7 @@ import dev.weir.broker.foundation.security.RequestedTopic;
 import dev.weir.broker.foundation.security.TestCallers;
 import dev.weir.broker.service.admin.model.SalvageOutcome;
 import dev.weir.common.Endpoint;
-import dev.weir.common.FeatureLevels;
+import dev.weir.common.feature.FeatureLevels;
 import dev.weir.log.epoch.LeaderEpochHistory;
 import dev.weir.log.salvage.IntactOffsetsSummary;
 import dev.weir.log.salvage.OffsetRange;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.service.transaction;
 
-import static dev.weir.common.ResourceOwner.SYSTEM;
+import static dev.weir.common.limits.ResourceOwner.SYSTEM;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -10,15 +10,15 @@ import dev.weir.broker.foundation.metrics.NodeMetrics;
 import dev.weir.broker.foundation.problem.NodeProblemRegistry;
 import dev.weir.broker.foundation.problem.core.HealthCode;
 import dev.weir.broker.foundation.problem.core.NodeProblem;
-import dev.weir.broker.service.coordinator.CoordinatorThreads;
-import dev.weir.broker.service.coordinator.NodeCoordinatorEnvironment;
-import dev.weir.broker.service.coordinator.ShardLoadLimiter;
+import dev.weir.broker.service.coordinator.runtime.CoordinatorThreads;
+import dev.weir.broker.service.coordinator.runtime.NodeCoordinatorEnvironment;
+import dev.weir.broker.service.coordinator.runtime.ShardLoadLimiter;
 import dev.weir.broker.service.transaction.core.TransactionEvent;
 import dev.weir.broker.service.transaction.core.TransactionResult;
 import dev.weir.broker.service.transaction.core.TransactionSettings;
 import dev.weir.broker.service.transaction.core.TransactionShard;
 import dev.weir.broker.service.transaction.core.TransactionStatistics;
-import dev.weir.common.ResourceOwner;
+import dev.weir.common.limits.ResourceOwner;
 import dev.weir.common.validation.TopicNameValidator;
 import dev.weir.mailbox.NamedThreadFactory;
 import dev.weir.metadata.image.ClusterImage;

@@ -13,7 +13,7 @@ import dev.weir.broker.foundation.error.ErrorReason;
 import dev.weir.broker.kafka.RawKafkaClient;
 import dev.weir.broker.kafka.RecordRequestFactory;
 import dev.weir.broker.kafka.protocol.KafkaApi;
-import dev.weir.common.ResourceOwner;
+import dev.weir.common.limits.ResourceOwner;
 import dev.weir.log.producer.ProducerOwner;
 import dev.weir.log.producer.ProducerStateBudget;
 import dev.weir.record.RecordBatchFormat;

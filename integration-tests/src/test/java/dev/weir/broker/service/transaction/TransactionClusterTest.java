@@ -16,7 +16,7 @@ import dev.weir.api.v1.TransactionDescription;
 import dev.weir.api.v1.TransactionServiceGrpc;
 import dev.weir.broker.TestCluster;
 import dev.weir.broker.TestTransactionalProducer;
-import dev.weir.broker.service.coordinator.CoordinatorTopic;
+import dev.weir.broker.service.coordinator.runtime.CoordinatorTopic;
 import dev.weir.cli.CliRunResult;
 import dev.weir.client.AdminResults;
 import dev.weir.client.TopicPartition;

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.controller.core;
 
-import dev.weir.common.FeatureLevels;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.common.config.ConfigKeys;
 import dev.weir.common.config.ConfigScope;
+import dev.weir.common.feature.FeatureLevels;
 import dev.weir.common.validation.TopicNameValidator;
 import dev.weir.metadata.codec.MetadataBatchCodec;
 import dev.weir.metadata.controller.core.CommandOutcome.NotController;

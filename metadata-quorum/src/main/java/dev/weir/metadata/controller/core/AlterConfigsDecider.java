@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.controller.core;
 
-import static dev.weir.common.FeatureLevels.GROUP_CONFIGS_LEVEL;
+import static dev.weir.common.feature.FeatureLevels.GROUP_CONFIGS_LEVEL;
 
 import dev.weir.common.config.ConfigKeys;
 import dev.weir.common.config.ConfigScope;

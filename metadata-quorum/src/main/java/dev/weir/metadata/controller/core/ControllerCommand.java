@@ -4,10 +4,10 @@ package dev.weir.metadata.controller.core;
 import dev.weir.common.DeletionBoundary;
 import dev.weir.common.Endpoint;
 import dev.weir.common.IsrMember;
-import dev.weir.common.ResourceOwner;
 import dev.weir.common.StableConstants;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.common.config.ConfigScope;
+import dev.weir.common.limits.ResourceOwner;
 import dev.weir.common.security.Acl;
 import dev.weir.common.security.AclFilter;
 import dev.weir.common.security.QuotaChange;
@@ -619,7 +619,7 @@ public sealed interface ControllerCommand {
 
         /// Like `START_DECOMMISSION`, but internal topics may have more replicas than brokers would
         /// remain. The caller must remove those replicas, and may send this step only at
-        /// [dev.weir.common.FeatureLevels#RECOVERY_LEVEL] or above.
+        /// [dev.weir.common.feature.FeatureLevels#RECOVERY_LEVEL] or above.
         START_SHRINK,
 
         /// Makes a broker that is leaving, but still registered, active again.

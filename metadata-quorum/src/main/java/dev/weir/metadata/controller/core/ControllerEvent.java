@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.controller.core;
 
-import dev.weir.common.TimelinePosition;
 import dev.weir.common.TopicIdPartition;
+import dev.weir.common.timeline.TimelinePosition;
 import dev.weir.metadata.image.ApplyResult;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.record.MetadataBatch;

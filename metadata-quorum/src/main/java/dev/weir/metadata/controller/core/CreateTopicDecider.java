@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.controller.core;
 
-import dev.weir.common.FeatureLevels;
-import dev.weir.common.ResourceOwner;
 import dev.weir.common.config.ConfigScope;
+import dev.weir.common.feature.FeatureLevels;
+import dev.weir.common.limits.ResourceOwner;
 import dev.weir.common.validation.TopicNameValidator;
 import dev.weir.metadata.config.TopicReplicationConfig;
 import dev.weir.metadata.controller.core.CommandRejection.Code;

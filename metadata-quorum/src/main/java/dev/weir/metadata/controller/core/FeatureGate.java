@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.controller.core;
 
-import dev.weir.common.FeatureLevels;
 import dev.weir.common.config.ConfigKeys;
+import dev.weir.common.feature.FeatureLevels;
 import dev.weir.common.security.AclOperation;
 import dev.weir.common.security.QuotaChange;
 import dev.weir.metadata.image.ClusterImage;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.controller.core;
 
-import dev.weir.common.FeatureLevels;
+import dev.weir.common.feature.FeatureLevels;
 import dev.weir.metadata.controller.core.CommandRejection.Code;
 import dev.weir.metadata.controller.core.ControllerCommand.FinalizeUpgrade;
 import dev.weir.metadata.record.FeatureLevelSet;

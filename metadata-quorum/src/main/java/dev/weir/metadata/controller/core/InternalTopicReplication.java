@@ -3,7 +3,7 @@ package dev.weir.metadata.controller.core;
 
 import static dev.weir.metadata.config.TopicReplicationConfig.INTERNAL_REPLICATION_FACTOR;
 
-import dev.weir.common.FeatureLevels;
+import dev.weir.common.feature.FeatureLevels;
 import dev.weir.common.validation.TopicNameValidator;
 import dev.weir.metadata.image.BrokerState;
 import dev.weir.metadata.image.ClusterImage;

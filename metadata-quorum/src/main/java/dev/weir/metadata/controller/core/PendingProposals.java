@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.controller.core;
 
-import dev.weir.common.FeatureLevels;
+import dev.weir.common.feature.FeatureLevels;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.record.MetadataBatch;
 import dev.weir.metadata.record.MetadataChangeAuthor;

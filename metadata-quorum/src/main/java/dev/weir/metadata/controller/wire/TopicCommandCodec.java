@@ -5,8 +5,8 @@ import static dev.weir.metadata.codec.MetadataProtoConverter.bytes;
 import static dev.weir.metadata.codec.MetadataProtoConverter.id;
 import static dev.weir.metadata.codec.MetadataProtoConverter.proto;
 
-import dev.weir.common.ResourceOwner;
 import dev.weir.common.TopicIdPartition;
+import dev.weir.common.limits.ResourceOwner;
 import dev.weir.metadata.codec.MetadataProtoConverter;
 import dev.weir.metadata.controller.core.ControllerCommand;
 import dev.weir.metadata.controller.core.ControllerCommand.ConfigTarget;

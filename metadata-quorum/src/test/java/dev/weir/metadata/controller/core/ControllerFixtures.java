@@ -2,9 +2,9 @@
 package dev.weir.metadata.controller.core;
 
 import dev.weir.common.Endpoint;
-import dev.weir.common.FeatureLevels;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.common.config.ConfigKeys;
+import dev.weir.common.feature.FeatureLevels;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.record.BrokerRegistered;
 import dev.weir.metadata.record.BrokerRegistration;

@@ -7,7 +7,7 @@ import static dev.weir.metadata.controller.core.ControllerFixtures.incarnation;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.common.Endpoint;
-import dev.weir.common.FeatureLevels;
+import dev.weir.common.feature.FeatureLevels;
 import dev.weir.metadata.controller.core.CommandOutcome.Committed;
 import dev.weir.metadata.controller.core.CommandOutcome.Rejected;
 import dev.weir.metadata.controller.core.CommandRejection.Code;

@@ -3,8 +3,8 @@ package dev.weir.metadata.controller.core;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.weir.common.FeatureLevels;
 import dev.weir.common.config.ConfigScope;
+import dev.weir.common.feature.FeatureLevels;
 import dev.weir.metadata.controller.core.ControllerCommand.AlterConfigs;
 import dev.weir.metadata.controller.core.ControllerCommand.ConfigTarget;
 import dev.weir.metadata.image.ClusterImage;

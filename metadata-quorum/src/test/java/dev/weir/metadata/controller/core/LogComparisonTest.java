@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.controller.core;
 
-import static dev.weir.common.FeatureLevels.RECOVERY_LEVEL;
+import static dev.weir.common.feature.FeatureLevels.RECOVERY_LEVEL;
 import static dev.weir.metadata.controller.core.ControllerFixtures.P0;
 import static dev.weir.metadata.controller.core.ControllerFixtures.accepted;
 import static dev.weir.metadata.controller.core.ControllerFixtures.incarnation;

@@ -11,9 +11,9 @@ import static dev.weir.metadata.controller.core.ControllerFixtures.rejectionCode
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.weir.common.TimelineRelation;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.common.config.ConfigScope;
+import dev.weir.common.timeline.TimelineRelation;
 import dev.weir.metadata.config.TopicDefaults;
 import dev.weir.metadata.image.BrokerState;
 import dev.weir.metadata.image.ClusterImage;

@@ -13,9 +13,9 @@ import static dev.weir.metadata.controller.core.ControllerFixtures.withPartition
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.weir.common.FeatureLevels;
 import dev.weir.common.config.ConfigKeys;
 import dev.weir.common.config.ConfigScope;
+import dev.weir.common.feature.FeatureLevels;
 import dev.weir.metadata.codec.MetadataBatchCodec;
 import dev.weir.metadata.controller.core.CommandRejection.Code;
 import dev.weir.metadata.controller.core.CommandResult.CurrentRegistration;

@@ -3,9 +3,9 @@ package dev.weir.metadata.controller.core;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.weir.common.FeatureLevels;
-import dev.weir.common.ResourceOwner;
 import dev.weir.common.TopicIdPartition;
+import dev.weir.common.feature.FeatureLevels;
+import dev.weir.common.limits.ResourceOwner;
 import dev.weir.metadata.controller.core.ControllerCommand.AlterTopic;
 import dev.weir.metadata.controller.core.ControllerCommand.CreateTopic;
 import dev.weir.metadata.controller.core.ControllerCommand.RegisterBroker;

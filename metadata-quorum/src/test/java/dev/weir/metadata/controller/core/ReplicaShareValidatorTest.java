@@ -5,9 +5,9 @@ import static dev.weir.metadata.controller.core.ControllerFixtures.allLive;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.weir.common.FeatureLevels;
-import dev.weir.common.ResourceOwner;
 import dev.weir.common.TopicIdPartition;
+import dev.weir.common.feature.FeatureLevels;
+import dev.weir.common.limits.ResourceOwner;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.record.BrokerRegistered;
 import dev.weir.metadata.record.BrokerUnfenced;

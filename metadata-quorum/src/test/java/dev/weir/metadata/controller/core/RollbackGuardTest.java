@@ -6,7 +6,7 @@ import static dev.weir.metadata.controller.core.ControllerFixtures.incarnation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.weir.common.TimelinePosition;
+import dev.weir.common.timeline.TimelinePosition;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.record.PartitionState;
 

@@ -3,7 +3,7 @@ package dev.weir.metadata.controller.core;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.weir.common.FeatureLevels;
+import dev.weir.common.feature.FeatureLevels;
 import dev.weir.common.security.Acl;
 import dev.weir.common.security.AclFilter;
 import dev.weir.common.security.AclOperation;

@@ -5,8 +5,8 @@ import static dev.weir.metadata.controller.core.ControllerFixtures.allLive;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.weir.common.ResourceOwner;
 import dev.weir.common.config.ConfigScope;
+import dev.weir.common.limits.ResourceOwner;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.record.ConfigSet;
 

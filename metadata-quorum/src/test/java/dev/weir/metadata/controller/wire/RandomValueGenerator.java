@@ -2,7 +2,7 @@
 package dev.weir.metadata.controller.wire;
 
 import dev.weir.common.DeletionBoundary;
-import dev.weir.common.ResourceOwner;
+import dev.weir.common.limits.ResourceOwner;
 import dev.weir.common.security.ScramVerifier;
 import dev.weir.metadata.controller.core.ControllerCommand;
 import dev.weir.metadata.record.MetadataChangeAuthor;

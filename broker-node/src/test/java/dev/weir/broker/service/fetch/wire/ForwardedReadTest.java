@@ -24,7 +24,7 @@ import dev.weir.broker.foundation.security.TestCallers;
 import dev.weir.broker.grpc.InProcessGrpcServer;
 import dev.weir.broker.service.fetch.TestFetchService;
 import dev.weir.broker.service.fetch.model.ReadTarget;
-import dev.weir.common.ResourceOwner;
+import dev.weir.common.limits.ResourceOwner;
 
 import io.grpc.ManagedChannel;
 import io.grpc.stub.StreamObserver;

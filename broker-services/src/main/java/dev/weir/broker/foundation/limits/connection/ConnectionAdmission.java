@@ -12,9 +12,9 @@ import dev.weir.broker.foundation.security.authn.AuthenticationService;
 import dev.weir.broker.foundation.security.authn.ClientInfo;
 import dev.weir.broker.foundation.security.tls.FairShareLimiter;
 import dev.weir.broker.foundation.security.tls.TlsAcceptor;
-import dev.weir.common.FairShare;
-import dev.weir.common.LimitUsage;
-import dev.weir.common.ResourceOwner;
+import dev.weir.common.limits.FairShare;
+import dev.weir.common.limits.LimitUsage;
+import dev.weir.common.limits.ResourceOwner;
 
 import io.netty.channel.Channel;
 

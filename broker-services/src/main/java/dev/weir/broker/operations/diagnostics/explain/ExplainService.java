@@ -30,8 +30,8 @@ import dev.weir.broker.operations.diagnostics.explain.model.PartitionExplanation
 import dev.weir.broker.operations.diagnostics.explain.wire.ExplainCodec;
 import dev.weir.broker.service.admin.EffectiveConfigs;
 import dev.weir.broker.service.admin.ElectionPreviewService;
-import dev.weir.broker.service.coordinator.CoordinatorTopic;
-import dev.weir.broker.service.coordinator.core.CoordinatorTimestamp;
+import dev.weir.broker.service.coordinator.runtime.CoordinatorTopic;
+import dev.weir.broker.service.coordinator.runtime.core.CoordinatorTimestamp;
 import dev.weir.broker.service.group.GroupRouter;
 import dev.weir.broker.service.group.core.GroupSnapshot;
 import dev.weir.broker.service.group.core.VisibleGroup;

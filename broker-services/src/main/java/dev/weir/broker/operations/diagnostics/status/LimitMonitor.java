@@ -7,10 +7,10 @@ import dev.weir.broker.foundation.problem.core.HealthCode;
 import dev.weir.broker.foundation.problem.core.NodeProblem;
 import dev.weir.broker.foundation.problem.core.Severity;
 import dev.weir.broker.service.group.core.GroupMemoryBudget;
-import dev.weir.common.FairShare;
-import dev.weir.common.LimitUsage;
-import dev.weir.common.ResourceOwner;
-import dev.weir.common.ResourceUsage;
+import dev.weir.common.limits.FairShare;
+import dev.weir.common.limits.LimitUsage;
+import dev.weir.common.limits.ResourceOwner;
+import dev.weir.common.limits.ResourceUsage;
 import dev.weir.common.text.DisplayText;
 
 import java.util.LinkedHashMap;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.service.group.core;
 
-import dev.weir.broker.service.coordinator.core.CoordinatorTimestamp;
+import dev.weir.broker.service.coordinator.runtime.core.CoordinatorTimestamp;
 import dev.weir.broker.service.group.classic.core.ClassicGroup;
 import dev.weir.broker.service.group.classic.core.ClassicRequest;
 import dev.weir.common.TopicIdPartition;

@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.service.group.core;
 
-import dev.weir.broker.service.coordinator.core.CoordinatorTimestamp;
+import dev.weir.broker.service.coordinator.runtime.core.CoordinatorTimestamp;
 import dev.weir.broker.service.group.classic.core.ClassicGroup;
 import dev.weir.broker.service.group.classic.core.ClassicGroupError;
 import dev.weir.broker.service.group.classic.core.ClassicGroupState;
 import dev.weir.broker.service.group.classic.core.ClassicResponse;
 import dev.weir.broker.service.group.classic.core.Generation;
-import dev.weir.common.ResourceOwner;
 import dev.weir.common.TopicIdPartition;
+import dev.weir.common.limits.ResourceOwner;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.TopicImage;
 

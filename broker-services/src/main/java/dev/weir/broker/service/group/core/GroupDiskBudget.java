@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.service.group.core;
 
-import dev.weir.broker.service.coordinator.core.DiskReserveShare;
-import dev.weir.common.ResourceOwner;
+import dev.weir.broker.service.coordinator.runtime.core.DiskReserveShare;
+import dev.weir.common.limits.ResourceOwner;
 import dev.weir.metadata.image.ClusterImage;
 
 import org.jspecify.annotations.Nullable;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.service.group.core;
 
-import dev.weir.broker.service.coordinator.core.CoordinatorShard;
+import dev.weir.broker.service.coordinator.runtime.core.CoordinatorShard;
 import dev.weir.broker.service.group.classic.core.ClassicGroupError;
 import dev.weir.broker.service.group.classic.core.ClassicResponse;
 import dev.weir.common.TopicIdPartition;

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.service.group.core;
 
-import dev.weir.broker.service.coordinator.core.FairShareWithExcess;
-import dev.weir.broker.service.coordinator.core.ShardMemoryLimit;
-import dev.weir.common.ResourceOwner;
-import dev.weir.common.ResourceUsage;
+import dev.weir.broker.service.coordinator.runtime.core.FairShareWithExcess;
+import dev.weir.broker.service.coordinator.runtime.core.ShardMemoryLimit;
+import dev.weir.common.limits.ResourceOwner;
+import dev.weir.common.limits.ResourceUsage;
 import dev.weir.common.validation.TopicNameValidator;
 import dev.weir.metadata.image.ClusterImage;
 

@@ -3,8 +3,8 @@ package dev.weir.broker.service.group.core;
 
 import dev.weir.broker.service.group.classic.core.ClassicMember;
 import dev.weir.broker.service.group.classic.core.Generation;
-import dev.weir.common.ResourceOwner;
 import dev.weir.common.TopicIdPartition;
+import dev.weir.common.limits.ResourceOwner;
 
 import java.util.List;
 import java.util.Optional;

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.service.group.core;
 
-import dev.weir.broker.service.coordinator.core.CoordinatorTimestamp;
-import dev.weir.broker.service.coordinator.core.DeadlineIndex;
+import dev.weir.broker.service.coordinator.runtime.core.CoordinatorTimestamp;
+import dev.weir.broker.service.coordinator.runtime.core.DeadlineIndex;
 
 import java.util.Collection;
 import java.util.Map;

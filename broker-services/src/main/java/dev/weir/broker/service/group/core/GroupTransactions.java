@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.service.group.core;
 
-import dev.weir.broker.service.coordinator.core.CoordinatorTimestamp;
+import dev.weir.broker.service.coordinator.runtime.core.CoordinatorTimestamp;
 import dev.weir.broker.service.group.core.GroupCoordinatorShard.Input;
-import dev.weir.common.ResourceOwner;
 import dev.weir.common.TopicIdPartition;
+import dev.weir.common.limits.ResourceOwner;
 import dev.weir.log.producer.ProducerOwner;
 import dev.weir.metadata.config.TopicReplicationConfig;
 import dev.weir.metadata.image.ClusterImage;

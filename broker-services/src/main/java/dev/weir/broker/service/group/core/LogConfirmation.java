@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.service.group.core;
 
-import dev.weir.common.FeatureLevels;
 import dev.weir.common.TopicIdPartition;
+import dev.weir.common.feature.FeatureLevels;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.record.PartitionState;
 

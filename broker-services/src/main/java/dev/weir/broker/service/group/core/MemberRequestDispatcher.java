@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.service.group.core;
 
-import dev.weir.broker.service.coordinator.core.CoordinatorTimestamp;
+import dev.weir.broker.service.coordinator.runtime.core.CoordinatorTimestamp;
 import dev.weir.broker.service.group.classic.core.ClassicGroup;
 import dev.weir.broker.service.group.classic.core.ClassicGroupError;
 import dev.weir.broker.service.group.classic.core.ClassicRequest;
 import dev.weir.broker.service.group.classic.core.ClassicRequest.MemberIdentity;
 import dev.weir.broker.service.group.classic.core.ClassicResponse;
-import dev.weir.common.FeatureLevels;
+import dev.weir.common.feature.FeatureLevels;
 import dev.weir.metadata.image.ClusterImage;
 
 import java.util.HashSet;

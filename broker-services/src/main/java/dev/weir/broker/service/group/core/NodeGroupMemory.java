@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.service.group.core;
 
-import dev.weir.broker.service.coordinator.core.ShardMemoryLimit;
-import dev.weir.common.ResourceUsage;
+import dev.weir.broker.service.coordinator.runtime.core.ShardMemoryLimit;
+import dev.weir.common.limits.ResourceUsage;
 
 import java.util.Comparator;
 import java.util.List;

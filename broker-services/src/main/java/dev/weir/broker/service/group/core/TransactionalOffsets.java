@@ -3,8 +3,8 @@ package dev.weir.broker.service.group.core;
 
 import dev.weir.broker.service.group.classic.core.ClassicGroup;
 import dev.weir.broker.service.group.classic.core.ClassicGroupError;
-import dev.weir.common.FeatureLevels;
 import dev.weir.common.TopicIdPartition;
+import dev.weir.common.feature.FeatureLevels;
 import dev.weir.metadata.image.ClusterImage;
 
 import java.util.ArrayList;

@@ -12,7 +12,7 @@ import dev.weir.api.internal.v1.InitialPartitionCountValue;
 import dev.weir.api.internal.v1.MemberValue;
 import dev.weir.api.internal.v1.OffsetValue;
 import dev.weir.api.internal.v1.PendingOffsetValue;
-import dev.weir.broker.service.coordinator.CoordinatorRecordCodec;
+import dev.weir.broker.service.coordinator.runtime.CoordinatorRecordCodec;
 import dev.weir.broker.service.group.core.AssignmentStrategy;
 import dev.weir.broker.service.group.core.CommittedOffset;
 import dev.weir.broker.service.group.core.GroupStateRecord;
@@ -23,8 +23,8 @@ import dev.weir.broker.service.group.core.MemberState;
 import dev.weir.broker.service.group.core.OwnershipEpochs;
 import dev.weir.broker.service.group.core.PendingOffset;
 import dev.weir.broker.service.group.core.TopicSelector;
-import dev.weir.common.ResourceOwner;
 import dev.weir.common.TopicIdPartition;
+import dev.weir.common.limits.ResourceOwner;
 import dev.weir.replica.core.ProducerIdentity;
 
 import org.jspecify.annotations.Nullable;

@@ -3,7 +3,7 @@ package dev.weir.broker.service.transaction.core;
 
 import dev.weir.broker.service.transaction.core.TransactionState.LastEnd;
 import dev.weir.broker.service.transaction.core.TransactionState.Phase;
-import dev.weir.common.FeatureLevels;
+import dev.weir.common.feature.FeatureLevels;
 import dev.weir.replica.core.TransactionMessage;
 import dev.weir.replica.core.TransactionRejection;
 

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.service.transaction.core;
 
-import dev.weir.broker.service.coordinator.core.CoordinatorShard;
-import dev.weir.broker.service.coordinator.core.CoordinatorTimestamp;
-import dev.weir.broker.service.coordinator.core.ReferencedTopics;
-import dev.weir.common.ResourceOwner;
+import dev.weir.broker.service.coordinator.runtime.core.CoordinatorShard;
+import dev.weir.broker.service.coordinator.runtime.core.CoordinatorTimestamp;
+import dev.weir.broker.service.coordinator.runtime.core.ReferencedTopics;
+import dev.weir.common.limits.ResourceOwner;
 import dev.weir.log.producer.ProducerOwner;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.replica.core.TransactionMessage;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.service.transaction.core;
 
-import dev.weir.broker.service.coordinator.core.CoordinatorShard;
+import dev.weir.broker.service.coordinator.runtime.core.CoordinatorShard;
 import dev.weir.replica.core.ProducerIdentity;
 import dev.weir.replica.core.TransactionMessage;
 

@@ -2,7 +2,7 @@
 package dev.weir.broker.service.transaction.core;
 
 import dev.weir.broker.foundation.security.core.TransactionalIds;
-import dev.weir.broker.service.coordinator.core.ShardMemoryLimit;
+import dev.weir.broker.service.coordinator.runtime.core.ShardMemoryLimit;
 
 /// The limits of a transaction coordinator.
 ///

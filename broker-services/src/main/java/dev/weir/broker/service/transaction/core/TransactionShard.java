@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.service.transaction.core;
 
-import dev.weir.broker.service.coordinator.core.CoordinatorShard;
-import dev.weir.broker.service.coordinator.core.CoordinatorTimestamp;
-import dev.weir.broker.service.coordinator.core.DiskReserveShare;
+import dev.weir.broker.service.coordinator.runtime.core.CoordinatorShard;
+import dev.weir.broker.service.coordinator.runtime.core.CoordinatorTimestamp;
+import dev.weir.broker.service.coordinator.runtime.core.DiskReserveShare;
 import dev.weir.broker.service.transaction.core.TransactionalIdTable.Entry;
-import dev.weir.common.ResourceOwner;
-import dev.weir.common.ResourceUsage;
+import dev.weir.common.limits.ResourceOwner;
+import dev.weir.common.limits.ResourceUsage;
 import dev.weir.metadata.image.BrokerState;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.replica.core.ParticipantRegistration;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.service.transaction.core;
 
-import dev.weir.common.ResourceOwner;
+import dev.weir.common.limits.ResourceOwner;
 
 import java.util.Optional;
 

@@ -2,7 +2,7 @@
 package dev.weir.broker.service.transaction.core;
 
 import dev.weir.broker.service.transaction.core.TransactionState.Phase;
-import dev.weir.common.ResourceOwner;
+import dev.weir.common.limits.ResourceOwner;
 import dev.weir.replica.core.ProducerIdentity;
 import dev.weir.replica.core.TransactionMessage;
 import dev.weir.replica.core.TransactionRejection;

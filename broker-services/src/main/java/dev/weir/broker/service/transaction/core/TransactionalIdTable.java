@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.service.transaction.core;
 
-import dev.weir.broker.service.coordinator.core.DeadlineIndex;
-import dev.weir.common.ResourceOwner;
+import dev.weir.broker.service.coordinator.runtime.core.DeadlineIndex;
+import dev.weir.common.limits.ResourceOwner;
 
 import org.jspecify.annotations.Nullable;
 

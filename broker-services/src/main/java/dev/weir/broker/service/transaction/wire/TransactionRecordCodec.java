@@ -10,11 +10,11 @@ import dev.weir.api.internal.v1.TransactionKey;
 import dev.weir.api.internal.v1.TransactionStateValue;
 import dev.weir.api.internal.v1.TransactionValue;
 import dev.weir.broker.foundation.net.TopicRefs;
-import dev.weir.broker.service.coordinator.CoordinatorRecordCodec;
+import dev.weir.broker.service.coordinator.runtime.CoordinatorRecordCodec;
 import dev.weir.broker.service.transaction.core.ProducerInstance;
 import dev.weir.broker.service.transaction.core.TransactionRecord;
 import dev.weir.broker.service.transaction.core.TransactionState;
-import dev.weir.common.ResourceOwner;
+import dev.weir.common.limits.ResourceOwner;
 
 import org.jspecify.annotations.Nullable;
 

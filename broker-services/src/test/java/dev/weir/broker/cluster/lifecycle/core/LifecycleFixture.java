@@ -2,7 +2,7 @@
 package dev.weir.broker.cluster.lifecycle.core;
 
 import dev.weir.common.Endpoint;
-import dev.weir.common.FeatureLevels;
+import dev.weir.common.feature.FeatureLevels;
 import dev.weir.metadata.controller.core.CommandOutcome;
 import dev.weir.metadata.controller.core.CommandRejection;
 import dev.weir.metadata.controller.core.CommandResult;

@@ -5,10 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.broker.foundation.limits.MemoryBudget;
 import dev.weir.broker.foundation.limits.ResourceUsageRegistry;
-import dev.weir.common.FairShare;
-import dev.weir.common.LimitUsage;
-import dev.weir.common.ResourceOwner;
-import dev.weir.common.ResourceUsage;
+import dev.weir.common.limits.FairShare;
+import dev.weir.common.limits.LimitUsage;
+import dev.weir.common.limits.ResourceOwner;
+import dev.weir.common.limits.ResourceUsage;
 
 import org.junit.jupiter.api.Test;
 

@@ -9,9 +9,9 @@ import dev.weir.broker.foundation.limits.MemoryBudget;
 import dev.weir.broker.foundation.limits.ResourceUsageRegistry;
 import dev.weir.broker.foundation.problem.core.NodeProblem;
 import dev.weir.broker.foundation.problem.core.Severity;
-import dev.weir.common.FairShare;
-import dev.weir.common.ResourceOwner;
-import dev.weir.common.ResourceUsage;
+import dev.weir.common.limits.FairShare;
+import dev.weir.common.limits.ResourceOwner;
+import dev.weir.common.limits.ResourceUsage;
 
 import org.junit.jupiter.api.Test;
 

@@ -3,9 +3,9 @@ package dev.weir.broker.operations.reassignment.core;
 
 import dev.weir.broker.foundation.security.core.Visibility;
 import dev.weir.common.Endpoint;
-import dev.weir.common.FeatureLevels;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.common.config.ConfigScope;
+import dev.weir.common.feature.FeatureLevels;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.record.BrokerFenced;
 import dev.weir.metadata.record.BrokerMembership;

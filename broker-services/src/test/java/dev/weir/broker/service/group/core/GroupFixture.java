@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.service.group.core;
 
-import dev.weir.broker.service.coordinator.core.CoordinatorShard;
-import dev.weir.broker.service.coordinator.core.CoordinatorTimestamp;
-import dev.weir.broker.service.coordinator.core.DiskReserveShare;
+import dev.weir.broker.service.coordinator.runtime.core.CoordinatorShard;
+import dev.weir.broker.service.coordinator.runtime.core.CoordinatorTimestamp;
+import dev.weir.broker.service.coordinator.runtime.core.DiskReserveShare;
 import dev.weir.broker.service.group.classic.core.ClassicRequest;
 import dev.weir.common.Endpoint;
-import dev.weir.common.ResourceOwner;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.common.config.ConfigScope;
+import dev.weir.common.limits.ResourceOwner;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.record.BrokerFenced;
 import dev.weir.metadata.record.BrokerRegistered;

@@ -13,9 +13,9 @@ import dev.weir.broker.service.group.classic.core.ClassicProtocol;
 import dev.weir.broker.service.group.classic.core.ClassicRequest;
 import dev.weir.broker.service.group.classic.core.ClassicResponse;
 import dev.weir.broker.service.group.classic.core.OpaqueBytes;
-import dev.weir.common.FairShare;
-import dev.weir.common.ResourceOwner;
 import dev.weir.common.TopicIdPartition;
+import dev.weir.common.limits.FairShare;
+import dev.weir.common.limits.ResourceOwner;
 import dev.weir.replica.core.ProducerIdentity;
 
 import org.junit.jupiter.api.BeforeEach;

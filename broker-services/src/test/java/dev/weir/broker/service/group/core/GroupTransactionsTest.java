@@ -9,15 +9,15 @@ import static dev.weir.broker.service.group.core.TransactionFixture.NO_MEMBER;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.weir.broker.service.coordinator.core.CoordinatorShard;
+import dev.weir.broker.service.coordinator.runtime.core.CoordinatorShard;
 import dev.weir.broker.service.group.classic.core.ClassicMember;
 import dev.weir.broker.service.group.classic.core.ClassicProtocol;
 import dev.weir.broker.service.group.classic.core.ClassicRequest;
 import dev.weir.broker.service.group.classic.core.ClassicRequest.MemberIdentity;
 import dev.weir.broker.service.group.classic.core.OpaqueBytes;
-import dev.weir.common.FeatureLevels;
-import dev.weir.common.ResourceOwner;
 import dev.weir.common.TopicIdPartition;
+import dev.weir.common.feature.FeatureLevels;
+import dev.weir.common.limits.ResourceOwner;
 import dev.weir.metadata.record.PartitionCreated;
 import dev.weir.metadata.record.PartitionState;
 import dev.weir.metadata.record.TopicCreated;

@@ -3,8 +3,8 @@ package dev.weir.broker.service.group.core;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.weir.broker.service.coordinator.core.CoordinatorImages;
-import dev.weir.common.ResourceOwner;
+import dev.weir.broker.service.coordinator.runtime.core.CoordinatorImages;
+import dev.weir.common.limits.ResourceOwner;
 import dev.weir.common.validation.TopicNameValidator;
 
 import org.junit.jupiter.api.Test;

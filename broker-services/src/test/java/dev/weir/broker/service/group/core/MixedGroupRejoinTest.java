@@ -14,7 +14,7 @@ import dev.weir.broker.service.group.classic.core.ClassicProtocol;
 import dev.weir.broker.service.group.classic.core.ClassicRequest;
 import dev.weir.broker.service.group.classic.core.OpaqueBytes;
 import dev.weir.broker.service.group.core.KafkaMemberFixture.Protocol;
-import dev.weir.common.FeatureLevels;
+import dev.weir.common.feature.FeatureLevels;
 
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;

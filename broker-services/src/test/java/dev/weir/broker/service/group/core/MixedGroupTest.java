@@ -13,9 +13,9 @@ import dev.weir.broker.service.group.classic.core.ClassicRequest;
 import dev.weir.broker.service.group.classic.core.ClassicRequest.MemberIdentity;
 import dev.weir.broker.service.group.classic.core.ClassicResponse;
 import dev.weir.broker.service.group.core.KafkaMemberFixture.Protocol;
-import dev.weir.common.FeatureLevels;
-import dev.weir.common.ResourceOwner;
 import dev.weir.common.TopicIdPartition;
+import dev.weir.common.feature.FeatureLevels;
+import dev.weir.common.limits.ResourceOwner;
 
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;

@@ -10,8 +10,8 @@ import dev.weir.broker.service.group.classic.core.ClassicProtocol;
 import dev.weir.broker.service.group.classic.core.ClassicRequest;
 import dev.weir.broker.service.group.classic.core.ClassicRequest.MemberIdentity;
 import dev.weir.broker.service.group.classic.core.OpaqueBytes;
-import dev.weir.common.ResourceOwner;
 import dev.weir.common.TopicIdPartition;
+import dev.weir.common.limits.ResourceOwner;
 import dev.weir.replica.core.ProducerIdentity;
 
 import org.junit.jupiter.api.BeforeEach;

@@ -18,8 +18,8 @@ import dev.weir.broker.service.group.core.MemberClientInfo;
 import dev.weir.broker.service.group.core.MemberState;
 import dev.weir.broker.service.group.core.OwnershipEpochs;
 import dev.weir.broker.service.group.core.PendingOffset;
-import dev.weir.common.ResourceOwner;
 import dev.weir.common.TopicIdPartition;
+import dev.weir.common.limits.ResourceOwner;
 import dev.weir.replica.core.ProducerIdentity;
 
 import org.junit.jupiter.api.Test;

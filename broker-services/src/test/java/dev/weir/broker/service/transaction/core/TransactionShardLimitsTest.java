@@ -3,8 +3,8 @@ package dev.weir.broker.service.transaction.core;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.weir.broker.service.coordinator.core.CoordinatorTimestamp;
-import dev.weir.broker.service.coordinator.core.DiskReserveShare;
+import dev.weir.broker.service.coordinator.runtime.core.CoordinatorTimestamp;
+import dev.weir.broker.service.coordinator.runtime.core.DiskReserveShare;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.record.PartitionCreated;

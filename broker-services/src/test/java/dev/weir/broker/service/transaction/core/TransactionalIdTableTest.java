@@ -3,11 +3,11 @@ package dev.weir.broker.service.transaction.core;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.weir.broker.service.coordinator.core.CoordinatorImages;
-import dev.weir.broker.service.coordinator.core.CoordinatorTimestamp;
-import dev.weir.common.FeatureLevels;
-import dev.weir.common.ResourceOwner;
+import dev.weir.broker.service.coordinator.runtime.core.CoordinatorImages;
+import dev.weir.broker.service.coordinator.runtime.core.CoordinatorTimestamp;
 import dev.weir.common.TopicIdPartition;
+import dev.weir.common.feature.FeatureLevels;
+import dev.weir.common.limits.ResourceOwner;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.record.FeatureLevelSet;
 import dev.weir.replica.core.ParticipantRegistration;

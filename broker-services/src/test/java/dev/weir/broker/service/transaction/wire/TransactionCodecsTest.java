@@ -5,12 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.weir.api.internal.v1.TransactionEnvelope;
-import dev.weir.broker.service.coordinator.CoordinatorRecordCodec;
+import dev.weir.broker.service.coordinator.runtime.CoordinatorRecordCodec;
 import dev.weir.broker.service.transaction.core.ProducerInstance;
 import dev.weir.broker.service.transaction.core.TransactionRecord;
 import dev.weir.broker.service.transaction.core.TransactionState;
-import dev.weir.common.ResourceOwner;
 import dev.weir.common.TopicIdPartition;
+import dev.weir.common.limits.ResourceOwner;
 import dev.weir.replica.core.OutcomeRun;
 import dev.weir.replica.core.ParticipantRegistration;
 import dev.weir.replica.core.ProducerIdentity;

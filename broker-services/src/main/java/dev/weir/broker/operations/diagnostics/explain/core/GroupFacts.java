@@ -2,7 +2,7 @@
 package dev.weir.broker.operations.diagnostics.explain.core;
 
 import dev.weir.broker.foundation.security.core.Visibility;
-import dev.weir.broker.service.coordinator.core.CoordinatorTimestamp;
+import dev.weir.broker.service.coordinator.runtime.core.CoordinatorTimestamp;
 import dev.weir.broker.service.group.core.GroupSnapshot;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.image.ClusterImage;

@@ -7,7 +7,7 @@ import dev.weir.broker.operations.diagnostics.health.core.ClusterNotice.Code;
 import dev.weir.broker.operations.diagnostics.status.core.NodeDiagnostics.Voter;
 import dev.weir.broker.service.admin.core.RackMap;
 import dev.weir.broker.service.admin.core.VoterSelection;
-import dev.weir.common.FeatureLevels;
+import dev.weir.common.feature.FeatureLevels;
 import dev.weir.common.text.DisplayText;
 import dev.weir.metadata.image.BrokerState;
 

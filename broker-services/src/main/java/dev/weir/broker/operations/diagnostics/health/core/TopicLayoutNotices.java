@@ -3,7 +3,7 @@ package dev.weir.broker.operations.diagnostics.health.core;
 
 import dev.weir.broker.operations.diagnostics.health.core.ClusterNotice.Code;
 import dev.weir.broker.service.admin.core.RackMap;
-import dev.weir.common.FeatureLevels;
+import dev.weir.common.feature.FeatureLevels;
 import dev.weir.common.text.DisplayText;
 import dev.weir.common.validation.TopicNameValidator;
 import dev.weir.metadata.image.BrokerState;

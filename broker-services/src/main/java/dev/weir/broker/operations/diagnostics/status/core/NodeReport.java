@@ -3,9 +3,9 @@ package dev.weir.broker.operations.diagnostics.status.core;
 
 import dev.weir.broker.service.group.core.CommittedOffset;
 import dev.weir.broker.service.group.core.GroupSummary;
-import dev.weir.common.LimitUsage;
-import dev.weir.common.ResourceUsage;
 import dev.weir.common.TopicIdPartition;
+import dev.weir.common.limits.LimitUsage;
+import dev.weir.common.limits.ResourceUsage;
 
 import java.util.List;
 import java.util.Map;

@@ -2,7 +2,7 @@
 package dev.weir.broker.operations.diagnostics.status.wire;
 
 import dev.weir.api.v1.LimitUnit;
-import dev.weir.common.LimitUsage;
+import dev.weir.common.limits.LimitUsage;
 
 /// Converts the value and current usage of one of a node's limits to and from protobuf.
 public final class LimitUsageCodec {

@@ -2,9 +2,9 @@
 package dev.weir.broker.operations.diagnostics.status.wire;
 
 import dev.weir.api.v1.ResourceHolding;
-import dev.weir.common.FairShare.Holding;
-import dev.weir.common.ResourceOwner;
-import dev.weir.common.ResourceUsage;
+import dev.weir.common.limits.FairShare.Holding;
+import dev.weir.common.limits.ResourceOwner;
+import dev.weir.common.limits.ResourceUsage;
 
 /// Converts a [ResourceUsage] (a memory limit, the bytes in use, and who holds them) to and from
 /// protobuf.

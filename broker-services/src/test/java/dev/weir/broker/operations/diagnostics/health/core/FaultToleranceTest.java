@@ -8,7 +8,7 @@ import dev.weir.broker.foundation.security.core.Visibility;
 import dev.weir.broker.operations.diagnostics.health.core.ClusterHealth.Status;
 import dev.weir.broker.operations.diagnostics.health.core.ClusterNotice.Code;
 import dev.weir.broker.operations.diagnostics.health.core.FaultTolerance.Impact;
-import dev.weir.common.FeatureLevels;
+import dev.weir.common.feature.FeatureLevels;
 import dev.weir.metadata.record.BrokerMembership;
 import dev.weir.metadata.record.FeatureLevelSet;
 

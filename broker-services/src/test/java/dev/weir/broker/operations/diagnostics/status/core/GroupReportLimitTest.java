@@ -4,7 +4,7 @@ package dev.weir.broker.operations.diagnostics.status.core;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.broker.operations.diagnostics.status.core.NodeReport.GroupReport;
-import dev.weir.broker.service.coordinator.core.CoordinatorImages;
+import dev.weir.broker.service.coordinator.runtime.core.CoordinatorImages;
 import dev.weir.broker.service.group.core.CommittedOffset;
 import dev.weir.broker.service.group.core.GroupSummary;
 import dev.weir.common.TopicIdPartition;

@@ -1,0 +1,33 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.service.coordinator.runtime;
+
+import dev.weir.broker.foundation.metadata.MetadataSource;
+import dev.weir.replica.storage.PartitionRegistry;
+
+import java.util.concurrent.ThreadFactory;
+import java.util.function.BooleanSupplier;
+import java.util.function.Function;
+
+/// Specifies how a node runs its group and transaction coordinators: the number of threads, the
+/// environment of each thread, and the limit on the state that they load.
+///
+/// @param count the maximum number of threads for one coordinator; at least 1
+/// @param environments creates the environment of one thread
+public record CoordinatorThreads(
+        int count,
+        Function<ThreadFactory, NodeCoordinatorEnvironment> environments,
+        ShardLoadLimiter loadLimiter) {
+
+    /// @param mayExpire whether this node's wall clock is reliable enough to expire stored state
+    public CoordinatorThreads(
+            int count,
+            MetadataSource metadata,
+            PartitionRegistry partitions,
+            BooleanSupplier mayExpire,
+            ShardLoadLimiter loadLimiter) {
+        this(
+                count,
+                threads -> new NodeCoordinatorEnvironment(threads, metadata, partitions, mayExpire),
+                loadLimiter);
+    }
+}

@@ -1,0 +1,82 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.service.coordinator.runtime;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+
+import dev.weir.broker.foundation.problem.NodeProblemRegistry;
+import dev.weir.broker.foundation.problem.core.HealthCode;
+import dev.weir.broker.foundation.problem.core.NodeProblem;
+import dev.weir.broker.foundation.problem.core.Severity;
+import dev.weir.common.TopicIdPartition;
+
+import java.util.HashMap;
+import java.util.Map;
+import java.util.TreeSet;
+import java.util.concurrent.atomic.AtomicLong;
+
+/// Keeps a node from loading more coordinator state than its heap can hold (ADR 0050).
+///
+/// After a cluster has shrunk or its heaps were reduced, the partitions of a coordinator's topic
+/// can hold several times as much state as their memory limits allow. Node failures alone never
+/// cause that. If a node ran out of memory while loading such partitions, the next leader would
+/// load them and fail too. The node therefore leaves some partitions unloaded, and reports them in
+/// the cluster's health.
+///
+/// Thread-safe; never blocks.
+public final class ShardLoadLimiter {
+    private final long limitBytes;
+    private final NodeProblemRegistry problems;
+    private final AtomicLong usedBytes = new AtomicLong();
+
+    /// The topic name of each partition that is not loaded for lack of memory.
+    @GuardedBy("this")
+    private final Map<TopicIdPartition, String> refused = new HashMap<>();
+
+    /// @param limitBytes the limit for the shards of all coordinators together
+    public ShardLoadLimiter(long limitBytes, NodeProblemRegistry problems) {
+        this.limitBytes = limitBytes;
+        this.problems = problems;
+    }
+
+    /// Returns a limiter that refuses nothing.
+    public static ShardLoadLimiter unlimited() {
+        return new ShardLoadLimiter(Long.MAX_VALUE, new NodeProblemRegistry());
+    }
+
+    /// Counts a change of a shard's size, and returns whether the total is within the limit.
+    boolean add(long bytes) {
+        return usedBytes.addAndGet(bytes) <= limitBytes;
+    }
+
+    /// Reports a partition until it is [cleared][#clearRefusal].
+    synchronized void reportRefusal(TopicIdPartition id, String topic) {
+        refused.put(id, topic);
+        report();
+    }
+
+    /// Called when a partition has been loaded, or has another leader.
+    synchronized void clearRefusal(TopicIdPartition id) {
+        if (refused.remove(id) != null) {
+            report();
+        }
+    }
+
+    @GuardedBy("this")
+    private void report() {
+        if (refused.isEmpty()) {
+            problems.clear(HealthCode.COORDINATOR_STATE_TOO_LARGE);
+            return;
+        }
+        problems.raise(
+                new NodeProblem(
+                        HealthCode.COORDINATOR_STATE_TOO_LARGE,
+                        Severity.BROKEN,
+                        "the groups or transactional ids in %d partition(s) of %s are unavailable, because the node's coordinators would need more than %d bytes of heap"
+                                .formatted(
+                                        refused.size(),
+                                        String.join(" and ", new TreeSet<>(refused.values())),
+                                        limitBytes),
+                        "Start the nodes that are down. Otherwise increase WEIR_HEAP, or add nodes"
+                                + " and run 'weir cluster balance'."));
+    }
+}

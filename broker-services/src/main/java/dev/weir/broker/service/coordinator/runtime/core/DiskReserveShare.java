@@ -1,0 +1,143 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.service.coordinator.runtime.core;
+
+import dev.weir.common.limits.ResourceOwner;
+import dev.weir.log.DiskHeadroom;
+
+import java.util.HashMap;
+import java.util.Map;
+
+/// Keeps one client from using up the space that a nearly full disk has left for a coordinator's
+/// topic, such as `__consumer_offsets` (ADR 0047). All partitions of the topic that depend on that
+/// disk, whether it is the leader's or a follower's, use the same instance.
+///
+/// Writes are counted by *owner*: the user, or without authentication the IP address. As with
+/// [dev.weir.common.limits.FairShare], an owner may use only a fraction of the free space, so the
+/// owner that writes the most is refused first. An owner's *usage* is what it has written recently.
+/// For a request that adds state, usage also includes the state that the owner has added before,
+/// because compaction cannot free that.
+///
+/// Leaders may fill a disk further than followers may. A request is admitted in either of two
+/// cases:
+///
+/// - The request takes at most 1/2 of the *spare* space, and its owner's usage is at most 1/8 of
+///   that space. Spare space is what a follower could still append, less a margin and all owners'
+///   recent writes.
+/// - The owner is *light*: the request and the owner's usage together take at most 8 KiB, or at
+///   most 1/256 of what a leader can still append after a margin is subtracted.
+///
+/// Not thread-safe: the runtime locks the instance while a shard that uses it runs.
+public final class DiskReserveShare {
+
+    private static final int REQUEST_DIVISOR = 2;
+    private static final int USAGE_DIVISOR = 8;
+    private static final int LIGHT_USAGE_DIVISOR = 256;
+
+    /// The margin of the spare space, as a fraction of the space that only a leader may use. It
+    /// lets followers whose disks are equally full still store the writes of light owners.
+    private static final double SPARE_MARGIN_FRACTION = 0.5;
+
+    /// The margin that light owners leave, as a fraction of the space that only a leader may use.
+    /// It is for the writes that are never refused, such as the end of a transaction.
+    private static final double LIGHT_MARGIN_FRACTION = 0.125;
+
+    /// A light owner's share when nothing is left. Its writes then wait for space, and its reads
+    /// are served without the record that confirms the leadership.
+    private static final int MIN_LIGHT_BYTES = 8 << 10;
+
+    /// The time after which a compaction has removed a replaced record from a full disk.
+    private static final long WRITE_LIFETIME_MS = 10_000;
+
+    /// The default retention of tombstones, which count as state.
+    private static final long STATE_LIFETIME_MS = 24 * 60 * 60 * 1_000L;
+
+    /// A number of bytes that decays exponentially, and is never negative.
+    private final class DecayingBytes {
+        private final long lifetimeMs;
+        private double bytes;
+        private long updatedMs = nowMs;
+
+        DecayingBytes(long lifetimeMs) {
+            this.lifetimeMs = lifetimeMs;
+        }
+
+        double get() {
+            return bytes * StrictMath.exp((double) (updatedMs - nowMs) / lifetimeMs);
+        }
+
+        void add(long change) {
+            bytes = Math.max(0, get() + change);
+            updatedMs = nowMs;
+        }
+    }
+
+    private final class Usage {
+        final DecayingBytes written = new DecayingBytes(WRITE_LIFETIME_MS);
+        final DecayingBytes state = new DecayingBytes(STATE_LIFETIME_MS);
+    }
+
+    private final Map<ResourceOwner, Usage> byOwner = new HashMap<>();
+
+    /// The usage of all owners. It covers the admitted writes that have not reached the disk yet.
+    private DecayingBytes allWritten = new DecayingBytes(WRITE_LIFETIME_MS);
+
+    private long followerBytes = Long.MAX_VALUE;
+    private long leaderBytes = Long.MAX_VALUE;
+    private long nowMs;
+    private long nextSweepMs;
+
+    /// Sets the space that is left. The sizes may be negative.
+    ///
+    /// @param forFollower what a follower on this disk may still append, in bytes
+    /// @param forLeader what a leader on this disk may still append, in bytes
+    /// @param timeMs the monotonic time
+    public void update(long forFollower, long forLeader, long timeMs) {
+        boolean wasLimited = isLimited();
+        followerBytes = forFollower;
+        leaderBytes = forLeader;
+        nowMs = timeMs;
+        if (wasLimited != isLimited()) {
+            byOwner.clear();
+            allWritten = new DecayingBytes(WRITE_LIFETIME_MS);
+            nextSweepMs = nowMs;
+        } else if (wasLimited && nowMs >= nextSweepMs) {
+            byOwner.values().removeIf(usage -> usage.written.get() + usage.state.get() < 1);
+            nextSweepMs = nowMs + WRITE_LIFETIME_MS;
+        }
+    }
+
+    /// Returns `false` if the disk has so much space that callers need not estimate any sizes.
+    public boolean isLimited() {
+        return followerBytes < DiskHeadroom.AMPLE_BYTES;
+    }
+
+    /// Returns whether an owner may write `bytes` now. It may always write none.
+    ///
+    /// @param addsState whether the write enlarges the compacted log
+    public boolean admits(ResourceOwner owner, long bytes, boolean addsState) {
+        if (!isLimited() || bytes <= 0) {
+            return true;
+        }
+        var usage = byOwner.get(owner.withoutClientId());
+        double usedBytes =
+                usage == null ? 0 : usage.written.get() + (addsState ? usage.state.get() : 0);
+        long leaderOnlyBytes = leaderBytes - followerBytes;
+        double spareBytes =
+                followerBytes - leaderOnlyBytes * SPARE_MARGIN_FRACTION - allWritten.get();
+        double lastBytes = leaderBytes - leaderOnlyBytes * LIGHT_MARGIN_FRACTION;
+        return (bytes <= spareBytes / REQUEST_DIVISOR && usedBytes <= spareBytes / USAGE_DIVISOR)
+                || usedBytes + bytes <= Math.max(MIN_LIGHT_BYTES, lastBytes / LIGHT_USAGE_DIVISOR);
+    }
+
+    /// Counts a write, whether or not it needed admission.
+    ///
+    /// @param stateBytes the growth of the compacted log; negative if it shrinks
+    public void charge(ResourceOwner owner, long writtenBytes, long stateBytes) {
+        if (isLimited() && (writtenBytes != 0 || stateBytes != 0)) {
+            var usage = byOwner.computeIfAbsent(owner.withoutClientId(), _ -> new Usage());
+            usage.written.add(writtenBytes);
+            usage.state.add(stateBytes);
+            allWritten.add(writtenBytes);
+        }
+    }
+}

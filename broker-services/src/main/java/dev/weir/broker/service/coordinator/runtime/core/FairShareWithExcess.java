@@ -1,0 +1,108 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.service.coordinator.runtime.core;
+
+import dev.weir.common.limits.FairShare;
+import dev.weir.common.limits.ResourceOwner;
+
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
+
+/// Divides a coordinator's memory among owners (users or clients) like a [FairShare], but tolerates
+/// owners that already hold more than their share.
+///
+/// A coordinator loads all state of its partition, even if a node with a larger heap or an earlier
+/// version has admitted it. One owner can then hold more than the whole limit, which would leave
+/// nothing for anybody. The amount beyond an owner's share is its *excess*. The excess does not
+/// reduce what other owners may use, and memory that the owner releases is deducted from its excess
+/// first. Although [ResourceOwner#SYSTEM] may use the whole limit, anything that it holds beyond an
+/// ordinary user's share also counts as excess.
+///
+/// Amounts are in bytes. Not thread-safe.
+public final class FairShareWithExcess {
+
+    private FairShare total;
+    private FairShare withoutExcess;
+    private final Map<ResourceOwner, Long> excess = new HashMap<>();
+
+    /// @param limitBytes at least 1
+    public FairShareWithExcess(long limitBytes) {
+        total = new FairShare(limitBytes);
+        withoutExcess = new FairShare(limitBytes);
+    }
+
+    /// Returns the amounts including the excess, for reports. The caller must not change them.
+    public FairShare total() {
+        return total;
+    }
+
+    /// See [FairShare#admits].
+    public boolean admits(ResourceOwner owner, long growthBytes) {
+        return growthBytes <= 0 || withoutExcess.admits(owner, growthBytes + excessOf(owner));
+    }
+
+    /// See [FairShare#admitsNewItem].
+    public boolean admitsNewItem(ResourceOwner owner, long sizeBytes) {
+        return withoutExcess.admitsNewItem(owner, sizeBytes + excessOf(owner));
+    }
+
+    /// Returns how much of the limit remains, without the excess of other owners. May be negative.
+    public long freeBytesFor(ResourceOwner owner) {
+        return withoutExcess.limit() - withoutExcess.used() - excessOf(owner);
+    }
+
+    private long excessOf(ResourceOwner owner) {
+        return excess.getOrDefault(owner, 0L);
+    }
+
+    /// @param bytes negative to release
+    public void add(ResourceOwner owner, long bytes) {
+        total.add(owner, bytes);
+        long excessBytes =
+                bytes < 0
+                        ? Math.max(bytes, -excessOf(owner))
+                        : withoutExcess.fitsOrdinaryShare(owner, bytes) ? 0 : bytes;
+        withoutExcess.add(owner, bytes - excessBytes);
+        addExcess(owner, excessBytes);
+    }
+
+    private void addExcess(ResourceOwner owner, long excessBytes) {
+        if (excessBytes != 0) {
+            excess.merge(
+                    owner,
+                    excessBytes,
+                    (before, more) -> before + more == 0 ? null : before + more);
+        }
+    }
+
+    /// Changes the limit, and determines each owner's excess again. The smallest users and
+    /// addresses get their shares first.
+    ///
+    /// @param limitBytes at least 1
+    public void setLimit(long limitBytes) {
+        if (limitBytes == total.limit()) {
+            return;
+        }
+        var owners = total.largestOwners(Integer.MAX_VALUE);
+        var clients =
+                total.largestClientIds(Integer.MAX_VALUE).stream()
+                        .collect(Collectors.groupingBy(each -> each.owner().withoutClientId()));
+        total = new FairShare(limitBytes);
+        withoutExcess = new FairShare(limitBytes);
+        excess.clear();
+        for (var whole : owners.reversed()) {
+            for (var client : clients.getOrDefault(whole.owner(), List.of()).reversed()) {
+                restore(client.owner(), client.amount());
+            }
+            restore(whole.owner(), whole.amount() - total.usedBy(whole.owner()));
+        }
+    }
+
+    private void restore(ResourceOwner owner, long bytes) {
+        long shareBytes = Math.min(bytes, withoutExcess.ordinaryShareLeft(owner));
+        total.add(owner, bytes);
+        withoutExcess.add(owner, shareBytes);
+        addExcess(owner, bytes - shareBytes);
+    }
+}

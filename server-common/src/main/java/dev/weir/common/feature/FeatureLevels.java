@@ -1,0 +1,49 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.common.feature;
+
+/// The levels of the feature `weir.version`, which determines the formats and protocols that a
+/// cluster may use, like Kafka's `metadata.version`.
+public final class FeatureLevels {
+
+    /// The lowest level that this build supports.
+    public static final int MIN_WEIR_VERSION_LEVEL = 1;
+
+    /// The level from which the metadata may contain group configurations.
+    public static final int GROUP_CONFIGS_LEVEL = 2;
+
+    /// The level from which the metadata may contain `ReplicasChanged` and
+    /// `BrokerMembershipChanged`.
+    public static final int REASSIGNMENT_LEVEL = 3;
+
+    /// The level from which the metadata may contain users, ACLs and quotas (`SecurityRecord`).
+    public static final int SECURITY_LEVEL = 4;
+
+    /// The level from which logs may contain transactional batches and markers. It adds no type of
+    /// metadata record.
+    public static final int TRANSACTIONS_LEVEL = 5;
+
+    /// The level from which topics record their owner, and the metadata may contain blocked users,
+    /// quotas for requests and connections, and the narrower administrative permissions.
+    public static final int CLIENT_ISOLATION_LEVEL = 6;
+
+    /// The level from which the metadata identifies its timeline, marks replicas with a torn tail,
+    /// and records that an operator has acknowledged a loss of records. Brokers also verify a
+    /// replica before it becomes the only one.
+    public static final int RECOVERY_LEVEL = 7;
+
+    /// The level from which several transactions may have a pending offset for one partition, the
+    /// empty group id may have offsets, and batch, segment and index sizes have Kafka's ranges. A
+    /// group may mix the classic protocol with others, and a transaction coordinator may retire
+    /// participants. It adds no type of metadata record.
+    public static final int KAFKA_COMPATIBILITY_LEVEL = 8;
+
+    /// The level from which a metadata batch may be compressed, so that an atomic change can exceed
+    /// `MetadataBatch.MAX_BYTES`. Registrations contain the broker's limit on replicas, which
+    /// `ReplicaLimitReported` adds to earlier ones.
+    public static final int GROWTH_LEVEL = 9;
+
+    /// The highest level that this build supports, and the level of a new cluster.
+    public static final int MAX_WEIR_VERSION_LEVEL = GROWTH_LEVEL;
+
+    private FeatureLevels() {}
+}

@@ -1,0 +1,83 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.common.timeline;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+
+/// Records the ancestry of the cluster metadata, so that a node can check whether the current
+/// metadata descends from a state that it saw earlier (ADR 0045). Immutable.
+///
+/// A *timeline* is the run of changes that one controller writes from when it becomes active.
+/// Metadata that is restored from an older copy needs a newly activated controller, so it continues
+/// on a timeline with a new random id, even though it uses the same offsets again. PostgreSQL uses
+/// the term in the same way.
+///
+/// @param formationId the id of the cluster's first timeline; empty while the cluster's feature
+///   level is below 7
+/// @param timelines the timelines in the metadata's ancestry, oldest first and at most
+///   [#MAX_TIMELINES]; empty if `formationId` is empty
+public record TimelineHistory(Optional<UUID> formationId, List<Timeline> timelines) {
+
+    /// The number of timelines that are retained.
+    public static final int MAX_TIMELINES = 1_000;
+
+    /// The history of metadata that has no timeline yet.
+    public static final TimelineHistory NONE = new TimelineHistory(Optional.empty(), List.of());
+
+    /// One timeline.
+    ///
+    /// @param branchOffset the last offset before the timeline, at which the previous one ends
+    public record Timeline(UUID id, long branchOffset) {}
+
+    public TimelineHistory {
+        timelines = List.copyOf(timelines);
+        if (formationId.isEmpty() != timelines.isEmpty()) {
+            throw new IllegalArgumentException(
+                    "a formation id and its timelines require each other");
+        }
+    }
+
+    /// Returns the history after a new timeline has branched off at `branchOffset`.
+    public TimelineHistory branch(UUID id, long branchOffset) {
+        int dropped = Math.max(0, timelines.size() + 1 - MAX_TIMELINES);
+        var next = new ArrayList<>(timelines.subList(dropped, timelines.size()));
+        next.add(new Timeline(id, branchOffset));
+        return new TimelineHistory(Optional.of(formationId.orElse(id)), next);
+    }
+
+    /// Returns the position of the metadata that has this history and ends at `offset`, or empty if
+    /// it has no timeline.
+    public Optional<TimelinePosition> position(long offset) {
+        return formationId.map(id -> new TimelinePosition(id, timelines.getLast().id(), offset));
+    }
+
+    /// Returns how the metadata that has this history and ends at `offset` relates to `position`.
+    public TimelineRelation relationTo(TimelinePosition position, long offset) {
+        if (formationId.isPresent() && !formationId.get().equals(position.formationId())) {
+            return TimelineRelation.OTHER_FORMATION;
+        }
+        for (int i = timelines.size() - 2; i >= 0; i--) {
+            if (timelines.get(i).id().equals(position.timelineId())) {
+                return position.offset() <= timelines.get(i + 1).branchOffset()
+                        ? TimelineRelation.DESCENDS
+                        : TimelineRelation.DIVERGED;
+            }
+        }
+        if (position.offset() > offset) {
+            return TimelineRelation.BEHIND;
+        }
+        if (timelines.isEmpty()) {
+            // An ancestor would have passed on its formation id.
+            return TimelineRelation.DIVERGED;
+        }
+        if (timelines.getLast().id().equals(position.timelineId())) {
+            return TimelineRelation.DESCENDS;
+        }
+        boolean isComplete = formationId.equals(Optional.of(timelines.getFirst().id()));
+        return isComplete || position.offset() > timelines.getFirst().branchOffset()
+                ? TimelineRelation.DIVERGED
+                : TimelineRelation.UNKNOWN;
+    }
+}
