@@ -5,7 +5,9 @@
 //     transfer NODES TOPIC FROM TO AMOUNT   writes a debit and a credit, both or neither
 import dev.weir.client.*;
 
-/// Commits each invoice together with the offset of its order. Runs until the process is killed.
+/// An example of exactly-once processing: reads orders and writes an invoice for each. The invoice
+/// and the order's consumer offset are committed in the same transaction. Runs until the process is
+/// killed.
 void bill(WeirClient client, String ordersTopic, String invoicesTopic, String group) {
     var orders = new TypedTopic<>(ordersTopic, Serde.STRING, Serde.STRING);
     var invoices = new TypedTopic<>(invoicesTopic, Serde.STRING, Serde.STRING);

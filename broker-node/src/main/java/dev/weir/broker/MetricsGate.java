@@ -21,8 +21,9 @@ import java.util.Optional;
 
 import javax.net.ssl.SSLSession;
 
-/// Decides who may read `/metrics`. Over TLS, the caller needs credentials with `DESCRIBE` on the
-/// cluster. Thread-safe.
+/// Decides who may read the HTTP endpoint `/metrics`. Over TLS, the caller must authenticate and
+/// have the `DESCRIBE` permission on the cluster. Plaintext connections need no credentials.
+/// Thread-safe.
 record MetricsGate(
         OriginValidator origins, AuthenticationService authentication, AccessControl access)
         implements MetricsEndpoint.Gate {

@@ -21,8 +21,8 @@ import java.nio.file.Path;
 import java.util.UUID;
 import java.util.stream.Stream;
 
-/// Formats and inspects a node's data and metadata directories, without opening them. The methods
-/// block.
+/// Formats a node's data and metadata directories, like `kafka-storage format`, and inspects them
+/// without loading the logs that they contain. The methods block on disk I/O.
 public record NodeDirectories(BrokerConfig config) {
 
     private static final long START_BYTES = 128 << 10;

@@ -17,8 +17,8 @@ import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
-/// Lists the addresses that this node connects to, for the [PeerTlsMonitor]. Thread-safe; never
-/// blocks.
+/// Lists the addresses of the other nodes that this node connects to, so that [PeerTlsMonitor] can
+/// probe them for TLS problems. Thread-safe; never blocks.
 ///
 /// @param member returns the node's Raft server, if the node runs one
 record PeerTlsTargets(

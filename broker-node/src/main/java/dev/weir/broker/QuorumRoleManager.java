@@ -49,24 +49,24 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
-/// Keeps a node in the role that the Raft configuration gives it, voter or observer, and changes
-/// the role while the node runs (ADR 0031).
+/// Switches a running node between the roles of voter and observer in the metadata quorum,
+/// following the voter set in the Raft configuration (ADR 0031).
 ///
-/// The *quorum member* is the node's local Raft server. A node that cannot read metadata from its
-/// own member subscribes to a voter's *feed*, a stream of metadata updates.
+/// A voter runs a local Raft server, called its *member* in this class, and normally reads the
+/// metadata from it. Other nodes subscribe to a *feed*, a stream of metadata updates from a voter.
 ///
-/// | State | Quorum member | The node reads metadata from |
+/// | State of the node | Local Raft server | Source of metadata |
 /// |---|---|---|
-/// | Looking for its cluster (ADR 0038) | none | nowhere |
-/// | Observer | none | a voter's feed |
-/// | Waiting to be added | running, not in its own configuration | a voter's feed |
-/// | Voter that is catching up after a suspension | running | a voter's feed |
-/// | Voter | running | its member |
-/// | [Suspended][VoterSuspension] for lack of disk space | none | a voter's feed |
+/// | Has not found its cluster yet (ADR 0038) | none | none |
+/// | Observer | none | feed |
+/// | Waiting to be added to the voter set | running | feed |
+/// | Voter | running | local Raft server |
+/// | Voter, [suspended][VoterSuspension] because its disk is full | none | feed |
+/// | Voter, catching up after a suspension | running | feed |
 ///
-/// Leaving a member running is harmless, whereas stopping one that the quorum depends on is not. A
-/// member is therefore stopped in only two cases: it cannot write to its disk, or the leader
-/// reports a newer committed configuration that does not include the member.
+/// An unneeded Raft server is harmless, but stopping a needed one can cost the quorum its majority.
+/// The server is therefore stopped in only two cases: it cannot write to its disk, or the leader
+/// reports a newer committed voter set without this node.
 ///
 /// Thread-safe. After [#start], the role changes only on the manager's own thread.
 final class QuorumRoleManager implements QuorumRoleAdmin, AutoCloseable {

@@ -37,11 +37,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Supplier;
 
-/// The top-level commands of `weir`, under the headings of `weir --help`.
+/// Lists and creates the top-level commands of `weir`, grouped as `weir --help` shows them.
 ///
-/// The commands that talk to a running cluster do not depend on the server's code. Some of their
-/// subcommands, such as `weir cluster init`, do need that code, so this class passes those
-/// subcommands to their parent commands.
+/// Commands that talk to a running cluster, such as `weir cluster`, do not depend on the server's
+/// code. A few of their subcommands, such as `weir cluster init`, do need it. A parent command
+/// cannot refer to such a subcommand directly, so this class passes a factory to the parent's
+/// constructor.
 final class CommandCatalog {
 
     private record Section(String heading, List<Entry> entries) {}

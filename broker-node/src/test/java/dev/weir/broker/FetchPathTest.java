@@ -48,8 +48,8 @@ import java.util.Set;
 import java.util.function.Function;
 import java.util.regex.Pattern;
 
-/// Checks the broker's part of the fetch path in `docs/internals/request-paths.md` against the call
-/// stacks of a fetch from a local partition.
+/// Keeps `docs/internals/request-paths.md` accurate. The test fetches from a local partition, and
+/// compares the broker's actual call stacks with the calls that the document lists for a fetch.
 class FetchPathTest {
 
     private static final List<String> PATH =

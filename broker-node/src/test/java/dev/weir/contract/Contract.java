@@ -9,8 +9,10 @@ import java.nio.file.Path;
 import java.util.Collection;
 import java.util.TreeSet;
 
-/// A checked-in file that lists the elements of a format, one per line. Lines may be added, but
-/// never changed or removed.
+/// Lets a test detect incompatible changes to a format, by comparing a description of the current
+/// format with a checked-in text file. Each line of the file describes one element of the format.
+/// Lines may be added, but never changed or removed, because earlier versions of Weir depend on
+/// them.
 ///
 /// @param isUpdating whether [#check] adds new lines to the file instead of failing
 record Contract(Path file, boolean isUpdating) {

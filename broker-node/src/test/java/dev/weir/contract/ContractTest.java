@@ -15,7 +15,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 
-/// Tests that a [Contract] accepts only additions.
+/// Tests [Contract], a checked-in file that lists the elements of a format in order to catch
+/// incompatible changes. New lines may be added to the file, but changing an existing line must
+/// fail.
 class ContractTest {
 
     private Path file;

@@ -10,7 +10,8 @@ import com.tngtech.archunit.core.importer.ImportOption;
 
 import org.junit.jupiter.api.Test;
 
-/// Enforces the dependency rules of the remote commands with ArchUnit.
+/// Checks the dependencies of the `cli` module with ArchUnit: it must not use server code or have
+/// package cycles, and only its migration code may use Kafka's library.
 class CliArchitectureTest {
 
     private static final JavaClasses CLASSES =

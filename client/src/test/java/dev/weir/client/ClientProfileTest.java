@@ -21,7 +21,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
 
-/// Tests profiles, and the passwords and tokens that a client takes from them.
+/// Tests how a client reads addresses, passwords and tokens from a profile, which is a directory
+/// with the settings and credentials for connecting to a cluster.
 class ClientProfileTest {
     @TempDir Path directory;
 

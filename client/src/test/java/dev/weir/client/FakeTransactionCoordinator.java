@@ -24,8 +24,11 @@ import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.ConcurrentLinkedQueue;
 
-/// A scriptable fake of the `Transact` stream, for one producer ID. It writes no transaction
-/// markers. Instead, [#committedValues] recognizes committed batches by their producer epoch.
+/// A fake transaction coordinator that serves the `Transact` gRPC stream for one producer ID. Tests
+/// choose how it reacts to each commit.
+///
+/// It writes no transaction markers. Each transaction has its own producer epoch, so the fake just
+/// remembers which epochs have committed, and [#committedValues] filters batches by their epoch.
 final class FakeTransactionCoordinator extends TransactionServiceGrpc.TransactionServiceImplBase {
 
     /// How to handle a commit.

@@ -15,8 +15,9 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.Semaphore;
 
-/// Tests a subscription that stays open while the leader changes. The reader has read offsets 0 to
-/// 2, and the new leader pushes offset 3.
+/// Tests that, after a leader change, a reader moves back to the offset at which the new leader's
+/// log diverges from the records already read. If the log has not diverged, the reader must
+/// continue without repeating a record.
 @Timeout(20)
 class LogDivergenceTest {
 

@@ -8,7 +8,8 @@ import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.Map;
 
-/// Converts the TLS files of a profile into the settings of a Kafka client.
+/// Builds the TLS settings of a Kafka client from a *profile*: a directory that contains `ca.crt`
+/// and, optionally, the client's `tls.crt` and `tls.key`.
 public final class KafkaTlsSettings {
 
     private KafkaTlsSettings() {}

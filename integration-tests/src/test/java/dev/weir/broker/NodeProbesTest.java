@@ -22,7 +22,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 
-/// Tests [NodeProbes] over HTTP and gRPC.
+/// Tests a node's startup, liveness and readiness probes ([NodeProbes]) over HTTP and gRPC.
 class NodeProbesTest {
 
     private final List<Integer> ports =

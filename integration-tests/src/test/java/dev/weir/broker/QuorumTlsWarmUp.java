@@ -24,11 +24,12 @@ import java.nio.file.Path;
 
 import javax.net.ssl.SSLException;
 
-/// Loads and compiles the code of a voter's TLS handshake, on the calling thread.
+/// Runs the TLS handshake code of the metadata quorum on the calling thread, so that the JVM has
+/// loaded and compiled it before a test needs it.
 ///
-/// All voters in a JVM share the event loops of Ratis, which also run the outgoing handshakes. On a
-/// busy machine, the first handshakes take seconds. Without this warm-up, the clusters of other
-/// tests would get no Raft heartbeats in that time, and elect new controllers.
+/// On a busy machine, the first handshakes in a JVM take seconds. They would normally run on the
+/// event loops of Ratis (the Raft library), which all test clusters in the JVM share. The clusters
+/// of other tests would then miss Raft heartbeats and elect new controllers.
 final class QuorumTlsWarmUp {
 
     private static final int HANDSHAKES = 10;

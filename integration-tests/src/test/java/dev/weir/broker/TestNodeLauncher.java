@@ -8,8 +8,9 @@ import dev.weir.log.checkpoint.BootId;
 import dev.weir.log.disk.Disk;
 import dev.weir.metadata.HaltCallback;
 
-/// Starts and stops nodes for tests that simulate the machines on which the nodes run, and so
-/// cannot use [TestCluster].
+/// Starts and stops individual nodes with a disk implementation and an operating system boot id
+/// that the test supplies. Tests that simulate a node's machine in this way use it instead of
+/// [TestCluster].
 public final class TestNodeLauncher {
 
     private TestNodeLauncher() {}

@@ -37,8 +37,9 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/// Tests the permissions that are narrower than `ALTER` on the cluster, and the protection of
-/// internal topics, against a node with `tls.dir`. Each test uses its own users.
+/// Tests the permissions that let a user do some administrative tasks without having `ALTER` on the
+/// cluster. Also tests the protection of internal topics. The node has TLS enabled, and each test
+/// uses its own users.
 @Tag("long")
 @Timeout(180)
 class DelegatedAdministrationTest {

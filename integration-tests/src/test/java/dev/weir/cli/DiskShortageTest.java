@@ -42,8 +42,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.atomic.AtomicLong;
 
-/// Tests nodes whose disks another program fills (ADR 0047). Each node has a small tmpfs, so the
-/// tests need root. Closing the cluster fails if a node has tried to halt its process.
+/// Tests how nodes behave when another program fills their disks (ADR 0047). A test fails during
+/// teardown if any node has tried to halt its process. The tests need root, because they mount a
+/// small tmpfs for each node.
 @Tag("full-disks")
 class DiskShortageTest {
 

@@ -31,7 +31,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
-/// Tests a replica whose partition changes while its node is down.
+/// Tests that a replica ends up with the correct records when its node restarts after missing an
+/// unclean election, or the deletion and re-creation of the topic.
 @Tag("long")
 class ReturningReplicaTest {
 

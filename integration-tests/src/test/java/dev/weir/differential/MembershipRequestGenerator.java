@@ -21,8 +21,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Predicate;
 
-/// Generates consumer group requests for the comparison of Weir with Kafka. The members subscribe
-/// to a pattern, use different protocols or time out, while their coordinator moves between nodes.
+/// Generates consumer group requests for the tests that compare Weir's responses with Kafka's. The
+/// requests cover regex subscriptions, groups that mix the classic and consumer protocols, and
+/// members that time out. Meanwhile, the group coordinator moves between nodes.
 final class MembershipRequestGenerator {
 
     /// A request field that marks a join to a group with a member of the other protocol. The field

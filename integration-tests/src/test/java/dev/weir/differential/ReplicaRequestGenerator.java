@@ -8,9 +8,9 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 
 import org.apache.kafka.common.protocol.ApiKeys;
 
-/// Generates requests for the comparison of Weir with Kafka. While partition leaders change, the
-/// requests go to leaders, followers and nodes without a replica. Other requests create topics
-/// automatically.
+/// Generates requests for the tests that compare Weir with Kafka on a cluster of several nodes. It
+/// sends requests for a partition to its leader, its followers and nodes without a replica, while
+/// leadership moves. It also sends requests that trigger automatic topic creation.
 final class ReplicaRequestGenerator {
 
     /// A request field that marks a read from a node without a replica. The field is not sent.

@@ -12,10 +12,11 @@ import org.apache.kafka.common.protocol.Errors;
 
 import java.util.Map;
 
-/// Generates the requests of one transaction, in the legacy protocol or with KIP-890 part 2.
+/// Generates the requests of one transaction for the tests that compare Weir's responses with
+/// Kafka's. It randomly uses either the original transaction protocol or that of KIP-890 part 2.
 ///
-/// The transaction has no records, because Kafka writes the transaction markers only some time
-/// after it responds to EndTxn.
+/// The transaction writes no records. Kafka writes transaction markers asynchronously after it
+/// responds to EndTxn, so the result of reading such records would depend on timing.
 final class TransactionRequestGenerator {
     /// The first version of EndTxn and TxnOffsetCommit with KIP-890 part 2.
     private static final int FIRST_WITHOUT_ADD_REQUESTS = 5;

@@ -7,9 +7,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
 
-/// Generates overlapping transactions with records and offsets, and reads them in every state of a
-/// transaction. Meanwhile producers reconnect, restart and time out, and leaders and coordinators
-/// move.
+/// Generates transactional requests for the tests that compare Weir with Kafka. Several producers
+/// write records and consumer offsets in overlapping transactions, and the data is read back at
+/// every stage of a transaction. Meanwhile, producers reconnect, restart and time out, and leaders
+/// and coordinators move to other nodes.
 final class TransactionalRecordGenerator {
 
     /// A request field with the last stable offset of the partition. The field is not sent.

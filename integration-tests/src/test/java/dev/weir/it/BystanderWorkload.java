@@ -33,9 +33,13 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 import java.util.stream.IntStream;
 
-/// The work of a well-behaved user, with a password and the default settings of Kafka's and Weir's
-/// clients: writes, reads, new groups and new transactions. Each new group and each new transaction
-/// has a new client, so its measured time includes connecting and logging in.
+/// Runs and times the operations of a well-behaved user, so that a test can check that abusive
+/// clients do not disturb other users.
+///
+/// The user logs in with a password, and uses both Kafka's and Weir's clients with default
+/// settings. It writes, reads, joins new consumer groups and commits transactions. It creates a new
+/// client for each group and each transaction, so the times of these operations include connecting
+/// and logging in.
 ///
 /// Only the test's thread may call the methods of this class.
 final class BystanderWorkload implements AutoCloseable {

@@ -40,10 +40,11 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 
-/// Tests the Java client's transactions, their example and their benchmark on node processes.
+/// Tests the Java client's transactions against nodes that run as separate processes. Also runs the
+/// example program `Payments.java` and the transaction benchmark.
 ///
-/// By default, one node is killed. With `-Dtransactions.faults=12`, each node is killed and paused
-/// in turn.
+/// The failover test kills one node by default. `-Dtransactions.faults=12` raises the number of
+/// faults to 12, so that each node is killed and paused in turn.
 @Tag("long")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class ClientTransactionsIT {

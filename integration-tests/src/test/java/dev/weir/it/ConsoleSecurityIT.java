@@ -27,8 +27,8 @@ import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManager;
 
-/// Tests the console of a node with `tls.dir` in a real browser: the login, the pages of a user
-/// with few permissions, and the access page.
+/// Tests the web console of a TLS-enabled node in a real browser: the login, the pages that a user
+/// with few permissions sees, and the "Access" page.
 @Tag("console")
 @ResourceLock("browser")
 class ConsoleSecurityIT {

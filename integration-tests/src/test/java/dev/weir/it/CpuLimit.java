@@ -4,8 +4,8 @@ package dev.weir.it;
 import java.util.Collection;
 import java.util.stream.Collectors;
 
-/// Lets nodes run for only a quarter of every 100 ms, as a container's CPU limit does. It uses
-/// signals, which unlike cgroups are available on every machine.
+/// Imitates a container's CPU limit by letting the node processes run for only 25 ms of every 100
+/// ms. It pauses and resumes them with signals, because cgroups are not available on every machine.
 final class CpuLimit implements AutoCloseable {
     private final String pids;
     private final Process limiter;

@@ -42,15 +42,17 @@ import java.util.Map;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/// Starts the current binary on the checked-in data directory of each feature level, and checks
-/// everything that [DataDirectoryWriter] has stored in it.
+/// Tests that the current binary can read the data directories of earlier versions. The repository
+/// has one directory, written by [DataDirectoryWriter], for each feature level (comparable to
+/// Kafka's `metadata.version`). The test starts a node on each directory and checks all of its
+/// content.
 ///
 /// With `-Darchive.from=FILE`, the `weir` binary at `FILE` first writes the data directory for its
 /// own feature level.
 ///
-/// The results do not depend on the date. Records and offsets are kept forever, and a transaction's
-/// timeout starts again when the node starts. Transactional ids do not expire either, because a
-/// node suspends expiry for an hour after it has been down for more than an hour.
+/// Nothing in the directories expires as they age. Records and offsets are retained forever, and
+/// transaction timeouts restart with the node. Transactional ids survive because a node that was
+/// down for more than an hour expires none during its first hour.
 class DataDirectoryIT {
 
     private static final Path ARCHIVES = Path.of("src/test/resources/data-directories");

@@ -39,13 +39,15 @@ import java.util.Map;
 import java.util.UUID;
 import java.util.zip.CRC32C;
 
-/// Lets a `weir` binary write the data directory that [DataDirectoryIT] checks.
+/// Generates a sample data directory by running a given `weir` binary. One such directory per
+/// feature level (Weir's counterpart of Kafka's `metadata.version`) is checked in, and
+/// [DataDirectoryIT] tests the current version against them.
 ///
 /// The node runs twice. The first run ends with a clean shutdown, which writes a metadata snapshot.
 /// The second run adds entries to the metadata log, and ends as if the power had failed.
 ///
-/// The checked-in directories never change, so the content that this class defines must not change
-/// either. A later feature level can only add content.
+/// The checked-in directories are never regenerated, so the data that this class writes must stay
+/// the same. A later feature level may only add data.
 final class DataDirectoryWriter {
 
     static final String PASSWORD = "password-of-the-test";

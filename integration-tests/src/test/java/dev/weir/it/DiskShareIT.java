@@ -24,7 +24,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ExecutionException;
 
-/// Tests that a user that writes until it is rejected leaves disk space for another user.
+/// Tests that one user cannot take all disk space: after the node starts to reject that user's
+/// writes, there is still space for another user.
 @Tag("full-disks")
 class DiskShareIT {
 

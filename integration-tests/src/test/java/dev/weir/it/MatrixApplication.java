@@ -36,11 +36,11 @@ import java.util.function.BooleanSupplier;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/// The test application that [ClientMatrixIT] runs for one [MatrixCell]. It has one client instance
-/// and a topic of its own.
+/// The application that the client compatibility test, [ClientMatrixIT], runs for one test case
+/// ([MatrixCell]). It has one Kafka client instance and a topic of its own.
 ///
-/// It works in rounds, each of which writes or reads a record in every partition. After an error it
-/// continues with the same instance. Not thread-safe.
+/// The application works in rounds, each of which writes or reads a record in every partition.
+/// After an error, it keeps using the same client instead of creating a new one. Not thread-safe.
 final class MatrixApplication implements AutoCloseable {
 
     /// The time without a successful round after which a client counts as stopped.

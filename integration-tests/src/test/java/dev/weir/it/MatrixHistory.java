@@ -12,8 +12,9 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 
-/// Records what one application of [ClientMatrixIT] wrote, and checks the values that were read.
-/// Not thread-safe.
+/// Records the writes of one test application in [ClientMatrixIT], and checks the records read back
+/// against them, for example for losses, duplicates and partly visible transactions. Not
+/// thread-safe.
 final class MatrixHistory {
     enum Status {
         ACKNOWLEDGED,

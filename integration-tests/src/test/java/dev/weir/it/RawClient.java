@@ -33,9 +33,9 @@ import java.util.concurrent.TimeUnit;
 import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLSocket;
 
-/// Opens TLS connections to one node with one user's certificates, without a client library that
-/// would retry or limit its requests. All connections come from 127.0.0.1, as do those of the other
-/// users.
+/// A low-level test client that opens TLS connections to one node with one user's certificate.
+/// Unlike a client library, it neither retries nor limits its requests. Every instance connects
+/// from 127.0.0.1, so the node cannot tell users apart by their addresses.
 ///
 /// Thread-safe.
 final class RawClient implements AutoCloseable {

@@ -41,8 +41,10 @@ import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManager;
 
 /// Sets up a user and ACLs with Kafka's tools, and tests that this user gets the same authorization
-/// decisions with every kind of client and credential. Node 1 serves the console, and node 3 is a
-/// Kafka gateway. Needs kcat, and the Python installation that the examples use.
+/// decisions with every kind of client and credential.
+///
+/// Node 1 serves the web console. Node 3 is a gateway: it forwards the requests of Kafka clients to
+/// the partition leaders. The test needs kcat, and the Python installation that the examples use.
 @Tag("clients")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class SameDecisionsIT {

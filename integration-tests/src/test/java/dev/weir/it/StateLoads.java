@@ -57,8 +57,9 @@ import java.util.Set;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/// The loads with which a [GreedyTenant] creates state in the nodes: topics, groups, transactional
-/// ids, producer state, fetch sessions and subscriptions.
+/// Workloads that make nodes hold more and more state: topics, groups, transactional ids, producer
+/// state, fetch sessions and subscriptions. They are run by a [GreedyTenant], a test client that
+/// tries to exhaust a cluster's resources.
 final class StateLoads {
 
     /// The number of partitions that the tenant's topic must have.

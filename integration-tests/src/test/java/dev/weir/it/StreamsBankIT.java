@@ -10,7 +10,9 @@ import org.junit.jupiter.api.io.TempDir;
 import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
 
-/// Runs the test of [BankIT] with Kafka Streams. It takes about six minutes.
+/// Tests that a Kafka Streams application processes bank transfers exactly once while nodes and
+/// application processes are killed. This is the Kafka Streams variant of [BankIT]. It takes about
+/// six minutes.
 @Tag("bank-streams")
 @Timeout(value = 20, unit = TimeUnit.MINUTES)
 class StreamsBankIT {

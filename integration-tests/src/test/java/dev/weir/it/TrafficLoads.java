@@ -44,7 +44,9 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 
-/// The loads with which a [GreedyTenant] fills the nodes with requests, responses and connections.
+/// Network workloads for [GreedyTenant], a test user that takes as many resources as the nodes
+/// allow. The workloads tie up memory and connections, for example by leaving requests unfinished
+/// or responses unread.
 final class TrafficLoads {
 
     private static final int BACKLOG_PARTITIONS = 3;

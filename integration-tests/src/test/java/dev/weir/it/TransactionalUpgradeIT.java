@@ -26,11 +26,12 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 
-/// Upgrades the nodes one by one while several Kafka client libraries write in transactions.
+/// Tests that no transaction fails during a rolling upgrade, with several Kafka client libraries.
 ///
-/// Each client takes the bootstrap addresses and a topic. Transaction `n` writes `n` to each of the
-/// topic's three partitions, and the client prints `n` after the commit. It stops at the end of its
-/// input, and exits with an error as soon as its library reports one.
+/// Each library is driven by a small program, whose arguments are the bootstrap addresses and a
+/// topic. In its `n`th transaction, the program writes the number `n` to each of the topic's three
+/// partitions, commits, and prints `n`. The program stops when its standard input is closed, and
+/// fails as soon as the library reports an error.
 ///
 /// With `-Dupgrade.from=FILE`, the cluster starts with the earlier Weir binary in `FILE`, which
 /// must support transactions.

@@ -17,9 +17,9 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.Predicate;
 
-/// A real disk that can copy a directory while no disk operation is in progress, to simulate a
-/// crash. It tracks which bytes of each segment have not been flushed. Flushes are only recorded,
-/// which makes them fast. Thread-safe.
+/// Wraps the real file system so that a test can copy a directory as a crash would leave it.
+/// Changes wait while the copy is made, and the copy can omit the segment bytes that have not been
+/// flushed. For speed, a flush only marks bytes as flushed and does not call `fsync`. Thread-safe.
 final class CrashableDisk extends ForwardingDisk {
     private static final long FLUSHED = Long.MAX_VALUE;
 

@@ -22,11 +22,13 @@ import java.util.function.Consumer;
 /// A simulated machine in [OperatorMistakesTest]: the files of one node, and the node itself while
 /// it runs in this JVM.
 ///
-/// A crash copies the data directory between two disk operations, closes the node without a
-/// controlled shutdown, and puts the copy back. The metadata directory stays as the node left it,
-/// because other voters may have received its votes and acknowledgements after the copy. Likewise,
-/// if the node stores records after the copy was taken, the copy is not put back, and the result is
-/// a clean stop instead of a crash.
+/// A node in the test's JVM cannot be killed, so a crash is simulated in three steps: copy the data
+/// directory while the node runs, close the node, and restore the copy. This undoes the writes that
+/// the node made while closing.
+///
+/// Writes that the node may have acknowledged must not be undone. The metadata directory, which
+/// holds Raft votes and log entries, is therefore never restored. If the node stored records after
+/// the copy was taken, nothing is restored, and the crash becomes a clean stop.
 ///
 /// One thread calls the methods. If a node halts itself, its crash is simulated on a separate
 /// thread.

@@ -22,9 +22,12 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
-/// Checks a cluster for lost records, differing replicas and false health reports after a sequence
-/// of operator mistakes. A violation counts only if it persists, because files move and replicas
-/// catch up while they are read.
+/// Checks a test cluster after a sequence of injected operator mistakes, such as wiping a disk. It
+/// looks for lost records, replicas with different content, and incorrect health reports.
+///
+/// The cluster keeps running during the checks, so a check can fail briefly, for example while a
+/// replica catches up. A failed check is therefore repeated, and reported only if it still fails
+/// after a timeout.
 final class MistakeChecker {
     private static final Duration CONFIRMATION_TIME = Duration.ofSeconds(3);
 

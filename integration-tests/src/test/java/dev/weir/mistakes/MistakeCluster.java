@@ -37,8 +37,8 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 
-/// The cluster on which one sequence of operator mistakes runs. It holds the statically configured
-/// [Machine]s, and queries their state as a client would. Not thread-safe.
+/// A test cluster for checking how Weir copes with a sequence of operator mistakes. It holds one
+/// [Machine] for each node, and queries the nodes' state as a client would. Not thread-safe.
 final class MistakeCluster implements AutoCloseable {
     private static final long CALL_TIMEOUT_MS = 3_000;
     private static final Duration MAX_SETTLE_TIME = Duration.ofSeconds(30);

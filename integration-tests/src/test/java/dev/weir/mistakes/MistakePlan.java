@@ -22,11 +22,12 @@ import java.util.List;
 import java.util.SplittableRandom;
 import java.util.stream.IntStream;
 
-/// A cluster layout and a sequence of operator mistakes, both generated from a seed.
+/// The scenario for one run of [OperatorMistakesTest]: a cluster layout and a sequence of operator
+/// mistakes, both generated from a random seed.
 ///
-/// Any step can follow any other, but most are chosen among those that interact with the previous
-/// one. Changing how steps are chosen changes the plan for every seed, including the fixed seeds of
-/// [OperatorMistakesTest].
+/// Any mistake can follow any other, but the generator prefers mistakes that interact with the
+/// previous mistake. A change to the generator changes the plan for every seed, including the seeds
+/// that are hard-coded in the test.
 ///
 /// @param voterCount the number of metadata voters. Nodes 1 to `voterCount` are the voters, and the
 ///   other nodes are observers.

@@ -17,9 +17,11 @@ import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
-/// Runs the `weir` commands of [OperatorMistakesTest]. The simulated operator confirms whatever a
-/// command asks, but never discards records or acknowledges a loss, because the checks expect the
-/// records to remain and the loss to stay reported.
+/// Runs `weir` commands as the simulated operator of [OperatorMistakesTest].
+///
+/// The operator confirms whatever a command asks. However, it never runs a command that discards
+/// records or dismisses a data loss warning, because the test later checks that the records and
+/// warnings are still there.
 final class OperatorCommands {
     private static final Pattern REPAIR =
             Pattern.compile(

@@ -19,9 +19,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 import java.util.stream.LongStream;
 
-/// Runs random sequences of operator mistakes on real nodes, and checks that Weir never destroys
-/// the last copy of a record and never hides a loss. `CONTRIBUTING.md` describes the steps and the
-/// properties.
+/// Runs random sequences of operator mistakes on real nodes. It checks that Weir never destroys the
+/// last copy of a record, and that any data loss is reported. `CONTRIBUTING.md` describes the
+/// mistakes and the checks.
 @Tag("chaos")
 @Isolated
 class OperatorMistakesTest {

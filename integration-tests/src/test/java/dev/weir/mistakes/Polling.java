@@ -8,7 +8,8 @@ import org.awaitility.core.ConditionTimeoutException;
 import java.time.Duration;
 import java.util.function.BooleanSupplier;
 
-/// Waits for conditions that a damaged cluster may never reach.
+/// Polls a condition until it is true or a timeout expires. A timeout returns `false` instead of
+/// failing the test, because these tests damage the cluster on purpose and it may never recover.
 final class Polling {
     private static final Duration INTERVAL = Duration.ofMillis(50);
 

@@ -4,7 +4,9 @@ package dev.weir.mistakes;
 import java.util.HashSet;
 import java.util.Set;
 
-/// Finds the records that an operator can export although consumers cannot read them.
+/// Finds the records that an operator could still recover from a test cluster's backup or from
+/// files on disk. [MistakeChecker] does not count these records as destroyed, even if consumers can
+/// no longer read them.
 final class RecordExport {
 
     private RecordExport() {}

@@ -23,8 +23,8 @@ import java.util.concurrent.CompletableFuture;
 
 /// The committed records that one replica serves to a consumer.
 ///
-/// @param records the record ids, by key if the records have keys and otherwise by offset. The id
-///   of a tombstone is empty.
+/// @param records maps each record's key, or its offset if records have no keys, to the id that the
+///   test gave the record. A tombstone maps to the empty string.
 /// @param endOffset the last stable offset at the time of the read
 /// @param hasCorruption whether the reader had to skip a corrupt batch
 record ReplicaContent(SortedMap<String, String> records, long endOffset, boolean hasCorruption) {

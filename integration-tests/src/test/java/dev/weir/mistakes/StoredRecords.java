@@ -31,10 +31,12 @@ import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.zip.CRC32C;
 
-/// Finds the [ids][Workload#idOf] of the records that have an intact copy in files.
+/// Scans the files of a node or a backup to find out which of a test's records still have an intact
+/// copy. Records are returned as their [ids][Workload#idOf].
 ///
-/// It reads the journal as `docs/internals/formats.md` specifies it, independently of the recovery
-/// code that is being tested. Files may change meanwhile, in which case it can miss records.
+/// The scan covers segment files and the write-ahead journal. It parses the journal according to
+/// `docs/internals/formats.md`, without using the recovery code under test. It can miss records if
+/// the files change during the scan.
 final class StoredRecords {
     private static final int JOURNAL_BLOCK_BYTES = 4_096;
     private static final int FRAME_HEADER_BYTES = 24;

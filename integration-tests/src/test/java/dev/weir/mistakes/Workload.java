@@ -31,8 +31,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 
-/// Writes records with unique values, and remembers those that the cluster must keep. It skips
-/// partitions that cannot take writes. Not thread-safe.
+/// The producer workload of the tests of operator mistakes. It writes records with unique values,
+/// and remembers the acknowledged ones so that a test can detect data loss. It skips partitions
+/// that cannot accept writes. Not thread-safe.
 final class Workload {
     static final String PLAIN = "plain";
     static final String COMPACTED = "compacted";

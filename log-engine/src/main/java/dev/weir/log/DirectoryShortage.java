@@ -17,12 +17,15 @@ import java.nio.file.Path;
 import java.util.Optional;
 import java.util.SplittableRandom;
 
-/// Describes a data directory that went offline, or could not be opened, because its disk was full
-/// (ADR 0047). Immutable. The methods that have a disk parameter block on I/O, and only one thread
-/// at a time may call them for a directory.
+/// Describes a data directory that went offline, or could not be opened, because its disk was full.
+/// Also checks whether there is enough space to open the directory again (ADR 0047).
+///
+/// Immutable. The methods that take a `Disk` block on I/O, and only one thread at a time may call
+/// them for a directory.
 ///
 /// @param reason the message of the failure
-/// @param hasFailedFlush whether the kernel may have discarded writes that are still readable
+/// @param hasFailedFlush whether an fsync failed. If so, recent writes may be readable from the
+///   page cache although they never reached the disk.
 public record DirectoryShortage(Path path, String reason, boolean hasFailedFlush) {
 
     private static final Logger LOG = LoggerFactory.getLogger(DirectoryShortage.class);

@@ -3,12 +3,12 @@ package dev.weir.log;
 
 import java.util.UUID;
 
-/// The space that a data directory has left for `__consumer_offsets`, as of the last check of its
-/// disk (ADR 0047). A size is negative if the disk usage is already above the limit for appends to
-/// that topic.
+/// How many more bytes can be appended to `__consumer_offsets` in one data directory before appends
+/// are rejected for lack of disk space (ADR 0047). The values date from the last check of the disk,
+/// and are negative if the limit is already exceeded.
 ///
-/// @param followerBytes what a follower may still append
-/// @param leaderBytes what a leader may still append; at least `followerBytes`
+/// @param followerBytes the bytes that follower replicas may still append
+/// @param leaderBytes the bytes that leader replicas may still append; at least `followerBytes`
 public record DiskHeadroom(UUID directoryId, long followerBytes, long leaderBytes) {
 
     /// The value of `followerBytes` from which no client needs to be limited.

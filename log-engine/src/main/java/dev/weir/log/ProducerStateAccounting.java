@@ -10,9 +10,11 @@ import org.jspecify.annotations.Nullable;
 
 import java.util.List;
 
-/// Counts the memory of one log's producer state against the node's limit ([ProducerStateBudget]).
-/// When producers are evicted to free memory, it also shrinks the copies of that state that the log
-/// keeps. It does nothing until a budget is set.
+/// Counts the memory of one log's producer state against the node-wide limit, a
+/// [ProducerStateBudget]. It does nothing until [#begin] supplies that budget.
+///
+/// The log also keeps in-memory copies of its producer state at earlier offsets. When the budget
+/// evicts producers, this class shrinks or drops those copies, so that the memory is really freed.
 ///
 /// Not thread-safe: used only by the log's writer.
 final class ProducerStateAccounting {

@@ -17,9 +17,10 @@ import java.util.Optional;
 /// Rebuilds a log's producer state at an offset, from the newest usable snapshot and the batches
 /// after it.
 ///
-/// The replay verifies CRCs, because state that was derived from a corrupt batch would stay wrong
-/// after the batch is repaired. There is one exception, in logs without transactions: if a batch
-/// has no producer id or has its producer's expected sequence number, only its header is read.
+/// The replay verifies each batch's CRC, because state that was derived from a corrupt batch would
+/// stay wrong even after the batch is repaired. In a log without transactions, it skips this check
+/// and reads only the header if that header is plausible: it either has no producer id, or has the
+/// next sequence number expected from its producer.
 ///
 /// Not thread-safe. Blocks on disk I/O.
 final class ProducerStateReplay {

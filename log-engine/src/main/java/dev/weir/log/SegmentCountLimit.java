@@ -7,10 +7,11 @@ import java.util.concurrent.atomic.AtomicLong;
 
 /// Limits the number of segments in one data directory, because each segment uses heap memory.
 ///
-/// A small `segment.ms` lets every append create a segment. As the limit comes near, the logs with
-/// the most segments therefore stop creating small ones: their active segment grows to
-/// [#LARGE_SEGMENT_BYTES], whatever their configuration says. No append is refused. A log with few
-/// small segments may always roll, so that retention and compaction continue.
+/// With a small `segment.ms`, every append could roll a new segment. When the directory nears its
+/// limit, the logs with the most segments therefore postpone rolling until their active segment
+/// reaches [#LARGE_SEGMENT_BYTES], regardless of their configuration. Appends are never rejected. A
+/// log that has only a few small segments may always roll, because retention and compaction depend
+/// on rolling.
 ///
 /// Thread-safe.
 public final class SegmentCountLimit {

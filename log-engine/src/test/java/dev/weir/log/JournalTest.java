@@ -40,8 +40,9 @@ import java.util.UUID;
 import java.util.function.Function;
 import java.util.stream.IntStream;
 
-/// Tests the cost, the limits and the faults of the write-ahead journal. `JournalSimulation` and
-/// [CrashPointTest] cover crashes.
+/// Tests the write-ahead journal, a file that the logs of a data directory share so that one fsync
+/// makes all their appends durable. Covers its I/O cost, its limits and its handling of faults.
+/// `JournalSimulation` and [CrashPointTest] cover crashes.
 class JournalTest {
     private static final Path PATH = Path.of("/data");
     private static final Path JOURNAL = PATH.resolve(JournalFile.NAME);

@@ -25,8 +25,9 @@ import java.util.UUID;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
 
-/// Tests that the number of flushes does not grow with the number of logs that change their leader
-/// epoch, restart, stop using the write-ahead journal or are deleted.
+/// Tests that an operation on many partition logs at once needs no more disk flushes as the number
+/// of logs grows. The operations are changing the leader epoch, restarting, deleting the logs, and
+/// ending their use of the write-ahead journal that they share.
 class ManyLogsFlushCountTest {
 
     private static final int LOGS = 20;

@@ -14,7 +14,9 @@ import org.junit.jupiter.params.provider.CsvSource;
 import java.util.ArrayList;
 import java.util.List;
 
-/// Tests that compaction quarantines the aborted records whose commit marker may have been lost.
+/// Tests compaction of a transaction that a later leader aborted, but that may in fact have
+/// committed before the partition lost its commit marker. Compaction must move such records to the
+/// quarantine, a place on disk where records are kept but not served, instead of deleting them.
 class UncertainAbortsTest {
     private final TransactionalReplica replica = new TransactionalReplica();
 

@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata;
 
-/// Thrown when the metadata has a higher feature level than this build supports.
+/// Thrown when the cluster's feature level (comparable to Kafka's `metadata.version`) is higher
+/// than this build supports.
 ///
-/// The record that sets a level precedes all records of that level, both in the log and in a
-/// snapshot. This exception is therefore thrown before any [UnknownRecordException].
+/// In the metadata log and in snapshots, the record that raises the level comes before any record
+/// that needs the new level. An outdated build therefore fails with this exception, not with an
+/// [UnknownRecordException].
 public final class UnsupportedFeatureLevelException extends MetadataException {
     private static final long serialVersionUID = 1L;
 

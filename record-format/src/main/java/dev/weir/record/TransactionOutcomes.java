@@ -6,15 +6,18 @@ import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
 
-/// Determines the outcome of each transaction from a sequence of batches in which ranges of offsets
-/// may have been lost. It is used by tools that copy the batches of a damaged or abandoned log.
+/// Determines which transactions in a log have committed, even if ranges of offsets are missing
+/// from the log. It is used by tools that copy the batches of a damaged or abandoned log.
 ///
-/// A lost range may have held a marker. A transaction that is open at the start of a lost range is
-/// therefore in doubt: the producer's next marker may belong to a later transaction. The doubt is
-/// resolved if the producer continues in the same epoch and then commits with the next epoch,
-/// because a producer that commits this way uses each epoch for only one transaction (KIP-890).
+/// If a transaction is open where a gap begins, its commit or abort marker may have been lost in
+/// the gap. The producer's next commit marker could then belong to a later transaction. The records
+/// before the gap are therefore reported as *in doubt*, not as committed.
 ///
-/// Pass all batches and losses in offset order before asking about a batch. Not thread-safe.
+/// There is one exception: the producer writes with epoch E both before and after the gap, and its
+/// commit marker has epoch E + 1. Such a producer bumps its epoch after every transaction
+/// (KIP-890), so the records on both sides of the gap belong to the same committed transaction.
+///
+/// Add all batches and gaps in offset order before asking about a batch. Not thread-safe.
 public final class TransactionOutcomes {
 
     private static final class Open {

@@ -16,12 +16,14 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.LongConsumer;
 import java.util.function.UnaryOperator;
 
-/// Implements group commit for a data directory. It collects the logs that need to flush a small
-/// append, and makes them durable together with one write to the write-ahead journal. One write
-/// runs at a time, and the next one takes all flushes that have arrived meanwhile.
+/// Implements group commit for the partition logs of a data directory. Instead of flushing its own
+/// segment file, a log with a small append queues a flush request here. One write to the *journal*,
+/// a write-ahead file that the directory's logs share, then makes all queued appends durable.
+/// Requests that arrive during a write wait for the next write.
 ///
-/// While several logs compete for the journal, the queue also pauses between writes, because a
-/// volume's IOPS are limited however fast each write is. A log that flushes alone never waits.
+/// While several logs are flushing, the queue also pauses between writes to collect more requests,
+/// because even a fast volume allows only a limited number of I/O operations per second. There is
+/// no pause if only one log is flushing.
 ///
 /// Thread-safe. The queue is bounded because each log is in it at most once.
 public final class JournalQueue {

@@ -14,8 +14,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
-/// Tests how the flushes of several logs are combined into writes to the write-ahead journal, how
-/// those writes are spaced, and what happens if the journal refuses them.
+/// Tests how the flush requests of several partition logs are batched into writes to their shared
+/// write-ahead journal. Also tests the delay between those writes, and what happens if the journal
+/// rejects a write.
 class JournalQueueTest {
     private final ArrayDeque<Runnable> tasks = new ArrayDeque<>();
     private final List<String> events = new ArrayList<>();

@@ -1,10 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.common;
 
-/// Defines the jump in every partition's leader epoch after `weir recover-quorum` (ADR 0032). The
-/// surviving voter may have missed leader changes, each of which used a leader epoch. The recovery
-/// therefore skips far more epochs than the missed changes could have used. A high epoch thus also
-/// shows that a recovery may have happened.
+/// Defines how many leader epochs every partition skips when `weir recover-quorum` rebuilds the
+/// metadata quorum from one surviving voter (ADR 0032).
+///
+/// That voter may have missed recent leader elections, whose epochs must not be assigned again. The
+/// recovery therefore skips at least [#SKIPPED] epochs, far more than those elections could have
+/// used. Conversely, an epoch of at least that value indicates that the partition may have been
+/// through a recovery.
 public final class RecoveredLeaderEpochs {
 
     /// The minimum size of the gap: far more leader changes than a surviving voter can have missed.

@@ -9,14 +9,15 @@ import java.nio.file.attribute.FileAttribute;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.function.Supplier;
 
-/// Placeholder files that reserve disk space, which the node frees when it must make a small write
-/// on a full disk. The file `ballast` reserves bytes, and the empty files in `ballast.d` reserve
-/// inodes.
+/// Reserves disk space with placeholder files, so that the node can still make small writes on a
+/// full disk by shrinking or deleting those files. The file `ballast` reserves bytes, and the empty
+/// files in `ballast.d` reserve inodes.
 ///
-/// The ballast is released in small steps, and only for a write that is about to happen, because
-/// the program that has filled the disk may take whatever is free. The ballast's contents have no
-/// meaning, so it is never flushed, and an error in handling it only leaves it smaller or larger
-/// than intended.
+/// Space is released in small steps, just before a write needs it. Otherwise, the program that
+/// filled the disk could take the released space too.
+///
+/// The files hold no useful data, so they are never flushed. An I/O error on them only leaves more
+/// or less space reserved than intended.
 ///
 /// Thread-safe. The methods block on the disk.
 public final class Ballast {

@@ -9,12 +9,13 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Set;
 
-/// Recognizes I/O failures whose only cause is a lack of free bytes or inodes. Such a failure
-/// leaves everything intact that was flushed before, and ends when space is freed.
+/// Recognizes I/O failures that are caused only by a full disk (no free bytes or inodes). Such a
+/// failure does not damage data that was already flushed, and the disk works again once space is
+/// freed.
 ///
-/// File systems that allocate space late, such as NFS, report a shortage only when a file is
-/// flushed. The kernel may then have discarded the unflushed writes although they are still
-/// readable, so they must be written again before a later flush can make them durable.
+/// Some file systems, such as NFS, accept a write and report the full disk only at the next fsync.
+/// The data may then be readable from the page cache although the kernel will never write it to
+/// disk. Repeating the fsync is not enough: the data must be written again first.
 public final class DiskShortage {
 
     private static final String ENOSPC = "No space left on device";

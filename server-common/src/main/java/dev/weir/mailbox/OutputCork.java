@@ -7,9 +7,10 @@ import java.util.function.Consumer;
 
 /// Combines the output of many partitions into fewer writes, as `TCP_CORK` does for a socket.
 ///
-/// One request, replication message or journal write can concern many partitions. While a thread
-/// processes them, it holds back the replication messages, journal writes and fetch responses that
-/// they cause, and releases them together at the end. Nothing waits for a timer.
+/// A thread often handles many partitions in one loop, for example for a produce request. Each
+/// partition can cause output: a replication message, a write to the write-ahead journal, or a
+/// fetch response. If the loop uses [#forEach], this output is held back and released together,
+/// after every [#MAX_CORKED_ITEMS] items and at the end of the loop. No timer is involved.
 ///
 /// Thread-safe: each thread has its own instance.
 public final class OutputCork {

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.mailbox;
 
-/// Limits the share of a processor that a periodic scan of the active partitions takes.
+/// Limits the CPU time of a periodic task that scans a node's recently used partitions.
 ///
-/// After a failover or a restart, tens of thousands of partitions are active at once. Scanning them
-/// at the usual interval would delay the recovery for which they wait. A long scan is therefore
+/// After a failover or a restart, a scan can cover tens of thousands of partitions. Repeating it at
+/// the usual interval would take CPU time away from their recovery. A long scan is therefore
 /// followed by a pause in proportion to its duration.
 ///
 /// Not thread-safe. Times are monotonic milliseconds.

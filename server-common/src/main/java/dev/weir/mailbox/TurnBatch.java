@@ -8,13 +8,15 @@ import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 
-/// Reduces thread wake-ups when one thread posts an event to many partitions.
+/// Reduces thread wake-ups when one thread posts events to many partitions.
 ///
-/// Each partition has a mailbox, an event queue that a worker thread processes. This class hands
-/// the mailboxes to the workers in batches. A batch wakes only one worker, which also combines the
-/// output of its partitions (see [OutputCork]).
+/// Each partition has an event queue, its *mailbox*. Posting to an idle mailbox schedules a *turn*:
+/// a task in which a worker thread processes the queued events. This class collects the turns that
+/// are scheduled during [#forEach], and submits many of them as a single task. Only one worker
+/// wakes up for that task, and it can combine the partitions' network and disk writes (see
+/// [OutputCork]).
 ///
-/// Thread-safe: an instance is confined to the thread that is in [#forEach].
+/// Thread-safe: each call of [#forEach] uses its own instance.
 public final class TurnBatch {
 
     private static final ThreadLocal<@Nullable TurnBatch> CURRENT = new ThreadLocal<>();

@@ -6,9 +6,11 @@ import dev.weir.broker.service.group.core.GroupStateRecord;
 
 import java.util.List;
 
-/// Wraps the group coordinator's state machine in a [GroupSimulation]. The wrapper checks that the
-/// coordinator's state matches the log (invariant `M`) and that the coordinators state matches the
-/// log (invariant `M`) and that it removes members only for valid reasons (invariant `P`).
+/// Wraps the group coordinator's state machine in a [GroupSimulation] to check two of the
+/// simulation's invariants:
+///
+/// - `M`: the coordinator's in-memory state matches its log.
+/// - `P`: the coordinator removes group members only for valid reasons.
 final class CheckedGroupShard extends ObservedGroupShard {
 
     private final GroupSimulation simulation;

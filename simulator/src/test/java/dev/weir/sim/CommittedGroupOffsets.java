@@ -13,8 +13,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 
-/// The committed and pending offsets of a [TransactionSimulation]'s groups, according to the
-/// committed records of `__consumer_offsets`.
+/// Tracks the consumer group offsets in a [TransactionSimulation] by replaying `__consumer_offsets`
+/// up to its high watermark. It holds both the committed offsets and the pending offsets, whose
+/// transactions have not ended yet.
 final class CommittedGroupOffsets {
 
     /// The group whose members process each input record exactly once.

@@ -6,9 +6,9 @@ import dev.weir.broker.service.group.core.GroupStateRecord;
 import java.util.ArrayList;
 import java.util.List;
 
-/// The common part of the consumer group simulations: nodes that run the real [CoordinatorRuntime]
-/// with the real group state machine and record codec, over models of the metadata and of the
-/// offsets partition.
+/// The common part of the consumer group simulations. The simulated nodes run the production
+/// [CoordinatorRuntime], group state machine and record codec. The cluster metadata and the
+/// `__consumer_offsets` partition are replaced by simplified models.
 abstract class CoordinatorSimulation {
 
     final SimulationEngine engine;

@@ -14,13 +14,15 @@ import java.util.List;
 import java.util.Optional;
 import java.util.SplittableRandom;
 
-/// A final phase of [ClusterSimulation] in which all nodes crash, and one of them returns first
-/// with a wrong bit in the last committed batch of its logs. The logs of the other nodes may end in
-/// an interrupted write. A node cannot tell a corrupt batch from an interrupted write, yet no
-/// committed record may be lost (ADR 0046).
+/// A final phase of [ClusterSimulation] that checks that no committed record is lost when the last
+/// batch of a log is corrupt (ADR 0046). The risk is that a restarting node cannot tell such a
+/// batch from a write that the crash interrupted.
 ///
-/// The phase deletes the offset checkpoints, because a real crash can happen before a checkpoint
-/// covers the corrupt batch.
+/// All nodes crash. One node restarts first, with a bit flipped in the last committed batch of its
+/// logs. The other nodes restart later, and their logs may end in a partial write.
+///
+/// The phase also deletes the checkpoints of the high watermarks and recovery points. Recovery must
+/// not depend on them, because a real crash can happen before they include the corrupt batch.
 final class CorruptTailPhase {
 
     private static final int ONE_IN_SEEDS = 6;

@@ -8,8 +8,9 @@ import java.util.HashSet;
 import java.util.Optional;
 import java.util.Set;
 
-/// Finds the records that an operator could still export from the disk of a simulated machine
-/// ([MistakeMachine]), and returns their values.
+/// Returns the values of all records that an operator could still recover from the disk of a
+/// simulated machine ([MistakeMachine]). This includes records that the node has removed from its
+/// replicas but kept for export with `weir quarantine`.
 final class ExportableRecords {
 
     private ExportableRecords() {}

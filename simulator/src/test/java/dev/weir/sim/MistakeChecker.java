@@ -28,18 +28,18 @@ import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
-/// Checks the cluster at the end of a [MistakeSimulation]. A violation counts only if it persists,
-/// because replicas may still be catching up or being repaired. Each violation is listed with the
-/// invariant that it breaks:
+/// Checks that a simulated cluster has kept its data safe after a series of operator mistakes
+/// ([MistakeSimulation]). Replicas may still be catching up or being repaired, so a violation is
+/// reported only if it persists. The violations are:
 ///
-/// - `LAST_COPY_DESTROYED`: if the operator's mistakes left an intact copy of an acknowledged
-///   record, the record is readable, or can be exported from a data directory or the backup.
-/// - `NEEDS_OPERATOR`: an acknowledged record is readable if [MistakeLedger#mustBeReadable] says
-///   so.
-/// - `REPLICAS_DIFFER`: in-sync replicas serve the same keys and values.
-/// - `FALSE_HEALTH`: the cluster does not report itself as healthy while a record is missing and a
-///   node has evidence of that.
-/// - `ABORTED_RECORD_SERVED`: no leader serves a record of an aborted transaction.
+/// - `LAST_COPY_DESTROYED`: the mistakes left an intact copy of an acknowledged record, but the
+///   record can now be neither read nor exported from a data directory or the backup.
+/// - `NEEDS_OPERATOR`: an acknowledged record is unreadable, although the cluster should have
+///   repaired the damage by itself ([MistakeLedger#mustBeReadable]).
+/// - `REPLICAS_DIFFER`: in-sync replicas serve different keys or values.
+/// - `FALSE_HEALTH`: the cluster reports itself as healthy, although a node has evidence that a
+///   record is missing.
+/// - `ABORTED_RECORD_SERVED`: a leader serves a record of an aborted transaction.
 final class MistakeChecker {
     private static final int CONFIRMATION_MS = 15_000;
     private static final int RECHECK_MS = 500;

@@ -21,8 +21,11 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 
-/// The machines and the metadata quorum of a [MistakeSimulation]. Its methods that wait run the
-/// simulation's events, and must not be called from within an event.
+/// The simulated cluster on which [MistakeSimulation] tries out operator mistakes. It consists of
+/// the machines and the metadata quorum.
+///
+/// Methods that wait for a time or a condition do so by running the simulation's event loop. They
+/// must therefore not be called from an event handler.
 final class MistakeCluster {
     static final UUID CLUSTER_ID = new UUID(0x1111, 0x2222);
 

@@ -15,12 +15,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
 
-/// Models the coordinator of the only transactional id of a [MistakeSimulation], in which each
-/// transaction has its own epoch. The simulated mistakes never damage the coordinator.
+/// A simplified transaction coordinator for [MistakeSimulation], which simulates operator mistakes.
+/// It serves one transactional id, and increments the producer epoch after each transaction. The
+/// simulated mistakes never damage its state.
 ///
-/// Like the real coordinator, it knows only the last outcome and those that the partition has not
-/// acknowledged. A marker that is lost after the partition has acknowledged it therefore cannot be
-/// written again.
+/// Like the real coordinator, it forgets whether a transaction committed once the partition has
+/// acknowledged the commit or abort marker, unless that transaction is the latest one. If the
+/// partition later loses the marker of a forgotten transaction, the coordinator cannot restore it.
 final class MistakeCoordinator {
     static final String TRANSACTIONAL_ID = "writer";
 

@@ -4,7 +4,9 @@ package dev.weir.sim;
 import java.util.ArrayList;
 import java.util.List;
 
-/// Counts the events in a run of [MistakeSimulation].
+/// Counts events, such as metadata rollbacks and unclean elections, in the simulation of operator
+/// mistakes ([MistakeSimulation]). The counts show whether the simulation reached the situations
+/// that it is meant to test.
 final class MistakeCounters extends SimulationCounters {
     long acknowledged;
     long commits;

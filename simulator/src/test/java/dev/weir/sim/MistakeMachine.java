@@ -17,7 +17,8 @@ import org.jspecify.annotations.Nullable;
 import java.nio.file.Path;
 import java.util.Optional;
 
-/// A machine of a [MistakeSimulation]: its address, its disk and the process that runs on it.
+/// A machine in [MistakeSimulation], the simulation of operator mistakes. It has an address, a
+/// disk, and the Weir process that runs on it.
 final class MistakeMachine {
     static final Path DATA = Path.of("/data");
 

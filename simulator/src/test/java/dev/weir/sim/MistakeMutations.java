@@ -7,8 +7,8 @@ import static dev.weir.sim.Mutation.inReplica;
 
 import java.util.List;
 
-/// Injected bugs in the rules that keep the last copy of a record, which [MistakeSimulation] must
-/// detect.
+/// Deliberate bugs that [MistakeSimulation], the simulation of operator mistakes, must detect. Each
+/// bug breaks a safeguard, such as a check that prevents deleting the last copy of a record.
 final class MistakeMutations {
     private static final String REPLICA = "replica-engine/src/main/java/dev/weir/replica/";
 

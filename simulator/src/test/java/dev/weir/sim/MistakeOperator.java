@@ -33,12 +33,13 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.IntFunction;
 import java.util.function.Predicate;
 
-/// Simulates the operator who runs `weir` commands in a [MistakeSimulation]. The operator confirms
-/// whatever a command asks, but never discards records or acknowledges a loss, because the checks
-/// expect the records and the reports of losses to remain.
+/// Simulates the human operator who runs `weir` commands in a [MistakeSimulation]. The operator
+/// answers yes to every confirmation prompt. However, the operator never runs the commands that
+/// discard records or dismiss a report of data loss, because the simulation's checks rely on those
+/// records and reports.
 ///
-/// The real commands need files or gRPC, which the simulation lacks, so this class performs their
-/// steps itself, in the same order.
+/// The real commands need files or gRPC, which the simulation lacks. This class therefore
+/// reimplements the steps of each command, in the same order.
 final class MistakeOperator {
     private static final int STEP_TIMEOUT_MS = 1_000;
 

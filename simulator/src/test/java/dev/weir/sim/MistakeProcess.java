@@ -49,8 +49,9 @@ import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 
-/// One broker process of a [MistakeSimulation]. Connects a real data directory, broker lifecycle
-/// and [RetentionWarningMonitor] as `BrokerNode` does.
+/// One broker process in the simulation of operator mistakes ([MistakeSimulation]). It runs the
+/// production code for the data directory, the broker lifecycle and the [RetentionWarningMonitor],
+/// wired together as in a real `BrokerNode`.
 final class MistakeProcess implements SimulationEngine.Process, ReplicaControllerChannel {
     static final int JOURNAL_BLOCK_BYTES = 512;
 

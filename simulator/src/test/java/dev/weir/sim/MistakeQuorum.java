@@ -31,16 +31,21 @@ import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 
-/// Runs the real controller on a model of the metadata quorum, in which each voter stores the last
-/// image that it has received.
+/// A simplified metadata quorum on which the simulation of operator mistakes ([MistakeSimulation])
+/// runs the real controller. Instead of a Raft log, each voter stores only the last metadata image
+/// that it has received. A mistake may wipe that image or replace it with an older copy.
 ///
-/// A majority of voters with intact logs elects the one with the latest image. Without such a
-/// majority, an election needs all voters to be running. If a majority of them still has an image,
-/// the voter with the latest one is elected, which may roll the metadata back. If none has an
-/// image, a new cluster is formed.
+/// The first rule that applies decides an election:
 ///
-/// [VoterSimulation] tests the real rules of these elections. The controller's `RollbackGuard`
-/// receives the requests that observers send, as in `ControllerEventLoop`.
+/// 1. If a majority of the voters is running with intact metadata, the voter with the latest image
+///    among them wins.
+/// 2. If all voters are running and a majority has an image, even an older copy, the voter with the
+///    latest image wins. This may roll the metadata back.
+/// 3. If all voters are running and none has an image, they form a new cluster.
+/// 4. Otherwise no leader is elected.
+///
+/// [VoterSimulation] tests the real election rules. As in production, the requests of non-voting
+/// nodes are passed to the controller's `RollbackGuard`, which uses them to detect a rollback.
 final class MistakeQuorum {
     private static final int TICK_MS = 50;
     private static final int SESSION_MS = 400;

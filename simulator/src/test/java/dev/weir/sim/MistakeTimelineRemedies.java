@@ -6,9 +6,12 @@ import dev.weir.common.timeline.TimelineRelation;
 
 import java.util.List;
 
-/// Repairs the cluster of a [MistakeSimulation] after its metadata was restored from an older copy
-/// or created again. It follows the runbook's section "The metadata does not continue a node's
-/// timeline", as an operator would who no longer has the voters' latest volumes.
+/// Simulates an operator who repairs the cluster of a [MistakeSimulation] after its metadata was
+/// restored from an older copy or created from scratch. Nodes then report that the quorum's
+/// metadata history (its *timeline*) does not match the metadata that they applied earlier.
+///
+/// The repair follows the runbook's section "The metadata does not continue a node's timeline", and
+/// assumes that the disks with the latest metadata are lost for good.
 final class MistakeTimelineRemedies {
     private static final String ORIGIN_FILE = "metadata-origin";
 

@@ -26,8 +26,11 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 
-/// Writes records with unique values to a plain topic, a compacted topic and, for some seeds, a
-/// transactional topic. Remembers which records the cluster must keep.
+/// The producer workload of the simulation of operator mistakes. It writes records with unique
+/// values, and remembers the acknowledged ones so that the simulation can detect data loss.
+///
+/// It uses an uncompacted and a compacted topic. Depending on the random seed, it also writes
+/// transactions to a third topic.
 final class MistakeWorkload {
     static final String COMPACTED = "compacted";
     static final String TRANSACTIONAL = "transactional";

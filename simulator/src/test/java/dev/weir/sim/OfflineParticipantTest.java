@@ -11,8 +11,9 @@ import org.junit.jupiter.params.provider.ValueSource;
 import java.util.List;
 import java.util.Optional;
 
-/// Tests an application that once wrote to a partition that no longer has a leader, on the cluster
-/// of a [TransactionSimulation].
+/// Tests that an offline partition does not affect a transactional producer that wrote to it
+/// earlier. The producer's later transactions on other partitions must not become slower or need
+/// more coordinator state. Runs in a [TransactionSimulation].
 class OfflineParticipantTest {
 
     private static final int COMMITS = 40;

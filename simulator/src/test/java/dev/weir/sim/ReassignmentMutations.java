@@ -6,10 +6,12 @@ import static dev.weir.sim.Mutation.inReplica;
 
 import java.util.List;
 
-/// Injected bugs in reassignments and decommissions, at least one for each rule of ADR 0030.
+/// Lists deliberate bugs that are injected into the code for partition reassignment and node
+/// decommissioning, to check that the simulation detects them. Each rule of the design (ADR 0030)
+/// is broken by at least one bug.
 ///
-/// No bug is injected into the deletion of files after a restart. The partition registry deletes
-/// those files, and the simulation replaces the registry with [SimNodeStorage].
+/// The code that deletes replica files after a restart is not covered, because the simulation
+/// replaces that code with [SimNodeStorage].
 final class ReassignmentMutations {
 
     private static final String SCHEDULER = "ReassignmentScheduler";

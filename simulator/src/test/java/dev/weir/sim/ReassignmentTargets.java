@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.SplittableRandom;
 import java.util.stream.Stream;
 
-/// Draws the target replicas of random reassignments.
+/// Chooses random target replicas for the partition reassignments in a simulation.
 final class ReassignmentTargets {
 
     private static final int MAX_REPLICATION_FACTOR = 4;

@@ -6,11 +6,15 @@ import dev.weir.metadata.record.BrokerMembership;
 
 import java.util.SplittableRandom;
 
-/// A simulated administrator that decommissions a node in some seeds, following the steps of `weir
-/// cluster decommission`. The node is then switched off and joins again with an empty disk.
+/// A simulated administrator that decommissions a node in some simulation runs, following the steps
+/// of `weir cluster decommission`. The node is then switched off and joins again with an empty
+/// disk.
 ///
-/// The simulated quorum has fixed voters, so the decommission of a voter is cancelled once the node
-/// is empty. Each step is derived from the metadata, which makes lost and late commands harmless.
+/// The simulator cannot remove voters from the metadata quorum. If the node is a voter, the
+/// decommission is therefore cancelled once all its replicas have moved away.
+///
+/// The administrator chooses each step from the current cluster metadata, so a lost or delayed
+/// command does no harm.
 final class SimDecommissioner {
 
     private static final int ONE_IN_SEEDS = 3;

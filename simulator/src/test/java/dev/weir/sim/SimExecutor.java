@@ -12,8 +12,9 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
 
-/// Runs the timers of real code as events of one simulated process. It ends with the process, so
-/// shutting it down has no effect.
+/// A `ScheduledExecutorService` that lets production code run in the simulator. Each scheduled task
+/// becomes an event of one simulated process. Tasks stop running when that process ends; the
+/// shutdown methods have no effect.
 final class SimExecutor extends AbstractExecutorService implements ScheduledExecutorService {
 
     private final SimulationEngine engine;

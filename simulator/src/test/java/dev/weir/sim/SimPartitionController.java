@@ -29,11 +29,13 @@ import java.util.TreeSet;
 import java.util.UUID;
 import java.util.stream.IntStream;
 
-/// Models the controller of a [TransactionSimulation]: it fences brokers, elects leaders, changes
-/// ISRs and reassigns partitions, all without delay. Nodes receive its images late, but in order.
+/// A simplified controller for a [TransactionSimulation]. It fences brokers, elects leaders,
+/// changes ISRs and reassigns partitions, all without delay. Nodes receive the resulting metadata
+/// images late, but in order. The real controller is tested by [ClusterSimulation].
 ///
-/// All topics have `durability=fsync`, so a restart never removes a replica from the ISR or ELR.
-/// [ClusterSimulation] covers the real controller.
+/// All topics have `durability=fsync`, so a replica loses no acknowledged records in a crash. This
+/// controller therefore never removes a replica from the ISR or the eligible leader replicas (ELR)
+/// because it restarted.
 final class SimPartitionController {
 
     private final TransactionSimulation simulation;

@@ -12,12 +12,12 @@ import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 
-/// A simulated administrator that reassigns partitions, and replaces and cancels reassignments, for
-/// as long as faults are injected.
+/// A simulated administrator that starts, replaces and cancels partition reassignments at random,
+/// for as long as the simulation injects faults. It has its own random number generator.
 ///
-/// It tracks the requests that may still take effect, because the fault injector must leave one
-/// replica intact, and so needs to know every node that can become a replica. The administrator
-/// uses an independent random stream.
+/// The fault injector must leave one replica of each partition intact, so it needs to know every
+/// node that may become a replica. This class therefore tracks the reassignment requests that it
+/// has sent and that may still take effect.
 final class SimReassigner {
 
     private static final int RETRY_MS = 200;

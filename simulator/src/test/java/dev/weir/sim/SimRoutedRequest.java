@@ -20,8 +20,9 @@ import java.util.OptionalInt;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 
-/// One request or stream of [LeaderSearchSimulation] on one node's [LeaderRouter]. A stream is
-/// modeled as a request that never succeeds.
+/// A simulated request or stream that [LeaderSearchSimulation] sends to a partition's leader
+/// through one node's [LeaderRouter]. A stream has no final response, so it is modeled as a request
+/// that stays pending until it fails.
 final class SimRoutedRequest implements Route.Listener {
 
     /// The three cases of the router.

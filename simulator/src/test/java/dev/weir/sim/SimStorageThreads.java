@@ -6,12 +6,16 @@ import dev.weir.replica.storage.StorageExecutors;
 
 import java.util.ArrayDeque;
 
-/// Replaces the threads of a real data directory in a simulation.
+/// Replaces the thread pools of a data directory, so that the real storage code can run in a
+/// single-threaded simulation.
 ///
-/// Some of the directory's threads wait for others: applying metadata waits for logs to open, and a
-/// repair waits for a partition to close. Tasks that may wait run as simulation events. Any other
-/// task runs at once and takes no simulated time. If it submits more such tasks, they run directly
-/// after it.
+/// Some storage tasks block until another task has finished. For example, applying metadata waits
+/// for logs to open. To avoid a deadlock on the single thread, there are two kinds of executor:
+///
+/// - Tasks that may block are scheduled as simulation events.
+/// - Tasks that never block run immediately and take no simulated time, so they have finished
+///   before anything waits for them. If one such task submits another, the second runs right after
+///   the first.
 final class SimStorageThreads {
     private static final int RETRY_DELAY_MS = 500;
 

@@ -16,8 +16,9 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 
-/// One transaction of a simulated application, with everything that has been observed about it. Its
-/// number is in each of its records and offsets, so that they can be recognized in any log.
+/// One transaction of a simulated application, with everything that the simulation has observed
+/// about it. Each transaction has a unique number, which is embedded in the records and consumer
+/// offsets that it writes. Checkers use the number to trace log entries back to their transaction.
 final class SimTransaction {
 
     /// The number in records and offsets that belong to no transaction.

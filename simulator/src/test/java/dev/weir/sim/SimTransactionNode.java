@@ -46,8 +46,9 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
-/// A machine in a [TransactionSimulation], with its disk and its broker process. The process has
-/// real partitions and both coordinators, and receives metadata with a delay.
+/// A machine in a [TransactionSimulation], with its disk and its broker process. The broker runs
+/// the production code for partitions, the transaction coordinator and the group coordinator. It
+/// receives cluster metadata with a delay.
 final class SimTransactionNode implements SimulationEngine.Process, CoordinatorEnvironment {
 
     static final CoordinatorTopic STATE_TOPIC = TransactionCoordinator.STATE_TOPIC;

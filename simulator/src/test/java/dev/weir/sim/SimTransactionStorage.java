@@ -34,8 +34,9 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.Executor;
 
-/// The data directory of one process in a [TransactionSimulation]. Runs the real log engine and
-/// partitions on the simulated disk, with segments of a few batches and constant cleanup.
+/// The data directory of one node process in a [TransactionSimulation]. It runs the production log
+/// and partition code on a simulated disk. Segments hold only a few batches, and log cleanup runs
+/// very often.
 final class SimTransactionStorage {
 
     private static final LogDirectoryConfig DIRECTORY =

@@ -19,8 +19,9 @@ import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
 
-/// Sends the batches and offsets of a [SimTransactionalProducer]'s transactions, all at once, and
-/// retries each a few times.
+/// Sends the writes of a simulated transaction for a [SimTransactionalProducer]: the record batches
+/// and, optionally, a consumer offset commit. The writes are sent concurrently, and a failed write
+/// is retried a few times.
 final class SimTransactionWriter {
 
     static final ClassicRequest.MemberIdentity NO_MEMBER =

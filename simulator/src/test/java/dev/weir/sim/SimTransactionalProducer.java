@@ -18,8 +18,9 @@ import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.function.Function;
 
-/// One instance of a [SimTransactionalApplication]. It initializes its transactional id and runs
-/// one transaction after another, reacting to errors as the clients of its protocol do.
+/// Simulates the producer in one run of a [SimTransactionalApplication]. It initializes its
+/// transactional id and runs one transaction after another. It uses either Weir's gRPC protocol or
+/// a version of Kafka's protocol, and reacts to errors as a real client of that protocol would.
 final class SimTransactionalProducer {
 
     /// The ways in which clients use transactions.

@@ -32,10 +32,12 @@ import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import java.util.zip.CRC32C;
 
-/// Finds the values of the records that have an intact copy on a simulated disk.
+/// Scans a simulated disk for intact records and returns their values, so that a test can tell
+/// whether a copy of a record still exists.
 ///
-/// It reads the journal as `docs/internals/formats.md` specifies it, independently of the recovery
-/// code that is being tested.
+/// It reads both the log segments and the data directory's write-ahead journal. To stay independent
+/// of the recovery code under test, it has its own journal parser, which follows
+/// `docs/internals/formats.md`.
 final class StoredRecords {
     private static final int FRAME_HEADER_BYTES = 24;
     private static final int SIDECAR_NONCE_POSITION = 44;

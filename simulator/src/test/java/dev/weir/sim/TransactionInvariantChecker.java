@@ -28,28 +28,36 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 
-/// Checks the invariants of a [TransactionSimulation]. The markers, committed offsets and client
-/// responses of each transaction must agree with each other, whatever the coordinator's state says.
+/// Checks the invariants of a [TransactionSimulation]. A transaction's markers, its consumer
+/// offsets and the responses to its client must all show the same outcome.
 ///
-/// - X1: readers see every acknowledged batch and offset of a committed transaction.
+/// Below, an *instance* is one run of a producer application; successive instances use the same
+/// transactional id. An *identity* is a producer id and epoch. The labels name the invariants in
+/// failure messages.
+///
+/// - X1: readers see every acknowledged batch and consumer offset of a committed transaction.
 /// - X2: readers see nothing of an open or aborted transaction, on any replica.
-/// - X3: the last stable offset follows from the log and the high watermark, and never decreases.
-/// - X4: a client is told the outcome that took effect. A deposed coordinator tells clients
-///   nothing. A commit needs a request and a durable decision.
-/// - X5: once a new instance of an application has its identity (producer id and epoch), no commit
-///   of an earlier instance succeeds.
+/// - X3: the last stable offset matches the value computed from the log and the high watermark, and
+///   never decreases.
+/// - X4: a client is told the true outcome of its transaction, and never by a coordinator that has
+///   been replaced. A transaction commits only if the client requested it and the coordinator has
+///   durably stored the decision.
+/// - X5: once a new instance has received its identity, new commit requests of earlier instances
+///   fail.
 /// - X6: the members of a group commit the results of each input record exactly once.
-/// - X7: the open transactions of a log equal those of a replay from its start.
-/// - X8: a producer has one open transaction in a partition, and adds nothing to it after its end.
+/// - X7: the transactions that a log tracks as open match those found by replaying the whole log.
+/// - X8: a producer has at most one open transaction per partition, and adds nothing to a
+///   transaction that has ended.
 /// - X9: compaction keeps the last committed record of each key.
-/// - X10: of a partition's committed offsets, the one that was sent last takes effect.
-/// - S: after a transactional id is initialized again, no transaction that an earlier identity
-///   committed blocks readers.
+/// - X10: if several consumer offsets are committed for a partition, the last one sent takes
+///   effect.
+/// - S: once a transactional id has been initialized again, its earlier committed transactions no
+///   longer hold back the last stable offset.
 /// - K: only a transactional id that is new or has expired gets epoch 0.
-/// - P: no write, commit or abort is accepted with an identity that its transactional id does not
-///   have.
-/// - H: an instance is fenced only by another instance. After the faults, every transaction ends,
-///   every outcome is acknowledged, and every id can commit again.
+/// - P: a write, commit or abort is accepted only with an identity that belongs to its
+///   transactional id.
+/// - H: an instance is fenced only by another instance. Once fault injection stops, every
+///   transaction ends, every outcome is acknowledged, and every transactional id can commit again.
 final class TransactionInvariantChecker {
 
     private static final TransactionRecordCodec STATE_CODEC = new TransactionRecordCodec();

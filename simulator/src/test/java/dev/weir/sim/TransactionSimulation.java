@@ -12,13 +12,15 @@ import java.util.UUID;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
 
-/// Simulates transactions for one seed. Nodes run the real coordinator runtime with the real
-/// transaction and group shards, and real partitions and logs for the data and the coordinators'
-/// state. The controller and the applications are models. Owns all state of the run.
+/// One run of a simulation that tests transactions under random faults, determined by a seed. The
+/// transaction coordinators, group coordinators, partitions and logs are production code. The
+/// controller and the client applications are simplified models. This class holds all state of the
+/// run.
 ///
-/// After the faults, applications stop or die, and every transaction must end without help. Each
-/// transactional id must then commit once more, and all replicas are read from their start.
-/// [TransactionInvariantChecker] defines the invariants.
+/// When fault injection ends, the applications stop or crash, and the cluster must end every open
+/// transaction by itself. Each transactional id must then be able to commit a new transaction.
+/// Finally, all replicas are read from the start. [TransactionInvariantChecker] defines the
+/// invariants that must hold.
 final class TransactionSimulation {
 
     static final UUID TRANSACTION_STATE = new UUID(1, 1);

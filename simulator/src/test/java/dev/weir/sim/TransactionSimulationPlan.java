@@ -6,23 +6,26 @@ import dev.weir.broker.service.transaction.core.TransactionSettings;
 import java.util.Map;
 import java.util.TreeMap;
 
-/// The parameters of one [TransactionSimulation] run, drawn from its seed.
+/// The parameters of one [TransactionSimulation] run, chosen at random from its seed.
 ///
 /// @param shards the number of partitions of `__transaction_state`
 /// @param lagMs `replica.lag.time.max.ms`
 /// @param flushMs the maximum duration of a flush
-/// @param imageMs the maximum delay of a metadata image
+/// @param imageMs the maximum delay before a metadata update reaches a node
 /// @param segmentBytes the segment size of the topics that transactions write to
 /// @param keys the number of distinct record keys
-/// @param offsetMapBytes the memory of a compaction pass, which may be too small for all keys
-/// @param hasRetention whether the topic that is not compacted keeps only its last segments
+/// @param offsetMapBytes the size of compaction's key-to-offset map, which may be too small for all
+///   keys
+/// @param hasRetention whether retention deletes old segments of the simulation's non-compacted
+///   topic
 /// @param network the faults injected into all messages
-/// @param transactionMessages further faults injected into the messages between coordinators and
-///   participants
-/// @param lateRequestPerMille the rate of client requests that arrive after their timeout
+/// @param transactionMessages further faults injected into the messages between transaction
+///   coordinators and partitions
+/// @param lateRequestPerMille how many of 1,000 client requests arrive after their timeout
 /// @param faultMs the average time between two faults
 /// @param faultWeights the relative frequency of each kind of fault; 0 disables it
-/// @param legacyPerMille the share of application instances that use the legacy protocol
+/// @param legacyPerMille how many of 1,000 application instances use the transaction protocol from
+///   before KIP-890 part 2
 /// @param maxEpoch the highest epoch of a producer id
 /// @param idExpirationMs the idle time after which a transactional id is deleted
 /// @param offsetsRetentionMs the time for which a group without members keeps its offsets

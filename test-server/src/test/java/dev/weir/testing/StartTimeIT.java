@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 import java.time.Duration;
 import java.util.ArrayList;
 
-/// Reports the start time of a server with one topic.
+/// Measures and reports how long a test server with one topic takes to start.
 @Tag("clients")
 class StartTimeIT {
 

@@ -39,10 +39,13 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 
-/// An HTTP/1 connection to the client listener or to an [HttpListener]. Netty's codec parses and
-/// writes the messages on the event loop, and one virtual thread serves the requests in order by
-/// calling this class's blocking methods. The socket is read only while that thread waits for
-/// input.
+/// Provides blocking reads and writes on the server side of an HTTP/1 connection, such as a
+/// browser's connection to the web console. The connection comes from an [HttpListener] or from the
+/// port that also serves Kafka and gRPC clients.
+///
+/// Netty decodes and encodes the messages on its event loop. One virtual thread per connection
+/// serves the requests in order by calling this class. For backpressure, the socket is read only
+/// while that thread waits for input.
 final class BrowserConnection extends ChannelDuplexHandler {
     private static final Logger LOG = LoggerFactory.getLogger(BrowserConnection.class);
 

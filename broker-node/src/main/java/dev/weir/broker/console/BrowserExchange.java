@@ -32,8 +32,9 @@ import java.util.function.BooleanSupplier;
 
 import javax.net.ssl.SSLSession;
 
-/// One request of a [BrowserConnection], in the form in which the JDK's HTTP server passes requests
-/// to a handler. It has no context, attributes or filters.
+/// Adapts one HTTP request of a Netty-based [BrowserConnection] to the JDK's `HttpExchange`, so
+/// that handlers written for the JDK's HTTP server can serve it. `HttpContext`, attributes and
+/// filters are not supported.
 ///
 /// Not thread-safe: used only by the connection's serving thread.
 final class BrowserExchange extends HttpExchange {

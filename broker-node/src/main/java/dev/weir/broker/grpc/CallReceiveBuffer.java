@@ -32,9 +32,9 @@ import java.util.function.Consumer;
 /// for its initial window, or if its client stalls in the middle of a message while other calls
 /// wait for memory.
 ///
-/// A message above the size limit is rejected before gRPC sees its length. If gRPC rejected the
-/// message after the call had sent a response, it would reset the call, which the client would see
-/// as `CANCELLED` without a cause.
+/// This class also enforces the maximum message size, before the gRPC library can. On a call that
+/// has already sent a response, the library would reject an oversized message by resetting the
+/// call, and the client would see only `CANCELLED`, without a cause.
 ///
 /// Not thread-safe: its state is confined to the connection's event loop.
 final class CallReceiveBuffer {

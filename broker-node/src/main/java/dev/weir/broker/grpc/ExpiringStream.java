@@ -24,9 +24,9 @@ import java.util.concurrent.atomic.AtomicBoolean;
 /// Wraps a streaming gRPC call, and ends it with `CREDENTIALS_EXPIRED` when the client's
 /// credentials are no longer valid.
 ///
-/// From then on no further request is read. A stream that has registered with [#register] is
-/// stopped in the same way as when the node shuts down, so it first sends the acknowledgements that
-/// are due. Any other stream is closed at once.
+/// Once the credentials have expired, no further request is read. By default, the call is closed at
+/// once. The call's handler can use [#register] to be stopped gracefully instead, as during a node
+/// shutdown, so that it can first send its pending acknowledgements.
 ///
 /// As thread-safe as the call that it wraps.
 public final class ExpiringStream<Q, A>

@@ -3,8 +3,9 @@ package dev.weir.broker.grpc;
 
 import io.netty.buffer.ByteBuf;
 
-/// Follows the message boundaries in the bytes that a gRPC call receives, to find the position of
-/// the latest message. A position is a number of bytes from the start of the call.
+/// Reads the length prefixes in the incoming bytes of a gRPC call, to tell how large the latest
+/// message is and whether it has fully arrived. Positions are byte offsets from the start of the
+/// call's data.
 ///
 /// Not thread-safe.
 final class GrpcMessageScanner {

@@ -5,12 +5,13 @@ import dev.weir.broker.foundation.limits.MemoryBudget;
 import dev.weir.common.limits.ResourceOwner;
 
 /// The memory budgets that limit open gRPC calls, and the request bytes that have arrived but have
-/// not reached a handler yet. Kafka connections share the budgets `buffers` and `connections`.
+/// not reached a handler yet. Connections that use the Kafka protocol also count against `buffers`
+/// and `connections`.
 ///
 /// @param buffers the budget for the bytes that streams have received within their initial
 ///   flow-control window
-/// @param windows the budget in which a flow-control window is reserved when it grows beyond its
-///   initial size
+/// @param windows the budget from which a stream reserves memory to enlarge its flow-control window
+///   beyond the initial size
 /// @param messages the budget for incomplete messages that are larger than their call's window
 /// @param connections the budget for the state of connections and calls on the heap
 public record GrpcReceiveBudgets(

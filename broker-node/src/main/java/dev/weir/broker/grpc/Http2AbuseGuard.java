@@ -19,10 +19,12 @@ import java.util.Locale;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 
-/// Closes and reports a client's HTTP/2 connection that floods the node with frames or sends them a
-/// few bytes at a time. gRPC and Netty limit resets, pings and headers themselves. The guard
-/// detects that a client has exceeded one of those limits by watching for the resulting GOAWAY
-/// frame.
+/// Closes and reports an HTTP/2 connection whose client floods the node with frames, or sends
+/// frames a few bytes at a time.
+///
+/// gRPC and Netty already enforce limits on stream resets, pings and headers, and send a GOAWAY
+/// frame to a client that exceeds them. This class watches for those GOAWAY frames, so that it can
+/// report such clients too.
 ///
 /// Not thread-safe: its state is confined to the connection's event loop.
 final class Http2AbuseGuard extends ChannelInboundHandlerAdapter {

@@ -18,14 +18,17 @@ import java.util.ArrayDeque;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 
-/// Limits the bytes and streams that an HTTP/2 client may use before it has logged in. Once the
-/// listener has admitted the connection, this handler removes itself from the Netty pipeline.
+/// Limits the bytes that an HTTP/2 client may send, and the streams that it may open, before it has
+/// authenticated. Once the client is authenticated and its connection is accepted, this handler
+/// removes itself from the Netty pipeline.
 ///
-/// A client with a password or token sends its messages without waiting for the outcome of its
-/// login. If the client reaches a limit while its login is being checked, the gate therefore just
-/// stops reading. If no login is being checked, the gate closes the connection. A client that never
-/// logs in, such as a health probe, gets a GOAWAY before it reaches a limit, so that it reconnects
-/// without losing a call.
+/// A client that reaches a limit is normally disconnected. Two kinds of legitimate client need
+/// different treatment:
+///
+/// - A client may keep sending while its password or token is being checked. If it reaches a limit
+///   during the check, the handler only pauses reading.
+/// - Some clients, such as health probes, never authenticate. They get a GOAWAY before they reach a
+///   limit, so that they can reconnect without losing a call.
 ///
 /// Not thread-safe: its state is confined to the connection's event loop.
 final class Http2LoginGate extends ChannelDuplexHandler {

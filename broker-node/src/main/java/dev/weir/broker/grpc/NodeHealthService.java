@@ -12,8 +12,9 @@ import io.grpc.stub.StreamObserver;
 
 import org.jspecify.annotations.Nullable;
 
-/// The standard gRPC health service. A request with an empty service name returns whether the
-/// listener accepts calls. `Check` also accepts the name of a [NodeProbes.Probe]. Thread-safe.
+/// Implements the standard gRPC health service. For the empty service name, it reports whether the
+/// listener accepts calls. The `Check` RPC also accepts the service names `startup`, `liveness` and
+/// `readiness`, and returns the result of that [NodeProbes.Probe]. Thread-safe.
 final class NodeHealthService extends HealthGrpc.HealthImplBase {
 
     /// Stands for every name that `Watch` does not support, so that none is retained.

@@ -15,11 +15,13 @@ import java.util.concurrent.TimeUnit;
 /// Chooses the size of one gRPC call's HTTP/2 flow-control window. The window is the amount of data
 /// that the node may have to buffer while the call's handler is not reading.
 ///
-/// A window starts small, and grows when the handler reads half of it within a second. The larger
-/// window is reserved in the client's memory budget. It takes at most an eighth of the memory still
-/// available to that client, so that many busy calls end up with windows of equal size.
-/// Flow-control credit that the client has been granted cannot be revoked, so a window shrinks only
-/// as the client sends data.
+/// A window starts small, and grows when the handler reads half of it within a second. The memory
+/// for a larger window is reserved in the budget that limits how much of the node's memory the
+/// client may use. One window takes at most an eighth of what remains in that budget, so that the
+/// client's first busy calls leave memory for later ones.
+///
+/// HTTP/2 cannot take back window space that it has granted, so a window shrinks only as the client
+/// uses it up.
 ///
 /// Not thread-safe: its state is confined to the connection's event loop.
 final class ReceiveWindow {

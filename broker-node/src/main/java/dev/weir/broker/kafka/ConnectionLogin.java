@@ -36,13 +36,14 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.ObjLongConsumer;
 
-/// Tracks the login of one Kafka connection at the client listener of a node that has `tls.dir`:
-/// the SASL exchange, re-authentication (KIP-368), and the end of the session.
+/// Handles the authentication of one Kafka client connection: the SASL exchange, re-authentication
+/// (KIP-368) and session expiry. Used on nodes with TLS enabled (`tls.dir`). Any SASL failure
+/// closes the connection.
 ///
-/// The principal comes from the SASL login if the client begins by logging in, and otherwise from
-/// the client's certificate. The principal cannot change once a request has been served, because it
-/// owns the fetch sessions and, in gateway mode, the connections that relay requests to other
-/// nodes. Every failure of SASL closes the connection.
+/// If the client starts with a SASL login, that login determines the principal. Otherwise the
+/// client's certificate does. The principal cannot change once a request has been served, because
+/// state may by then be tied to the principal: fetch sessions, and any connections that relay the
+/// client's requests to other nodes.
 ///
 /// Not thread-safe: confined to the connection's event loop.
 final class ConnectionLogin implements AutoCloseable {

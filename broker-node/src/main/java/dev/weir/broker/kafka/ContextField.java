@@ -20,9 +20,10 @@ import org.apache.kafka.common.protocol.types.RawTaggedField;
 import java.util.List;
 import java.util.Optional;
 
-/// Passes a Kafka client's identity along when this node relays the client's requests to another
-/// node (gateway mode). The [ContextHeader] is sent as a tagged header field of the ApiVersions
-/// request that opens the connection. Older nodes ignore the field.
+/// Passes a Kafka client's identity to another node when this node acts as a proxy for the client's
+/// requests (gateway mode). This node sends the identity ([ContextHeader]) as a tagged field in the
+/// header of the ApiVersions request with which it opens the connection to the other node. Nodes
+/// that run an older version ignore the field.
 public final class ContextField {
 
     /// Far above the tags that Kafka assigns.

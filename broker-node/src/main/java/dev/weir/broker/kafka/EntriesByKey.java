@@ -8,9 +8,11 @@ import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 
-/// Finds the distinct and the repeated keys among the entries of a request. It compares keys
-/// instead of hashing them, so its time per entry is logarithmic even if the keys' hash codes
-/// collide. Immutable.
+/// Detects duplicate entries in a Kafka request, such as two entries for the same topic. The caller
+/// defines which part of an entry is its key.
+///
+/// It uses sorted sets instead of hash sets, so the time per entry stays logarithmic even if a
+/// client sends keys with colliding hash codes. Immutable.
 ///
 /// @param <E> the type of the entries
 public final class EntriesByKey<E> {

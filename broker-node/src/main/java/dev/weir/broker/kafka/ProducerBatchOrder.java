@@ -16,17 +16,20 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.Map;
 
-/// Tracks which idempotent batches of one connection follow a batch that is not stored yet.
+/// Tracks the outstanding batches of idempotent producers on one connection, so that a batch is not
+/// stored ahead of an earlier batch that the client must still retry.
 ///
-/// A partition that does not know a producer accepts any sequence number, because the partition may
-/// have lost that producer's state. If the partition accepted a batch whose predecessor was refused
-/// with a retriable error, the retry of that predecessor could never be stored (KAFKA-15591). A
-/// client resends its batches in order, so a batch whose sequence number is no higher than the
-/// previous batch's must be the client's oldest outstanding batch.
+/// Sequence numbers normally ensure this. However, a partition that has no state for a producer
+/// accepts any sequence number. Suppose that batch 1 fails with a retriable error, and batch 2 is
+/// then accepted. Every retry of batch 1 would be rejected as out of order (KAFKA-15591). This
+/// class therefore reports, for each batch, whether an earlier batch is still outstanding.
 ///
-/// After a leader change, a batch's predecessor may be pending at the former leader, on another
-/// connection. A partition that does not know the producer therefore refuses the batch once, which
-/// makes the client resend its batches in order.
+/// When the sequence number does not increase from one batch to the next, the client has started to
+/// retry. Clients retry in order, so no earlier batch is outstanding at that point.
+///
+/// After a leader change, an earlier batch may be outstanding on the connection to the old leader,
+/// which this class cannot see. To cover this case, a partition that has no state for the producer
+/// rejects the first batch once. The client then resends its batches, oldest first.
 ///
 /// Thread-safe.
 public final class ProducerBatchOrder implements AutoCloseable {

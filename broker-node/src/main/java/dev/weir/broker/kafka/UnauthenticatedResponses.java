@@ -14,10 +14,12 @@ import org.apache.kafka.common.requests.AbstractRequest;
 import org.apache.kafka.common.requests.MetadataRequest;
 import org.jspecify.annotations.Nullable;
 
-/// Creates the responses to the few requests that [UnauthenticatedRequests] accepts from a client
-/// that has not logged in. They are built from the request alone, and carry the authorization error
-/// that clients report at once for that API. If the node closed the connection instead, the client
-/// would mistake it for an unavailable broker.
+/// Creates error responses for a Kafka client that sends requests without logging in. If the node
+/// simply closed the connection, the client would assume that the broker is unavailable.
+///
+/// Each response carries an authorization error, chosen for each API so that clients report it at
+/// once. Responses are built without reading any cluster state. [UnauthenticatedRequests] decides
+/// which requests get a response.
 ///
 /// @param advertised the address at which clients reach this node
 record UnauthenticatedResponses(Endpoint advertised) {

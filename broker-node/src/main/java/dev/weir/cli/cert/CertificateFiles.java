@@ -19,8 +19,9 @@ import java.util.Base64;
 import java.util.List;
 import java.util.Objects;
 
-/// Writes the files of a [TlsMaterial] directory and of a client profile. Only the owner can read
-/// them, and each is replaced atomically.
+/// Writes certificates and private keys to a directory, in the layout that [TlsMaterial] defines.
+/// For a client, it also writes the connection settings. Each file is replaced atomically, and only
+/// the file's owner can read it.
 final class CertificateFiles {
     private static final int PEM_LINE_LENGTH = 64;
 

@@ -46,8 +46,9 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 
-/// Tests the accounting of bytes that a gRPC server has received but not yet read. They must count
-/// against the client's memory budget, and flow control must keep them within the client's share.
+/// Tests the memory accounting for request bytes that a gRPC server has received, but that the
+/// call's handler has not read yet. The bytes must be charged to the client, and flow control must
+/// keep the client from exceeding the memory that it is allowed.
 @Timeout(60)
 class PartialRequestLimiterTest {
 

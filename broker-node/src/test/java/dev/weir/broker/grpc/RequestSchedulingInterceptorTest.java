@@ -40,8 +40,9 @@ import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 
-/// Tests how a gRPC server delays a message when the event loop becomes busy after the handler has
-/// already asked for that message.
+/// Tests that the gRPC server holds back incoming messages while its event loop is busy, and
+/// delivers them later. In these tests, the handler has already asked for the messages with
+/// `request(n)` when the loop becomes busy.
 @Timeout(60)
 class RequestSchedulingInterceptorTest {
 

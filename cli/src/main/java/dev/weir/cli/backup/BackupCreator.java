@@ -38,10 +38,13 @@ import java.util.stream.Stream;
 
 /// One run of `weir backup create`, which brings a backup directory up to date with a cluster.
 ///
-/// It reads the group offsets first, then the partitions' end offsets, and then the records.
-/// [GroupOffsetSelector] stores the group offsets only if the backup has every record that the
-/// groups' applications had produced when those offsets were read. [BackupPruner] decides what the
-/// backup drops. Not thread-safe.
+/// The run reads the consumer groups' committed offsets first, then the partitions' end offsets,
+/// and then the records. The order matters for applications that consume input and produce results.
+/// If a backup had the committed offset but not the results, the application would skip that input
+/// after a restore. [GroupOffsetSelector] therefore stores the new group offsets only if all
+/// records up to the end offsets were copied.
+///
+/// [BackupPruner] decides which records of earlier runs are deleted. Not thread-safe.
 public final class BackupCreator {
     private static final long CHECKPOINT_INTERVAL_NS = TimeUnit.MILLISECONDS.toNanos(250);
 

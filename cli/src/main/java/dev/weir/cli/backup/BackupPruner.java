@@ -18,22 +18,22 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
-/// Completes a run of `weir backup create`: decides which previously backed-up records may be
-/// deleted, and writes the new manifest. No other class replaces the manifest, and
-/// [BackupDirectory] deletes only what the manifest does not refer to.
+/// Completes a run of `weir backup create`: decides which data from earlier runs the backup must
+/// keep, and writes the new manifest (the list of the backup's contents). No other class replaces
+/// the manifest, and [BackupDirectory] deletes only files that the manifest does not list.
 ///
-/// A backup can hold several *versions* of a topic, for example after the topic was deleted and
-/// created again. An older version may be the last copy of its records. This class therefore
-/// compares the old and the new segments itself, and drops a version only in one of these cases:
+/// A backup can hold several copies of a topic, called *versions*, for example after the topic was
+/// deleted and created again. An old version may contain records that exist nowhere else. It is
+/// therefore dropped only in one of these cases:
 ///
-/// - A later version has all records of this version. If both are copies of the same log, records
-///   below the log start offset may be absent.
-/// - Compaction explains why a later version lacks records.
-/// - The cluster confirms that the topic is deleted, an earlier run has already reported that, and
-///   the operator asks for pruning.
-/// - The operator explicitly asks to discard the version.
+/// - A newer version contains all of its records. If both versions were copied from the same log,
+///   records below that log's start offset are ignored.
+/// - A newer version lacks only records that compaction has removed.
+/// - The cluster confirms that the topic is deleted, an earlier run has warned about the deletion,
+///   and the operator passes `--prune`.
+/// - The operator names the version with `--discard`.
 ///
-/// An instance commits one run. Not thread-safe.
+/// Each run needs a new instance. Not thread-safe.
 final class BackupPruner {
     /// How many former settings of each kind a backup keeps.
     static final int MAX_FORMER_SETTINGS = 10;

@@ -11,9 +11,13 @@ import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
-/// Checks that a cluster's metadata descends from the metadata that a backup last saw, before the
-/// backup is updated. A cluster that was recreated from empty disks or restored to an older state
-/// is refused, because the backup may be the last copy of what the cluster has lost (ADR 0045).
+/// Prevents an existing backup from being updated from a cluster that has lost its history (ADR
+/// 0045).
+///
+/// A backup records the position in the cluster's metadata history at which it was last updated.
+/// The cluster's current history must include that position. The check fails if, for example, the
+/// cluster was recreated from empty disks or restored to an older state. The backup may then be the
+/// last copy of the lost data.
 ///
 /// @param root the backup directory
 record BackupSourceCheck(Admin admin, ClusterRetrier retrier, Path root) {

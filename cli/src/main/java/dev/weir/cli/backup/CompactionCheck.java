@@ -8,12 +8,15 @@ import dev.weir.record.RecordReader;
 import java.util.HashMap;
 import java.util.UUID;
 
-/// Checks whether compaction explains why a newer backup of a partition lacks records of an older
-/// one. That is the case if, for every key, the newer backup has either the older backup's last
-/// record or a later record. Deleted keys may be absent. Not thread-safe.
+/// Distinguishes log compaction from data loss when a newer backup of a partition lacks records
+/// that an older backup has.
+///
+/// For each key, the check finds the last record in the older backup. Nothing was lost if the newer
+/// backup has that record, or a later record with the same key. A key whose last record is a
+/// tombstone may also be absent altogether.
 ///
 /// The check holds a bounded number of keys in memory, and reads the segment files several times if
-/// the keys do not all fit.
+/// the keys do not all fit. Not thread-safe.
 final class CompactionCheck {
     private static final int MAX_KEYS_PER_PASS = 100_000;
     private static final int MAX_PASSES = 256;

@@ -5,11 +5,14 @@ import dev.weir.cli.copy.TopicFilter;
 
 import java.util.Set;
 
-/// The choices of the operator for a run of `weir backup create`.
+/// The operator's options for `weir backup create`, which creates a backup or updates an existing
+/// one.
 ///
-/// @param prunes whether to drop the backup's copies of those selected topics that have been
-///   deleted from the cluster
-/// @param discarded the labels of older copies of topics that the operator explicitly asks to drop
-/// @param skipsSecurity whether to leave the backup's ACLs and quotas as they are
+/// @param filter selects the topics to back up
+/// @param prunes whether to remove a selected topic from the backup if it has been deleted from the
+///   cluster
+/// @param discarded the older copies of topics to remove from the backup. For example, `orders@3`
+///   names the copy of `orders` that the third run of the command wrote.
+/// @param skipsSecurity whether to skip updating the backup's ACLs and quotas
 public record CreateOptions(
         TopicFilter filter, boolean prunes, Set<String> discarded, boolean skipsSecurity) {}

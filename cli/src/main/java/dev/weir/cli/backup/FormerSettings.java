@@ -13,9 +13,12 @@ import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
-/// Preserves the ACLs, quotas, blocked users and consumer groups that an update of a backup would
-/// remove. Before a run of `weir backup create` removes any of them, the previous state is saved as
-/// a manifest without records. Not thread-safe.
+/// Keeps ACLs, quotas, blocked users and consumer groups restorable after they have been deleted
+/// from the cluster.
+///
+/// Each run of `weir backup create` replaces these settings in the backup with the cluster's
+/// current ones. If that would remove any, this class first saves the previous settings in a
+/// separate file of the backup. Not thread-safe.
 public final class FormerSettings {
     static final String SECURITY = "security";
     static final String GROUPS = "groups";

@@ -22,12 +22,14 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 
-/// Brings the backup of one partition up to date.
+/// Copies a partition's new records from the cluster to its backup.
 ///
-/// Every attempt first reads the last backed-up batch again to check that the cluster's log still
-/// continues from it. A change of leader starts a new attempt. The task only proposes a new state
-/// for the partition's backup; [BackupPruner] decides whether the old state is dropped. One thread
-/// at a time runs the task, and any thread may read its progress.
+/// The cluster's log may have diverged from the backup, for example after an unclean election. To
+/// detect this, the task rereads the last backed-up batch from the cluster before copying, and
+/// again after each leader change. The task does not decide whether previously backed-up data is
+/// deleted; [BackupPruner] does.
+///
+/// One thread at a time runs the task, and any thread may read its progress.
 final class PartitionBackupTask {
     /// The number of bytes after which progress is made durable.
     private static final long FLUSH_BYTES = 8 << 20;

@@ -11,12 +11,14 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 
-/// Yields the batches that restore one partition: the backed-up batches without their producer ids,
-/// and empty batches for all other offsets from 0 to the end offset, including those of transaction
-/// markers.
+/// Supplies the record batches that `weir backup restore` writes to one partition.
 ///
-/// The sequence depends only on the backup, so that a resumed restore can compare it with what the
-/// cluster already has. Not thread-safe.
+/// The backed-up batches keep their offsets, but their producer ids are removed. The restored log
+/// must have no gaps between offset 0 and its end offset, so empty batches fill the gaps. Empty
+/// batches also replace transaction markers.
+///
+/// The same backup always yields the same batches. A restore that resumes after an interruption can
+/// therefore compare them with those that it has already written. Not thread-safe.
 final class RestoreBatchSource implements AutoCloseable {
     private final PartitionBackup partition;
     private final BackupBatchReader reader;

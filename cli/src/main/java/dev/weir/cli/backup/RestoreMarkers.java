@@ -15,9 +15,10 @@ import java.util.stream.Collectors;
 /// Records in the target cluster which topics have an unfinished restore, and which backup each is
 /// being restored from.
 ///
-/// A marker is the metadata of an offset that the group [#GROUP] commits for the topic's first
-/// partition. The cluster stores offsets by topic ID, so a marker never applies to a later topic of
-/// the same name. The group is deleted when its last marker is removed.
+/// Each such topic has a *marker*: a dummy offset for partition 0, committed for the consumer group
+/// [#GROUP]. The offset's metadata string holds the state of the restore. The cluster stores
+/// offsets by topic ID, so a topic that is deleted and created again does not inherit the marker.
+/// The group is deleted when its last marker is removed.
 final class RestoreMarkers {
     static final String GROUP = "weir-backup-restore";
 

@@ -8,18 +8,22 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
 
-/// The choices of the operator for a restore.
+/// The operator's options for restoring a backup.
 ///
-/// @param filter selects topics by [dev.weir.cli.backup.core.TopicBackup#label]
+/// @param filter selects the topics to restore by their
+///   [dev.weir.cli.backup.core.TopicBackup#label], such as `orders`, or `orders@3` for an older
+///   copy of that topic
 /// @param replicationFactor the replication factor of all new topics, or 0 to use each topic's
 ///   backed-up replication factor
 /// @param configs configuration values that replace those in the backup, for all selected topics
 /// @param retryTimeout how long a failing operation is retried before the restore fails
 /// @param skipsSecurity whether to leave out the ACLs and quotas
-/// @param allowsIncomplete whether to restore topics that lack records or group offsets
-/// @param newName the name under which the only selected topic is restored
-/// @param settingsRun the number of the `weir backup create` run whose [FormerSettings] are
-///   restored
+/// @param allowsIncomplete whether to restore a topic even if its backup lacks some records or
+///   group offsets
+/// @param newName a different name for the restored topic; requires that only one topic is selected
+/// @param settingsRun selects older ACLs, quotas, blocked users and consumer groups
+///   ([FormerSettings]) to restore instead of the latest ones. The runs of `weir backup create`
+///   that update a backup are numbered, and this value is such a number.
 public record RestoreOptions(
         TopicFilter filter,
         int replicationFactor,

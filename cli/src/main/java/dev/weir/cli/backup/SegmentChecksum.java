@@ -7,9 +7,11 @@ import dev.weir.record.RecordBatchFormat;
 import java.nio.ByteBuffer;
 import java.util.zip.CRC32C;
 
-/// The checksum of a backup segment. It is a running checksum over each batch's CRC and the header
-/// fields that this CRC does not cover. Unlike a checksum of the file, it can be extended without
-/// reading the file.
+/// Computes the checksum of a segment file in a backup, one record batch at a time. Appending a
+/// batch therefore does not require reading the file again.
+///
+/// Each step computes a CRC32C over the previous checksum and the batch's header, up to and
+/// including its CRC field. That field already covers the rest of the batch.
 final class SegmentChecksum {
     /// The checksum of a segment without batches.
     static final int INITIAL = 0;

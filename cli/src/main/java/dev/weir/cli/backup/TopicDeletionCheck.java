@@ -9,8 +9,9 @@ import dev.weir.client.ErrorReasons;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
-/// Asks the cluster whether a topic is deleted. A listing cannot show that, because it also omits
-/// the topics that the caller may not describe. Thread-safe.
+/// Asks the cluster whether a backed-up topic has been deleted. A topic's absence from the topic
+/// list is not proof, because the list also omits the topics that the caller is not authorized to
+/// describe. Thread-safe.
 final class TopicDeletionCheck {
     private final Admin admin;
     private final Set<String> deletedIds = ConcurrentHashMap.newKeySet();

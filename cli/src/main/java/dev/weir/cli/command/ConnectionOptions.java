@@ -23,10 +23,11 @@ import java.util.Optional;
 
 /// The options and environment variables that select a cluster and the credentials for it.
 ///
-/// Options take precedence over variables, and explicit addresses take precedence over the
-/// addresses in a profile. The addresses are therefore looked up in this order: `--bootstrap`, the
-/// profile that `--profile` names, `WEIR_BOOTSTRAP`, and the profile that `WEIR_PROFILE` names. A
-/// blank variable counts as unset, because scripts and Compose files often leave it empty.
+/// Addresses can be given directly or through a *profile*, a directory with connection settings and
+/// credentials. They are looked up in this order: `--bootstrap`, the profile that `--profile`
+/// names, `WEIR_BOOTSTRAP`, and the profile that `WEIR_PROFILE` names. In general, options take
+/// precedence over variables. A blank variable counts as unset, because scripts and Compose files
+/// often leave variables empty.
 final class ConnectionOptions {
 
     /// A blocked user and wrong credentials have the same error reason, so only this part of the

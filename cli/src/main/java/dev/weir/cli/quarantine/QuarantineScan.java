@@ -15,11 +15,12 @@ import java.io.PrintWriter;
 import java.nio.ByteBuffer;
 import java.util.function.Consumer;
 
-/// Reads one entry of a node's quarantine, which holds records that were removed from a replica but
-/// not deleted.
+/// Reads the records of one quarantine entry from a node. A quarantine entry is a set of segments
+/// that the node removed from a replica but kept on disk.
 ///
-/// The entry is read twice, one page at a time, because the marker that commits or aborts a
-/// transaction comes after its records. The markers themselves are not returned. Not thread-safe.
+/// Whether a transactional record was committed is known only from a marker later in the log. The
+/// scan therefore reads the entry twice, page by page: first for the markers, then for the records.
+/// It does not return the markers. Not thread-safe.
 final class QuarantineScan {
 
     /// Receives the records in stored order.

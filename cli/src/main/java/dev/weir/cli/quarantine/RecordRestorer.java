@@ -23,12 +23,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletionException;
 
-/// Appends stored records to one partition, with their keys, values, headers, timestamps and
-/// compression codec. Not thread-safe.
+/// Writes recovered records to one partition, for commands such as `weir quarantine restore`. It
+/// preserves their keys, values, headers, timestamps and compression codec. Not thread-safe.
 ///
-/// It writes one batch at a time, because a producer continues with later batches after one has
-/// failed. The written records are therefore always a prefix of the source, and a failed restore
-/// can be resumed at an offset.
+/// It waits for each batch to be acknowledged before it sends the next. With several batches in
+/// flight, one could fail while a later one succeeds, which would leave a gap. Because there are no
+/// gaps, a failed restore can be resumed after the last record that was written.
 public final class RecordRestorer {
 
     /// The linger time is long so that only a flush sends a batch. The memory holds the largest

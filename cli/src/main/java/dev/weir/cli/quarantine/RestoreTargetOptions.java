@@ -9,8 +9,8 @@ import picocli.CommandLine.Option;
 
 import java.util.function.IntSupplier;
 
-/// The options that name the partition to which a command restores stored records, and the first
-/// record to restore.
+/// The command-line options of commands that write saved records back to a topic: the target topic
+/// and partition, and the offset of the first saved record to restore.
 public final class RestoreTargetOptions {
 
     @Option(

@@ -14,8 +14,8 @@ import dev.weir.cli.output.TextTable;
 import java.util.List;
 import java.util.Locale;
 
-/// Converts ACLs to and from the notation of `weir acl`, in which a resource is `orders`, the
-/// prefix `orders*`, or `*` for all.
+/// Converts ACLs to and from the notation of `weir acl`. A resource is written as an exact name
+/// (`orders`), a prefix (`orders*`), or `*` for all resources.
 final class AclText {
 
     private AclText() {}

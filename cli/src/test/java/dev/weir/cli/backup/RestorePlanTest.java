@@ -11,7 +11,8 @@ import org.junit.jupiter.api.Test;
 import java.util.List;
 import java.util.Map;
 
-/// Tests how a restore recognizes a topic that it has created.
+/// Tests that `weir backup restore` distinguishes a topic that it created from a topic of the same
+/// name that another client created, by comparing the partition count and configuration.
 class RestorePlanTest {
     @Test
     void topicOfAnotherClientIsNotPrepared() {

@@ -12,7 +12,7 @@ import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.util.List;
 
-/// Tests the table of `weir cluster usage`.
+/// Tests the table that `weir cluster usage` prints.
 class UsageCommandTest {
 
     @Test

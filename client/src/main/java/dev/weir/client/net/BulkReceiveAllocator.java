@@ -5,11 +5,12 @@ import io.netty.channel.AdaptiveRecvByteBufAllocator;
 import io.netty.channel.RecvByteBufAllocator;
 import io.netty.util.UncheckedBooleanSupplier;
 
-/// Decides whether a connection is read again after a read that has emptied its socket.
+/// A Netty receive buffer allocator that tries another read after every large read, even if the
+/// socket appears to be empty.
 ///
-/// During a bulk transfer, more data has usually arrived while the previous read was processed.
-/// Reading that data at once allows the responses to both reads to be sent in one write (ADR 0016).
-/// After a small message, the next read would almost always find nothing (ADR 0054).
+/// During a bulk transfer, more data usually arrives while a read is being processed. Reading that
+/// data at once allows the responses to both reads to be sent in one write (ADR 0016). After a
+/// small read, the extra read is skipped, because it would almost always find nothing (ADR 0054).
 ///
 /// Each connection has its own allocator handle, which only its event loop uses.
 @SuppressWarnings("deprecation") // Netty's current interfaces extend the deprecated Handle.

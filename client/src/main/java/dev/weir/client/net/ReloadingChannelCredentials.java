@@ -25,8 +25,9 @@ import java.util.Optional;
 
 import javax.net.ssl.SSLException;
 
-/// Creates the gRPC credentials of a client's TLS connections. Every new connection uses the
-/// certificates that are in the directory at that time. Thread-safe.
+/// Creates the gRPC credentials for a client's TLS connections from a directory of certificate
+/// files. Each new connection uses the current files, so certificates can be renewed without
+/// restarting the client. Thread-safe.
 public final class ReloadingChannelCredentials {
     private static final Logger LOG = LoggerFactory.getLogger(ReloadingChannelCredentials.class);
     private static final AsciiString SCHEME = AsciiString.of("https");

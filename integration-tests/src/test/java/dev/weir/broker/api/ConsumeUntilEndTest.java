@@ -36,7 +36,9 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 
-/// Tests `ConsumeStart.until_end` on three nodes. Each test's group has the name of its topic.
+/// Tests the `until_end` option of the `Consume` RPC on three nodes. With this option, a stream
+/// ends once its consumer group has consumed all records that existed when the stream started. Each
+/// test uses the same name for its topic and its group.
 @Timeout(60)
 class ConsumeUntilEndTest {
 

@@ -63,9 +63,12 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
-/// Tests the status, explain and reassignment APIs, including the internal RPCs that they use. The
-/// caller may not describe the topics and groups whose names begin with `secret`. Node 4 is an
-/// observer, which asks a voter for the metadata history. Node 5 is down.
+/// Tests that the status, diagnosis (`explain`) and reassignment APIs do not reveal topics and
+/// groups that the caller may not describe. In these tests, their names begin with `secret`. The
+/// node-to-node RPCs behind the APIs are tested too.
+///
+/// Node 4 is not a voter of the metadata quorum, so it must ask a voter for the history of metadata
+/// changes. Node 5 is down.
 @Tag("long")
 class StatusAuthorizationTest {
     private static final RequestContext ADMIN =

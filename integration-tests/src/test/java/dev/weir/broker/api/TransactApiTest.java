@@ -61,8 +61,9 @@ import java.util.function.BooleanSupplier;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/// Tests the `Transact` RPC, and the output records that a client sends back on a `Consume` stream.
-/// The tests use generated stubs and three nodes.
+/// Tests the two ways to use transactions over gRPC: the `Transact` RPC, and a `Consume` stream on
+/// which the client sends output records to be committed together with its consumed offsets. The
+/// tests use generated stubs and three nodes.
 @Tag("long")
 class TransactApiTest {
 

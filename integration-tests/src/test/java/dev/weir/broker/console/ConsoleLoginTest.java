@@ -42,7 +42,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 
-/// Tests the logins, sessions and permissions of the console of a node with `tls.dir`.
+/// Tests logins, sessions and permissions in the web console, on a node that has TLS and
+/// authentication enabled (`tls.dir` is set).
 @Tag("long")
 @Timeout(60)
 class ConsoleLoginTest {

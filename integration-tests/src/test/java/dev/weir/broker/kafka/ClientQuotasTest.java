@@ -79,8 +79,8 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
-/// Tests client quotas with real clients of both protocols. Node 1 leads all partitions. Node 2
-/// forwards gRPC requests and is a Kafka gateway.
+/// Tests client quotas with real Kafka and gRPC clients. Node 1 leads all partitions. Node 2
+/// forwards the requests of both kinds of clients to node 1.
 @Tag("long")
 @Timeout(60)
 class ClientQuotasTest {

@@ -31,9 +31,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 
-/// Tests that a transactional application can restart even if a participant of its earlier
-/// transactions, a partition or a group, currently cannot commit records. Only that participant has
-/// replicas on nodes with ids above 3.
+/// Tests that a transactional producer can restart while a partition or consumer group that it used
+/// in an earlier transaction is unavailable for writes.
+///
+/// The cluster starts with nodes 1 to 3. Each test moves replicas of that partition, or of the
+/// group's `__consumer_offsets` partition, to additional nodes. It can then stop those nodes
+/// without affecting any other partition.
 @Tag("long")
 @Timeout(120)
 class FormerParticipantTest {

@@ -45,8 +45,9 @@ import java.util.Map;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/// Tests that, on a full disk, the space reserved for consumer groups is divided among clients.
-/// Each loopback address counts as a separate client.
+/// Tests that, on a full disk, a few clients cannot use up all the space that a node reserves for
+/// consumer group records, such as offset commits. The test acts as several clients by connecting
+/// from different loopback addresses.
 @Timeout(120)
 class FullDiskGroupsTest {
 

@@ -14,9 +14,9 @@ import org.apache.kafka.common.record.internal.MemoryRecords;
 
 import java.nio.ByteBuffer;
 
-/// The Jazzer target for the code that decodes a Kafka request. A `RuntimeException` from the
-/// parser is not a finding, because a node then just closes the connection. The findings are
-/// timeouts, exceptions thrown after parsing, and errors such as an exhausted heap or stack.
+/// The Jazzer fuzz target for the code that decodes a Kafka request. A `RuntimeException` from the
+/// parser is acceptable, because a node then just closes the connection. Timeouts, exceptions
+/// thrown after parsing, and errors such as an exhausted heap or stack count as bugs.
 public final class KafkaDecoderFuzzTarget {
 
     private static final int MAX_PARTS = 1 << 16;

@@ -33,8 +33,9 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 
-/// Tests short SASL sessions (KIP-368) at a gateway that relays to two other nodes. For a long run,
-/// set the system properties `weir.sasl.session.ms` and `weir.sasl.duration.ms`.
+/// Tests SASL re-authentication (KIP-368) with short session lifetimes. Clients connect to a single
+/// node, which forwards their requests to two other nodes (gateway mode). For a longer test, set
+/// the system properties `weir.sasl.session.ms` and `weir.sasl.duration.ms`.
 @Tag("long")
 class ReauthenticationTest {
 

@@ -35,8 +35,12 @@ import java.util.Map;
 import java.util.OptionalInt;
 import java.util.concurrent.TimeUnit;
 
-/// Tests when a leader reports an offset beyond its log as out of range. Node 1 is the only voter.
-/// Node 2 leads the partition at first, and reaches node 1 through a proxy.
+/// Tests that a node reports an offset beyond its log end as out of range only if it is still the
+/// partition leader. If it has been replaced without knowing it, the offset may exist on the new
+/// leader.
+///
+/// Node 1 is the only voter. Node 2 leads the partition at first, and reaches node 1 through a
+/// proxy that the test can block.
 @Tag("long")
 class ReplacedLeaderTest {
 

@@ -39,8 +39,9 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 
-/// Tests that the incomplete Kafka requests of one client do not delay the requests of another. The
-/// node's memory budgets for requests are 1/600 of the heap.
+/// Tests that a Kafka client cannot delay other clients by filling the node's request memory with
+/// partially sent requests. The node is configured with very little request memory, so that the
+/// tests can fill it.
 @Timeout(90)
 class RequestMemoryIsolationTest {
 

@@ -47,8 +47,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 
-/// Tests `request_percentage`, `controller_mutation_rate` and `connection_creation_rate` with both
-/// protocols.
+/// Tests the client quotas `request_percentage`, `controller_mutation_rate` and
+/// `connection_creation_rate`, over both the Kafka protocol and gRPC.
 @Timeout(60)
 class RequestQuotasTest {
 

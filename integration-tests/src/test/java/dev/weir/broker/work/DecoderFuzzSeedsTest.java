@@ -19,8 +19,11 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.function.Predicate;
 
-/// Runs the Jazzer targets on their seeds, which are small generated requests, and on truncated
-/// copies. With `-Dweir.fuzz.dir=DIRECTORY`, it writes the seeds and the class path for `.ci/fuzz`.
+/// Runs the Jazzer fuzz targets for the Kafka and gRPC request decoders on their seed inputs, both
+/// whole and truncated. The seeds are small generated requests.
+///
+/// With `-Dweir.fuzz.dir=DIRECTORY`, the test also writes the seeds and the class path to that
+/// directory, for use by the fuzzing script `.ci/fuzz`.
 class DecoderFuzzSeedsTest {
 
     private static final int ELEMENTS = 3;

@@ -20,8 +20,11 @@ import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
 
-/// Generates serialized requests from the descriptor of a gRPC method, with every [RequestShape]
-/// that applies to the message or to one of its lists and maps.
+/// Generates large gRPC requests for [RequestWorkTest] from a method's protobuf descriptor.
+///
+/// A [RequestShape] is one way of making a request large, such as filling a list with names that
+/// have the same hash code. Each applicable shape is tried on the whole message and on each of its
+/// lists and maps. The requests are returned serialized.
 final class GrpcCases {
 
     /// The index of a value that is outside the list that grows.

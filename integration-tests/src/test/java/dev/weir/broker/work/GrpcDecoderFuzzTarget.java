@@ -22,9 +22,11 @@ import java.io.ByteArrayInputStream;
 import java.nio.ByteBuffer;
 import java.util.List;
 
-/// The Jazzer target for the code that decodes a gRPC request or a record batch. The first byte of
-/// an input is an index into [#METHODS]. If the index is past the last method, the input is decoded
-/// as a record batch. Every exception other than the rejection of a message is a finding.
+/// The Jazzer fuzz target for the decoders of gRPC requests and record batches. A decoder may
+/// reject an input as invalid, but any other exception is reported as a bug.
+///
+/// The first byte of an input selects the gRPC method, as an index into [#METHODS]. An index past
+/// the last method selects the record batch decoder.
 public final class GrpcDecoderFuzzTarget {
 
     static final List<Descriptors.MethodDescriptor> METHODS =

@@ -26,9 +26,13 @@ import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 
-/// Generates length-prefixed requests from the schema of a Kafka API, with every [RequestShape]
-/// that applies to each of its lists. The other fields get values that pass the usual validation,
-/// change little state, and do not make the request wait.
+/// Generates large Kafka requests for [RequestWorkTest] from an API's schema. The requests are
+/// serialized with their length prefix.
+///
+/// A [RequestShape] is one way of making a request large, such as filling a list with names that
+/// have the same hash code. Each applicable shape is tried on each list in the schema. The
+/// remaining fields are set so that the request passes validation, changes little state and does
+/// not wait on the broker.
 final class KafkaCases {
 
     /// The index of a value that is outside the list that grows.

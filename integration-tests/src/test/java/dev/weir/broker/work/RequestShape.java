@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.work;
 
-/// The ways in which [RequestWorkTest] makes a generated request large. `DISTINCT`, `EQUAL` and
-/// `COLLIDING` each fill one list of the request, and differ in how they choose the keys of its
-/// entries.
+/// The kinds of large request that [RequestWorkTest] generates. For example, it can fill a list in
+/// the request, such as the topic names, with keys that are all different (`DISTINCT`), all the
+/// same (`EQUAL`), or different but with the same hash code (`COLLIDING`).
 enum RequestShape {
     /// Sequential names and numbers, as in an ordinary large request.
     DISTINCT,

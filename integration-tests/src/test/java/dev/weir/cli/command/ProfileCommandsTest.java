@@ -31,7 +31,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 
-/// Tests commands with `--profile` against a node with `tls.dir`, and the message for each mistake.
+/// Tests CLI commands against a node that requires TLS. The commands connect with `--profile`,
+/// which names a directory of connection settings and credentials. Also tests the error messages
+/// for a missing or misconfigured profile.
 @Tag("long")
 @Timeout(25)
 class ProfileCommandsTest {

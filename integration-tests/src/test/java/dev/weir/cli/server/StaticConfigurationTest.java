@@ -36,7 +36,8 @@ import java.util.UUID;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 
-/// Tests docs/guides/static-configuration.md. No node is formatted by hand.
+/// Tests clusters that form from the nodes' configuration alone, without an operator formatting
+/// their storage first. See `docs/guides/static-configuration.md`.
 class StaticConfigurationTest {
     private ClusterOperator operator;
     private TestCluster cluster;

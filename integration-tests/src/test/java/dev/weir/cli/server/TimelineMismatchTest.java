@@ -33,9 +33,12 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 
-/// Tests that nodes and backups keep their records when the cluster is recreated from empty disks
-/// or its metadata is restored from an older copy. Also tests the runbook's remedies for that, in
-/// "The metadata does not continue a node's timeline".
+/// Tests that nodes and backups keep their records when the cluster's metadata no longer contains
+/// the history that they have seen (their *timeline*). This happens when the cluster is recreated
+/// from empty disks, or its metadata is restored from an older copy.
+///
+/// Also tests the recovery steps in the runbook section "The metadata does not continue a node's
+/// timeline".
 class TimelineMismatchTest {
 
     private ClusterOperator operator;

@@ -13,11 +13,12 @@ import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/// The content of a checkpoint file with one offset for each partition ([OffsetCheckpoint]), kept
-/// in its encoded form. The file lists every partition, but usually only a few have changed, so an
-/// update neither sorts nor encodes the unchanged entries.
+/// An in-memory copy of a checkpoint file that stores one offset for each partition
+/// ([OffsetCheckpoint]). Each update rewrites the whole file, although usually only a few offsets
+/// have changed. This class keeps the encoded bytes, so that the unchanged entries need not be
+/// sorted and encoded again.
 ///
-/// If a write throws, the offsets are unchanged. Not thread-safe.
+/// If writing the file fails, the offsets in memory keep their previous values. Not thread-safe.
 public final class CheckpointedOffsets {
     private final OffsetCheckpoint file;
 

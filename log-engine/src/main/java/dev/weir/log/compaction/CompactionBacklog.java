@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.log.compaction;
 
-/// The sealed segments of a log that are due for compaction and have not been compacted yet.
+/// The compaction work that is outstanding for a log: the segments that are due for compaction and
+/// have not been compacted yet. The active segment is never included.
 ///
-/// @param bytes their total size
+/// @param bytes the total size of these segments
 /// @param startOffset the first offset that has not been compacted
 /// @param endOffset the end of the last of these segments, exclusive
 public record CompactionBacklog(long bytes, long startOffset, long endOffset) {

@@ -1,19 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.log.compaction;
 
-/// Records the leader's high watermark at the time when a follower last replicated a range from
-/// which compaction had removed records.
+/// State that a follower stores to detect whether an unclean election may have lost keys of a
+/// compacted topic.
 ///
-/// The records that superseded the removed ones are below that high watermark. After an unclean
-/// election, the value therefore shows whether a log may have neither the old nor the new record of
-/// a key.
+/// Suppose that compaction on the leader removed a key's record at offset 10, because offset 90 has
+/// a newer value. A follower that has replicated up to offset 50 has copied the *gap* at offset 10,
+/// and has neither value. If it becomes the leader now, the key is lost. The follower therefore
+/// stores the leader's high watermark whenever it copies a gap. Until its log reaches that offset,
+/// keys may be missing.
 ///
-/// @param highWatermark the leader's high watermark at that time; see
+/// @param highWatermark the leader's high watermark when the follower last copied a gap; see
 ///   [dev.weir.log.PartitionLog#copiedHighWatermark]
 /// @param reconciledEpoch the highest leader epoch whose leader is known to have had all records of
-///   this log ([dev.weir.log.PartitionLog#reconciledEpoch]). It is stored with the high watermark
-///   so that, after a crash, the follower does not seem to have missed an unclean election that
-///   took place before it replicated the range.
+///   this log ([dev.weir.log.PartitionLog#reconciledEpoch]). After a crash, it shows that unclean
+///   elections up to this epoch are already accounted for.
 public record CopiedGap(long highWatermark, int reconciledEpoch) {
 
     /// The value of a log that has copied no gap.

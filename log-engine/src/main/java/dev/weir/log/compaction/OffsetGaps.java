@@ -8,11 +8,12 @@ import dev.weir.record.RecordBatch;
 
 import java.util.List;
 
-/// Finds the offsets at which a compacted log has no record.
+/// Finds the gaps in a compacted log: the offsets at which it has no record.
 ///
-/// Replication needs a log's *purge offset*, below which compaction may have removed tombstones. If
-/// that offset is not known, the end of the last gap is an upper bound for it, because every
-/// removed tombstone leaves a gap.
+/// A follower that is far behind may miss tombstones that the leader has already removed. To detect
+/// this, replication needs the log's *purge offset*, below which compaction may have removed
+/// tombstones. If the purge offset is unknown, the end of the last gap is a safe substitute,
+/// because every removed tombstone leaves a gap.
 ///
 /// Stateless.
 public final class OffsetGaps {

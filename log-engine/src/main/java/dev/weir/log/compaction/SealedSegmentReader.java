@@ -9,13 +9,17 @@ import dev.weir.log.segment.LogSegment;
 import dev.weir.record.BatchValidationResult;
 import dev.weir.record.RecordBatch;
 
-/// Reads all batches of a sealed segment for compaction, and verifies them.
+/// Reads and verifies the batches of a sealed segment (one that is no longer appended to) for
+/// compaction.
 ///
-/// The CRC of a batch covers neither its base offset nor its leader epoch. Compaction computes new
-/// checksums for what it copies, so an error in these fields could never be detected or repaired
-/// afterwards. The last batch is therefore returned only if the [ChainedChecksum] of all batches
-/// matches the segment's index. The caller must not put any compacted output into the log before it
-/// has read the last batch.
+/// A batch's CRC does not cover its base offset or leader epoch. These fields are protected by a
+/// running checksum over all batches ([ChainedChecksum]), which is stored in the segment's index.
+/// The reader can verify this checksum only when it reaches the last batch, and throws on a
+/// mismatch.
+///
+/// The caller must therefore read the last batch before it puts any compacted output into the log.
+/// Compacted output gets new checksums, so corruption that was copied into it could never be
+/// detected or repaired.
 ///
 /// Not thread-safe. Blocks on disk I/O.
 final class SealedSegmentReader {

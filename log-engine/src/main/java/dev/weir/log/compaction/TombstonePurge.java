@@ -5,13 +5,16 @@ import dev.weir.record.RecordBatch;
 
 import java.util.OptionalLong;
 
-/// Decides which tombstones one compaction pass removes because they have expired.
+/// Decides which expired tombstones one compaction pass may remove.
 ///
-/// A tombstone may be removed only after all earlier records with its key are gone. An earlier pass
-/// may have had to keep such a record, because its batch would have grown too much when compressed
-/// again. The current pass therefore adds the expired tombstones to its [OffsetMap] again, to retry
-/// removing those records. If a record still cannot be removed from a batch, the pass keeps all
-/// tombstones after that batch.
+/// A tombstone must stay until all earlier records with its key are gone, or else the deleted value
+/// would reappear. Usually a previous pass has removed those records. However, removing a record
+/// from a compressed batch requires compressing the batch again, and compaction keeps the record if
+/// the result would be too large.
+///
+/// Each pass therefore retries the removal, by adding the expired tombstones to its [OffsetMap],
+/// the map from each key to its latest offset. If a record still cannot be removed from a batch,
+/// the pass keeps all tombstones from that batch on.
 ///
 /// Not thread-safe.
 final class TombstonePurge {

@@ -10,23 +10,26 @@ import dev.weir.record.RecordBatch;
 
 import java.util.function.Consumer;
 
-/// Keeps compaction from destroying records that are marked as aborted although their transaction
-/// may have committed. They are first copied to the quarantine, from which an operator can restore
-/// them.
+/// Keeps compaction from destroying records that the log marks as aborted, although their
+/// transaction may really have committed. Before compaction removes such records, they are copied
+/// to the *quarantine*, a directory from which an operator can restore them.
 ///
-/// A leader can lose a commit marker, for example in an unclean election. If the coordinator no
-/// longer knows the outcome, the leader then aborts the transaction. The log does not record why a
-/// transaction was aborted. An abort therefore counts as uncertain whenever the transaction's
-/// records were written before a possible loss of markers, and a later leader wrote the abort
-/// marker.
+/// A partition can lose a commit marker, for example in an unclean election. The new leader then
+/// sees an open transaction, and aborts it if the coordinator no longer knows the outcome. In the
+/// log, this looks like any other abort. An abort is therefore treated as uncertain if both of
+/// these hold:
+///
+/// - The records have a leader epoch below `firstCompleteEpoch` or below `reopenedEpoch`, so their
+///   original marker may have been lost.
+/// - The abort marker has a later leader epoch than the records.
 ///
 /// Thread-safe. The methods may block on disk I/O.
 ///
-/// @param firstCompleteEpoch the epoch from which every leader is known to have had all committed
-///   records
-/// @param reopenedEpoch the last epoch whose leader may have read its log from disk, and so may
-///   have lost markers unnoticed. Records from before this epoch, but not from before
-///   `firstCompleteEpoch`, are quarantined as "presumed uncommitted".
+/// @param firstCompleteEpoch the leader epoch since which every leader is known to have had all
+///   committed records
+/// @param reopenedEpoch the last leader epoch whose leader may have reloaded its log from disk,
+///   which can lose markers unnoticed. Records that are uncertain only because of this epoch are
+///   labeled "presumed uncommitted" in the quarantine.
 public record UncertainAborts(
         QuarantinedLogs quarantine,
         TopicIdPartition partition,

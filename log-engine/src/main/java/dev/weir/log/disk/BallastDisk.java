@@ -15,17 +15,18 @@ import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
 
-/// A [Disk] decorator for one data directory on a real file system. It lets the directory write its
-/// state files after another program has filled the disk, by freeing the space of placeholder files
-/// (the [Ballast]). Without its state files, the node could neither start nor delete records (ADR
-/// 0047).
+/// A [Disk] decorator that lets a data directory write its *state files*, the files that hold no
+/// records, even after another program has filled the disk. Without these writes, the node could
+/// neither start nor delete records to free space (ADR 0047).
 ///
-/// Records never use the ballast. While the disk is short of bytes or inodes, no directory or
-/// segment is created either, because it would take the ballast space that was freed for state
-/// files.
+/// Space is reserved in advance in placeholder files on the real file system, the [Ballast]. When a
+/// state file does not fit, some of that space is freed and the write is retried. The space is not
+/// meant for records, so creating a segment or a directory is refused while the disk is short of
+/// bytes or inodes.
 ///
-/// A state file is replaced by way of a temporary file. If the flush of that file reports a lack of
-/// space, the previous version is still intact, so the disk counts as full and not as failed.
+/// A failed flush normally means that the disk has failed. This class makes one exception: if the
+/// temporary file that is to replace a state file cannot be flushed for lack of space, the disk is
+/// only reported as full. That is safe because the existing state file is still intact.
 ///
 /// Thread-safe.
 public final class BallastDisk extends ForwardingDisk {

@@ -4,8 +4,9 @@ package dev.weir.log.disk;
 /// The priority of a write on a nearly full disk. A [ReservedSpaceDisk] keeps some space in
 /// reserve, and the priority determines how much of it the write may use (ADR 0047).
 ///
-/// Each priority has a part of the reserve that lower priorities cannot use up. The last quarter of
-/// the reserve stays free for the metadata.
+/// A higher priority may use more of the reserve, so its writes still succeed when writes of lower
+/// priorities are already refused. No priority may use the last quarter of the reserve, which is
+/// kept for metadata.
 public enum WritePriority {
     /// The records of clients, the journal and preallocation.
     NORMAL(0),

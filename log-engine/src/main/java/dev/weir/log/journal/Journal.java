@@ -23,14 +23,16 @@ import java.util.function.IntConsumer;
 import java.util.function.LongSupplier;
 import java.util.stream.Gatherers;
 
-/// The write-ahead journal of one data directory. [#write] makes recent appends to any number of
-/// segments durable by copying them into one file. [#checkpoint] later flushes those segments, and
-/// frees the space of the copies.
+/// The write-ahead journal of one data directory, which makes appends to many log segments durable
+/// with one flush. [#write] copies the appended batches into the journal file and flushes that
+/// file. [#checkpoint] later flushes the segments themselves, and frees their space in the journal.
 ///
-/// The journal never waits for space. When full, it refuses new entries, and the affected logs
-/// flush their own segment files. The journal's file exists from the first write until [#remove] or
-/// [#release], or until [#replaceIfLost] finds that another process has damaged it. An entry counts
-/// as durable only if a check after the flush finds the file still at its path.
+/// A full journal refuses writes instead of waiting for space. The affected logs then flush their
+/// own segment files.
+///
+/// The journal file is created by the first write, and deleted by [#remove] or [#release]. Another
+/// process might delete or damage the file. A write therefore counts as durable only if the file is
+/// still at its path after the flush, and [#replaceIfLost] discards a damaged file.
 ///
 /// Thread-safe. A write and a checkpoint can run at the same time.
 public final class Journal {

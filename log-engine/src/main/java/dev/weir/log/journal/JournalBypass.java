@@ -7,9 +7,9 @@ import org.jspecify.annotations.Nullable;
 
 /// Decides when a segment skips the write-ahead [Journal] and flushes its own file.
 ///
-/// The journal makes appends to many segments durable with one flush. While only one segment is
-/// being written, the journal saves no flush and only adds latency, so that segment bypasses the
-/// journal.
+/// The journal makes appends to many segments durable with one flush instead of one per segment. If
+/// only one segment is being written, one flush is needed either way, and the journal only adds
+/// latency. That segment therefore bypasses the journal.
 ///
 /// Not thread-safe.
 final class JournalBypass {

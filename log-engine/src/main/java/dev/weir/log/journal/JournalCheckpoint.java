@@ -9,15 +9,16 @@ import java.nio.file.Path;
 import java.util.Optional;
 import java.util.OptionalLong;
 
-/// The content of the write-ahead journal's checkpoint file: the range of writes ([JournalFrame]s)
-/// that recovery must find in the journal.
+/// The content of the write-ahead journal's checkpoint file. The journal stores each write as a
+/// [JournalFrame] with a sequence number, and the checkpoint gives the range of frames that crash
+/// recovery must find.
 ///
-/// The checkpoint file has the kind `JRNL`. Its payload is big-endian: the journal ID and the two
-/// sequence numbers, each an int64.
+/// The file's type tag is `JRNL`. Its payload consists of three big-endian int64 values: the
+/// journal ID and the two sequence numbers.
 ///
-/// @param startSequence the first frame that may be needed; earlier ones may be overwritten
-/// @param endSequence the end of the range, exclusive. All earlier frames were flushed, so damage
-///   to one of them cannot be explained by an interrupted write.
+/// @param startSequence the first frame that recovery may need; earlier frames may be overwritten
+/// @param endSequence the end of the range, exclusive. All frames in the range were flushed, so an
+///   invalid one indicates corruption rather than a write that a crash interrupted.
 record JournalCheckpoint(long startSequence, long endSequence) {
     static final JournalCheckpoint EMPTY = new JournalCheckpoint(1, 1);
 

@@ -10,9 +10,9 @@ import java.util.List;
 import java.util.Optional;
 import java.util.SequencedMap;
 
-/// Tracks the segments that have batches in the write-ahead [Journal] and have not been flushed
-/// since. This determines which parts of the journal are still needed, and which may be
-/// overwritten.
+/// Tracks which parts of the write-ahead [Journal] are still needed and which may be overwritten.
+/// The journal holds copies of batches that were appended to log segments. A copy is needed until
+/// its segment is flushed, so this class tracks the segments that still await a flush.
 ///
 /// Thread-safe.
 final class JournalContents {

@@ -4,11 +4,13 @@ package dev.weir.log.journal;
 import dev.weir.log.segment.LogSegment;
 import dev.weir.log.segment.SegmentFlush;
 
-/// The newly appended batches of one log, which the write-ahead [Journal] keeps until the log's own
-/// segment has been flushed.
+/// An entry of the [Journal], the write-ahead file that all logs of a data directory share. It
+/// covers batches that were recently appended to one log, and is needed until that log's own
+/// segment file has been flushed.
 ///
-/// @param storeEpochs a callback that writes the log's leader epoch history to disk, unless the
-///   stored history already has all epochs of these batches. Thread-safe, and durable on return.
+/// @param storeEpochs a thread-safe callback that makes the log's leader epoch history durable
+///   before it returns. It does nothing if the history on disk already has the epochs of these
+///   batches.
 public record JournalEntry(SegmentFlush batches, Runnable storeEpochs) {
 
     LogSegment segment() {

@@ -15,7 +15,8 @@ import java.util.Optional;
 /// adds one [JournalFrame] to a chunk. A chunk is reused once none of its frames is needed, and the
 /// file grows only if no chunk is free.
 ///
-/// A new journal counts as existing only once the data directory's identity file names it.
+/// The last step of creating a journal records its ID in the file that identifies the data
+/// directory. If a crash comes before that step, the directory is treated as having no journal.
 ///
 /// Not thread-safe, except for [#id] and [#isAt].
 public final class JournalFile {

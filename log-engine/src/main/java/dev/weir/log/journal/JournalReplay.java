@@ -17,15 +17,20 @@ import java.util.TreeMap;
 import java.util.function.Consumer;
 
 /// Recovers a data directory after a crash: copies the batches in its write-ahead [Journal] back
-/// into their segments, and removes the journal. Runs before any log is opened.
+/// into their log segments, and removes the journal. Runs before any log is opened.
 ///
-/// The journal consists of frames, each of which is written only after the previous one is durable.
-/// An invalid frame must therefore once have been complete if a valid frame follows it, or if the
-/// checkpoint file lists it as flushed. In that case acknowledged records may be lost. Any other
-/// invalid frame is a *torn tail*: either an interrupted write or a corrupt last frame, which only
-/// a comparison with another replica can tell apart. A torn tail is recorded in a
-/// [TornJournalMarker]. That marker is also written if the journal has batches for a log's last
-/// segment, but the segment's file or sidecar (index file) is missing.
+/// The journal is a sequence of *frames*, each written only after the previous one is durable. An
+/// invalid frame is handled in one of two ways:
+///
+/// - If a valid frame follows it, or the journal's checkpoint file lists it as flushed, the frame
+///   was written completely and corrupted later. The replay reports that acknowledged records may
+///   be lost.
+/// - Otherwise it is the last frame, and was either interrupted by the crash or corrupted later.
+///   Only a comparison with another replica can show whether records were lost. The replay records
+///   this uncertainty in a marker file ([TornJournalMarker]).
+///
+/// The marker is also written if the journal has batches for a log's last segment, but that
+/// segment's data file or index file is missing.
 ///
 /// A replay can safely be repeated, because the bytes at a position of a segment never change (ADR
 /// 0003).

@@ -11,9 +11,12 @@ import org.jspecify.annotations.Nullable;
 
 import java.util.OptionalLong;
 
-/// Saves the batches that crash recovery finds in the write-ahead journal but cannot write back,
-/// because their segment is lost or corrupt. They go to the quarantine, where an operator can read
-/// them. Each run of adjacent entries becomes a segment file without a sidecar (index file).
+/// Saves the batches that crash recovery finds in the write-ahead journal but cannot write back to
+/// their segment, because the segment is lost or corrupt.
+///
+/// The batches go to the quarantine, where a node keeps records that it does not serve but that an
+/// operator can read. Each contiguous range of batches is saved as one segment file, without an
+/// index.
 ///
 /// Not thread-safe.
 final class QuarantinedEntries implements AutoCloseable {

@@ -24,14 +24,16 @@ import java.util.function.Consumer;
 
 /// Writes the batches in the write-ahead journal back into their segments during crash recovery.
 ///
-/// A journal entry is skipped if its segment is no longer the active one. Such a segment was either
-/// truncated, compacted or deleted, which makes the entry obsolete, or it was sealed, which happens
-/// only after its journaled batches have been flushed.
+/// Only a log's active segment is restored. Journal entries for other segments are not needed: a
+/// segment that was rolled had its batches flushed first, and truncation, compaction or deletion
+/// makes the entries obsolete.
 ///
-/// If a segment's files are lost or corrupt, the entry and all later ones for that segment are set
-/// aside in the quarantine. The recovery point and the log start offset distinguish a lost segment
-/// from a deleted one, because a deliberate deletion first lowers the recovery point or raises the
-/// log start offset.
+/// If a segment's files are lost or corrupt, the journal's remaining batches for that segment are
+/// *quarantined*: saved on disk for an operator, but not served.
+///
+/// A missing segment may also have been deleted on purpose. Before such a deletion, the log raises
+/// its start offset or lowers its recovery point (the offset below which all data is flushed) to
+/// exclude the segment. These two offsets therefore show whether a segment was deleted or lost.
 ///
 /// Not thread-safe.
 public final class SegmentRestorer implements AutoCloseable {

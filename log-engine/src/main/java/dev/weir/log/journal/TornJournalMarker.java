@@ -5,10 +5,13 @@ import dev.weir.log.disk.Disk;
 
 import java.nio.file.Path;
 
-/// The empty file `torn-journal`, which records that the last writes before a crash may be lost:
-/// the write-ahead journal ended in invalid bytes, or had batches for a log's last segment and that
-/// segment was missing. Recovery deletes the journal, so this file preserves the fact until the
-/// controller has been told.
+/// Manages the empty marker file `torn-journal`, which indicates that a data directory may have
+/// lost its last writes in a crash.
+///
+/// Crash recovery creates the marker if the write-ahead journal ends in invalid bytes, or if the
+/// journal has batches for a log's last segment but the segment file is missing. Recovery then
+/// deletes the journal. The marker remains, even across another restart, until the node has
+/// reported the possible loss to the controller.
 ///
 /// Not thread-safe: there must be a single writer per directory.
 public final class TornJournalMarker {

@@ -8,12 +8,16 @@ import dev.weir.record.RecordBatch;
 
 import java.util.Optional;
 
-/// Describes how far a segment file has valid batches, counted from its start.
+/// Describes where the valid batches at the start of a segment file end.
 ///
-/// The replay of the write-ahead journal needs this in two cases. If a segment has lost the sidecar
-/// file that identifies it, a journal entry belongs to the segment only if the entry continues the
-/// valid batches. If parts of the journal are lost, the end of the valid batches shows whether
-/// batches are missing before an entry.
+/// Crash recovery copies batches from the write-ahead journal back into their segment files. It
+/// needs this information in two cases:
+///
+/// - The segment has lost its sidecar, the companion file that holds its unique id. Recovery cannot
+///   match journal entries by id then, and accepts an entry only if it directly follows the valid
+///   batches.
+/// - Part of the journal is lost. A gap between the valid batches and the next journal entry then
+///   shows that batches are missing.
 ///
 /// @param leaderEpoch the leader epoch of the last valid batch, or -1 if there is none
 record ValidPrefix(int endPosition, long endOffset, int leaderEpoch) {

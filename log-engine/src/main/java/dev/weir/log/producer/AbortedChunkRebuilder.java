@@ -6,13 +6,15 @@ import dev.weir.record.RecordBatch;
 
 import java.util.LinkedHashMap;
 
-/// Rebuilds a corrupt block of the index of aborted transactions ([AbortedChunk]) by scanning the
-/// log.
+/// Rebuilds a corrupt chunk of a log's index of aborted transactions ([AbortedChunk]) by scanning
+/// the log.
 ///
-/// The scan cannot find transactions whose batches retention or compaction has removed, but a
-/// reader may have fetched those batches earlier. The rebuilder therefore creates a new chunk and
-/// leaves the old one unchanged. Such a reader keeps failing on the old chunk, instead of taking
-/// aborted records for committed ones. Not thread-safe.
+/// The rebuilt chunk omits transactions whose batches retention or compaction has removed. A read
+/// in progress may have fetched those batches before their removal. If that read used the rebuilt
+/// chunk, it would treat aborted records as committed. The result is therefore a separate chunk: a
+/// read that still refers to the corrupt chunk fails instead of returning wrong data.
+///
+/// Not thread-safe.
 public final class AbortedChunkRebuilder {
 
     private final AbortedChunk corrupt;

@@ -9,13 +9,15 @@ import java.util.Comparator;
 import java.util.Map;
 import java.util.TreeMap;
 
-/// Remembers the producers whose state a partition had to discard for lack of memory while they
-/// could [still retry a batch][ProducerStates#RETRY_WINDOW_MS]. The leader must recognize them,
-/// because it can no longer tell whether their batches are duplicates.
+/// Remembers the idempotent producers whose state a partition evicted to save memory while they
+/// [could still retry a batch][ProducerStates#RETRY_WINDOW_MS]. The leader can no longer detect
+/// duplicates from such a producer, so it must not mistake it for a new producer.
 ///
-/// To save memory, only one range of producer ids is kept for each user or client ([ProducerOwner])
-/// and each [series of ids][ProducerOwner#seriesOf]. Ids increase within a series, so new producers
-/// are normally outside the range.
+/// A set of all evicted ids would itself need too much memory. The ids are therefore grouped by the
+/// user or client to which they were issued ([ProducerOwner]) and by the [counter that generated
+/// them][ProducerOwner#seriesOf]. Only the lowest and highest id of each group are kept, and every
+/// id in between counts as possibly evicted. Counters increase, so a new producer's id is normally
+/// above that range.
 ///
 /// Not thread-safe.
 final class DroppedProducers {

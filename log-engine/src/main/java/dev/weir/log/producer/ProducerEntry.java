@@ -4,15 +4,18 @@ package dev.weir.log.producer;
 import java.util.ArrayList;
 import java.util.List;
 
-/// The state of one epoch of one producer in a partition. Immutable.
+/// What a partition remembers about an idempotent or transactional producer, for one producer
+/// epoch. Immutable.
 ///
-/// @param batches the last batches, oldest first; must not be modified
-/// @param lastAppendMs the wall-clock time at which this replica applied the last batch or marker.
-///   The producer wrote no later than that
-/// @param markerOffset the offset of the marker that started this epoch, or -1
-/// @param tag the [owner tag][ProducerOwner] to which the entry is charged
-/// @param isLive whether the last batch was applied at the time the producer wrote it, as opposed
-///   to being replayed or copied later
+/// @param batches the metadata of the producer's most recent batches, oldest first; must not be
+///   modified
+/// @param lastAppendMs the wall-clock time at which this replica applied the producer's last batch
+///   or transaction marker; the original write may have been earlier
+/// @param markerOffset the offset of the transaction marker that started this epoch, or -1
+/// @param tag a hash of the user or client whose memory limit this entry counts against (see
+///   [ProducerOwner])
+/// @param isLive true if this replica applied the last batch when the producer sent it; false if it
+///   replayed or copied the batch later
 record ProducerEntry(
         long producerId,
         short epoch,

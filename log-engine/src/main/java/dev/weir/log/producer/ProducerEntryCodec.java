@@ -6,20 +6,23 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 
-/// Encodes a [ProducerEntry] without loss, in about 24 bytes if it describes one batch and 46 bytes
-/// if it describes five. The encoding is used in memory and in version 3 of a snapshot, so it must
-/// not change.
+/// Encodes a [ProducerEntry], the state of one producer in a partition, compactly and without loss.
+/// An entry takes about 24 bytes if it describes one batch, and 46 bytes if it describes five. The
+/// encoding must not change, because it is used not only in memory but also in producer snapshot
+/// files (version 3).
 ///
-/// | size | field |
-/// |-----:|---|
+/// | bytes | field |
+/// |------:|---|
 /// | 1 | length of the entry, including this byte; unsigned |
 /// | 8 | producer ID |
-/// | 1 | number of batches in the low three bits, and flags |
-/// | varint | epoch, and time of the last append |
-/// | varint | marker offset and owner tag, each only if its flag is set |
-/// | varint | for each batch: its fields, as differences from the preceding values |
+/// | 1 | number of batches in the low three bits; flags in the other bits |
+/// | varint | producer epoch |
+/// | varint | time of the last append |
+/// | varint | optional: offset of the transaction marker that started the epoch |
+/// | varint | optional: hash of the user or client that is charged for the entry's memory |
+/// | varints | for each batch: sequence numbers, offsets and timestamp, delta-encoded |
 ///
-/// Varints are zigzag-encoded.
+/// The flags tell which optional fields are present. Varints are zigzag-encoded.
 final class ProducerEntryCodec {
 
     private static final int MAX_BYTES = 255;

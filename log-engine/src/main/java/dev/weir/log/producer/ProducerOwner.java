@@ -6,20 +6,24 @@ import dev.weir.record.RecordBatchFormat;
 
 import java.util.zip.CRC32C;
 
-/// The user or client to which the memory of a producer's state is charged.
+/// Identifies the user or client (the *owner*) whose memory limit a producer's state counts
+/// against, and encodes this owner in producer ids. Immutable.
 ///
-/// Followers and log recovery see only a batch's bytes, not who sent it. A producer id therefore
-/// contains an *owner tag*, a 17-bit hash of its owner. The layouts below, in which `n` is a
-/// counter, are stored in logs and must not change.
+/// Followers and log recovery rebuild producer state from record batches, without knowing who sent
+/// them. A producer id therefore contains a *tag*, a 17-bit hash of the owner:
 ///
-/// | Value | Layout |
-/// |---|---|
-/// | Idempotent id | `2^51 + tag * 2^34 + n mod 2^34` |
-/// | Transactional id | The id without a tag, `+ 2^45 + tag * 2^28`, while `n < 2^28` |
-/// | Tag of a user | From 2 to `2^16 - 1` |
-/// | Tag of a client without credentials | `2^16`, 11 bits for the address, 5 for the client id |
+/// - For an authenticated user, the tag is a hash of the name, from 2 to `2^16 - 1`.
+/// - For a client without credentials, the tag is a 1 bit, followed by an 11-bit hash of the
+///   address and a 5-bit hash of the client id.
 ///
-/// Other ids, such as those of earlier versions, have no tag. Immutable.
+/// Producer ids are built as follows, where `n` is the counter from which ids are allocated. The
+/// ids are stored in logs, so neither the tags nor these formulas may change.
+///
+/// - Idempotent producer: `2^51 + tag * 2^34 + (n mod 2^34)`.
+/// - Transactional producer: `id + 2^45 + tag * 2^28`, where `id` is the untagged id that the
+///   coordinator allocated. Once `n` reaches `2^28`, the tag no longer fits and `id` is used as is.
+///
+/// All other ids, such as those assigned by earlier versions of Weir, have no tag.
 public final class ProducerOwner {
 
     /// The tag of an id that contains none.

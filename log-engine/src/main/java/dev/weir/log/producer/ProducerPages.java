@@ -12,10 +12,13 @@ import java.util.Arrays;
 import java.util.function.Consumer;
 import java.util.function.ObjIntConsumer;
 
-/// Stores a partition's producer state compactly. The entries are [encoded][ProducerEntryCodec]
-/// into small byte arrays, the *pages*, sorted by [key][ProducerOwner#keyOf]. An entry thus needs
-/// no object, and no choice of ids makes a lookup slow. Pages are never modified, so copies share
-/// them.
+/// A memory-efficient map that holds the state of each producer of a partition.
+///
+/// To avoid one Java object per producer, the entries are [encoded][ProducerEntryCodec] into small
+/// byte arrays, called *pages*. Entries are sorted by a [key][ProducerOwner#keyOf] derived from the
+/// producer id. Lookups use binary search, so clients cannot slow them down by choosing ids whose
+/// hashes collide. An update replaces a page instead of modifying it, so copies of the map can
+/// share pages.
 ///
 /// Not thread-safe.
 final class ProducerPages {

@@ -19,27 +19,30 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
-/// Limits the memory of the producer state of all replicas on a node.
+/// Limits the memory that all replicas on a node use for producer state, so that a client that
+/// creates many producers cannot displace the producers of other clients.
 ///
-/// Each producer's state is charged to an [owner][ProducerOwner], which is a user or client. A
-/// leader charges the client that writes. Followers and log recovery use the *tag*, a hash of the
-/// owner that the producer id contains.
+/// Each producer is charged to its [owner][ProducerOwner], the user or client that runs it. A
+/// leader knows which client is writing. Followers and log recovery instead read a hash of the
+/// owner from the producer id. If the id contains no hash, [UntaggedIdWriter] tries to guess the
+/// owner.
 ///
-/// - A leader admits a new producer if the [FairShare] of its owner allows it. Otherwise the client
-///   must retry. An owner's new producers thus do not displace an existing producer that may still
-///   retry a batch.
-/// - Shortly before the largest owner reaches its share, its producers are evicted if their [retry
-///   window][ProducerStates#RETRY_WINDOW_MS] has ended. The same applies to an owner whose new
-///   producer was refused. Expired producers are evicted regardless of their owner.
-/// - Followers and recovery cannot reject a batch. Above fifteen sixteenths of the limit, the
-///   largest owner's oldest producers are [dropped][DroppedProducers] even within their window. The
-///   last sixteenth stays free, so that smaller owners are always admitted.
-/// - While no owner is [large][#LARGE_OWNER_DIVISOR], the rules for the largest owner apply to the
-///   producers of all owners together.
-/// - If a producer id has no tag and its client is unknown, its state is charged to the
-///   [UntaggedIdWriter], if there is one.
-/// - A producer with an open transaction is never evicted. Leaders admit new transactions according
-///   to a separate [FairShare], which divides up three quarters of the limit.
+/// A leader accepts a new producer only if the owner stays within its [FairShare] of the limit.
+/// Otherwise the client must retry. New transactions are checked in the same way, against a
+/// separate limit that is three quarters as large.
+///
+/// Memory is freed by evicting producers. Expired producers are evicted whoever owns them, and a
+/// producer with an open transaction is never evicted. For the others, these rules apply:
+///
+/// - A producer is *idle* once the [time in which it may retry a
+///   batch][ProducerStates#RETRY_WINDOW_MS] has passed. An owner's idle producers are evicted when
+///   that owner has been refused a new producer, or when it uses the most memory and has almost
+///   reached its share.
+/// - Followers and log recovery cannot refuse a producer, so usage can still grow. Above 15/16 of
+///   the limit, the owner that uses the most memory loses its oldest producers even if they are not
+///   idle (see [DroppedProducers]). This keeps room for the new producers of other owners.
+/// - Both rules single out the owner that uses the most memory only if it holds more than 1/8 of
+///   the limit. Otherwise they evict from all owners.
 ///
 /// Thread-safe and deterministic. An ordinary append of a known producer does not need the lock.
 public final class ProducerStateBudget {

@@ -21,18 +21,22 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.LongStream;
 
-/// Holds the state of each producer in one partition, for [ProducerStates]. It counts that state
-/// against the node's memory limit, and removes producers when memory is short.
+/// Stores the state of each idempotent or transactional producer in one partition, for
+/// [ProducerStates]. The state counts against a node-wide memory limit, the `ProducerStateBudget`.
 ///
-/// A producer is *evicted* if its [retry window][ProducerStates#RETRY_WINDOW_MS] has ended.
-/// Otherwise it can only be *dropped*, which leaves a note in [DroppedProducers]. Both kinds of
-/// removal scan all entries, so each scan removes many producers. A producer with an open
-/// transaction stays.
+/// When memory is short, producers without an open transaction are removed in one of two ways:
 ///
-/// Thread-safe, because the node's `ProducerStateBudget` must free the memory of partitions that
-/// are idle or still waiting for their first event. Threads other than the partition's writer only
-/// remove whole entries. The table's lock is taken before the budget's lock, and never together
-/// with the lock of another partition's table.
+/// - *Eviction* forgets a producer that has not written for [ProducerStates#RETRY_WINDOW_MS], and
+///   is no longer expected to retry a batch.
+/// - *Dropping* removes a producer that may still retry. Its id is recorded in [DroppedProducers],
+///   so the leader knows that it can no longer detect this producer's duplicates.
+///
+/// Both scan the whole table, so they remove many producers at a time.
+///
+/// Thread-safe, because the budget must be able to free an idle partition's memory from another
+/// thread. Only the partition's writer adds or changes entries; other threads only remove them.
+/// Take the table's lock before the budget's lock, and never hold the table locks of two partitions
+/// at once.
 final class ProducerTable {
 
     /// The limit for one partition. It also holds during recovery, before the budget knows the

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.log.producer;
 
-/// Guesses which client to charge for the state of producers whose ids do not identify their
-/// [owner][ProducerOwner].
+/// Detects a client that makes up large numbers of producer ids, so that the memory for the state
+/// of those producers can be charged to that client.
 ///
-/// The producer ids that nodes assign contain a hash of the client, the *owner tag*, so that
-/// followers and log recovery know whom to charge. A client that keeps presenting new ids without a
-/// tag must be inventing them. If one client presents far more of them than all others together, it
-/// is presumed to own the remaining untagged ids too.
+/// A producer id that a node assigns normally contains a *tag*: a hash that identifies the client
+/// to charge ([ProducerOwner]). A client that keeps writing with new ids that have no tag must be
+/// making them up. If one client uses far more new untagged ids than all other clients together,
+/// all untagged ids are attributed to it.
 ///
 /// Source: Boyer and Moore, "MJRTY: A Fast Majority Vote Algorithm", 1981. Not thread-safe.
 final class UntaggedIdWriter {

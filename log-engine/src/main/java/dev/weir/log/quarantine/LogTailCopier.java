@@ -16,14 +16,14 @@ import java.util.List;
 /// Copies the end of a log into another directory on the same disk, to preserve records that are
 /// about to be truncated.
 ///
-/// A sealed segment that must be preserved in full is hard-linked instead of copied. At most two
-/// segments therefore need extra space: the active segment, and the segment that contains the
-/// truncation offset, which cannot be linked because the truncation shortens its file. Bytes are
-/// copied without verification, so that corruption does not prevent a truncation.
+/// Whole segments are hard-linked, which needs no extra space. At most two segments must really be
+/// copied, because their files can still change: the active segment, and the segment that contains
+/// the truncation offset. Bytes are copied without verification, so that corruption does not
+/// prevent a truncation.
 ///
-/// The copy may use a part of the disk's reserved space. Otherwise a follower whose log has filled
-/// the disk could never free it: the follower applies retention only after the truncation, and the
-/// truncation needs this copy.
+/// The copy may use some of the disk space that the node normally keeps free. Otherwise a follower
+/// with a full disk would be stuck: retention frees space only after the truncation, and the
+/// truncation must wait for this copy.
 ///
 /// @param target the directory that receives the copy; must be empty
 record LogTailCopier(Disk disk, Path target) {

@@ -13,8 +13,11 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.Optional;
 
-/// Reads the intact batches of segments that a replica has set aside ([QuarantineEntry]), one page
-/// at a time, and reports what it skips.
+/// Reads record batches from quarantined segments ([QuarantineEntry]). These segments were removed
+/// from a replica, but are kept for an operator because they may be the last copy of their records.
+///
+/// Each read returns a limited number of intact batches, and reports any corrupt or missing data
+/// that it has skipped.
 ///
 /// Thread-safe. It holds no file open, changes nothing, and blocks on disk I/O.
 public final class QuarantineReader {

@@ -8,9 +8,9 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.Optional;
 
-/// A replica's previous log, which is kept in quarantine while the replica copies the same offsets
-/// from the leader again. It cannot be deleted before that copy is complete, because nobody has
-/// verified until then that the leader's records are intact.
+/// The old log of a replica that is fetching its records from the leader again. The old log is set
+/// aside on disk (quarantined) until the new copy is complete. Deleting it earlier could lose
+/// records, because the leader's log may turn out to be corrupt.
 ///
 /// @param isOverdue whether the copy has stalled, so that an operator must be told about the
 ///   quarantined log

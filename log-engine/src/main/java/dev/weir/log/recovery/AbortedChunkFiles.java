@@ -14,12 +14,13 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/// Stores the chunks of a log's index of aborted transactions ([AbortedIndex]), each in a file of
-/// its own that never changes. The file name contains the chunk's checksum, so a chunk that is
-/// rebuilt with other content does not replace one that is still in use.
+/// Stores a log's index of aborted transactions ([AbortedIndex]) on disk. The index is divided into
+/// chunks, and each chunk is written to its own immutable file. The file name contains the chunk's
+/// checksum, so rebuilding a chunk with different content does not overwrite a file that is still
+/// in use.
 ///
-/// All methods block on disk I/O. Callers must serialize their calls, but a chunk may load its
-/// entries from its file on any thread.
+/// All methods block on disk I/O and must not be called concurrently. Once stored, a chunk may be
+/// read back from its file on any thread.
 public final class AbortedChunkFiles {
 
     private final PartitionFiles files;

@@ -10,12 +10,15 @@ import org.jspecify.annotations.Nullable;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 
-/// Keeps copies of the latest small appends to the segments of one data directory.
+/// Keeps the latest small appends to the segments of one data directory on the heap, so that they
+/// can be read back without a file read.
 ///
-/// The journal and the consumers at the end of a log read an append within milliseconds. For a few
-/// records, a read from the page cache costs far more than keeping a copy in memory (ADR 0054).
-/// Every append is still written to its file first, so a miss only costs that read. No position of
-/// a segment is written twice, so an entry never becomes stale.
+/// New batches are read back within milliseconds, to copy them to the directory's write-ahead
+/// journal and to serve consumers that are caught up. For a few records, even a read from the page
+/// cache costs far more than keeping a copy (ADR 0054).
+///
+/// Every append is still written to its segment first, so a cache miss just falls back to the file.
+/// Bytes in a segment are never overwritten, so an entry never becomes stale.
 ///
 /// Thread-safe. The oldest entries are evicted when the cache exceeds [#CAPACITY_BYTES].
 public final class AppendCache {

@@ -14,10 +14,12 @@ import java.util.function.ToIntFunction;
 /// Limits the heap that the [SegmentIndex]es of one data directory use.
 ///
 /// An index has an entry for every few KiB of batches, so the indexes of a large disk would not fit
-/// the heap. When they reach the limit, they are *downsampled*: only one entry remains for each
-/// interval of a segment, and the interval doubles until the indexes fit. Any subset of the entries
-/// is a valid index, because their checksums and timestamps are cumulative. The index files on disk
-/// (sidecars) keep all entries, and a read or a repair looks up those that it needs.
+/// in the heap. At the limit, the in-memory indexes are *downsampled*: they keep only one entry per
+/// N bytes of a segment, and N doubles until they fit.
+///
+/// The remaining entries stay valid, because an entry's checksum and timestamp cover all preceding
+/// batches of the segment. The index files on disk keep all entries, so a read or a repair can
+/// still look up a dropped entry.
 ///
 /// Thread-safe.
 public final class IndexMemoryLimit {

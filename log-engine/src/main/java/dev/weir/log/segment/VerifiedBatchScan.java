@@ -13,18 +13,21 @@ import org.jspecify.annotations.Nullable;
 import java.nio.ByteBuffer;
 import java.util.Optional;
 
-/// Reads the batches of a segment for a caller that must be able to rely on their headers, and on
-/// the content of transaction markers, even if the segment is corrupt.
+/// Reads the batches of a possibly corrupt segment, for callers that need reliable batch headers
+/// and transaction markers but not the records of data batches.
 ///
-/// A batch that fails its CRC check marks the segment as corrupt, for the scrubber to repair. The
-/// caller gets a corrected copy if one flipped bit, a wrong last offset or a wrong record count
-/// explains the failure. Otherwise a data batch with a consistent header is presumed to have only
-/// corrupt records. The scan reports that presumption if the outcome of a transaction may depend on
-/// it.
+/// If a batch fails its CRC check, the scan flags the segment for background repair, and handles
+/// the batch as follows:
 ///
-/// A batch may have the transactional flag only if its producer ID is that of a transactional
-/// producer. If the two disagree, either may be corrupt: in a log without transactions the flag is
-/// cleared, and in any other log the mismatch is an error.
+/// - If changing one bit, the last offset or the record count makes the CRC match, the caller gets
+///   a corrected copy.
+/// - Otherwise, if it is a data batch whose header fields are consistent, the scan assumes that
+///   only the records are corrupt, and passes the batch on. If the batch may belong to a
+///   transaction, the scan's result warns the caller that the header is unverified.
+/// - Transactional producers have their own range of producer IDs, so a header that has the
+///   transactional flag and an ID outside that range is inconsistent. If the log has no
+///   transactions, the scan clears the flag. Otherwise it cannot tell which field is wrong, and
+///   throws.
 ///
 /// Never writes to the file. Blocks on disk I/O.
 public final class VerifiedBatchScan {

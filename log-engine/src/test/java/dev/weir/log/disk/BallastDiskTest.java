@@ -18,7 +18,9 @@ import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.List;
 
-/// Tests which failed flushes [BallastDisk] reports as a full disk.
+/// Tests when a failed flush is reported as a full disk rather than as a disk failure. The class
+/// under test, [BallastDisk], keeps space in reserve so that a node can still write its state files
+/// on a full disk.
 class BallastDiskTest {
 
     @TempDir private Path directory;

@@ -17,7 +17,8 @@ import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/// Tests which flushes [PooledDisk#runSharingFlushes] shares, and how it handles tasks that fail or
+/// Tests [PooledDisk#runSharingFlushes], which runs several tasks and combines their file flushes
+/// into flushes of the whole volume. Covers flushes that cannot be combined, and tasks that fail or
 /// block.
 class FlushGroupTest {
 

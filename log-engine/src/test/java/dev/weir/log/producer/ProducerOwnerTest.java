@@ -10,7 +10,8 @@ import org.junit.jupiter.api.Test;
 
 import java.util.List;
 
-/// Tests the hash of the user or client (the owner tag) that is embedded in producer ids.
+/// Tests how a producer id identifies the user or client to which it was issued. The id contains a
+/// hash of that user or client, called the owner tag.
 class ProducerOwnerTest {
 
     private static final long FIRST_TRANSACTIONAL =

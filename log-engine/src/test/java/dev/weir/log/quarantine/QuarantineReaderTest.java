@@ -25,7 +25,8 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.LongStream;
 
-/// Tests paging through quarantined logs, including corrupt ones.
+/// Tests reading quarantined logs page by page, including corrupt logs. A quarantined log holds
+/// records that a replica no longer serves but has set aside instead of deleting them.
 class QuarantineReaderTest {
 
     private final SimulatedDisk disk = new SimulatedDisk();

@@ -13,7 +13,8 @@ import org.junit.jupiter.api.Test;
 import java.nio.file.Path;
 import java.util.List;
 
-/// Tests which directories `QuarantinedLogs` recognizes as logs that a replica has set aside.
+/// Tests which directories `QuarantinedLogs` recognizes as quarantined logs. These hold records
+/// that a replica has removed from its log but kept on disk, because they may be the last copy.
 class QuarantinedLogsTest {
 
     private static final Path DIRECTORY = Path.of("/data");

@@ -11,7 +11,9 @@ import org.junit.jupiter.api.Test;
 
 import java.util.List;
 
-/// Tests that a flush which began before a truncation or reset cannot restore the older metadata.
+/// Tests the writing of a log's metadata files, such as its leader epoch history and producer
+/// snapshots. If the log is truncated or reset while a flush is in progress, that flush must not
+/// write its outdated metadata.
 class LogMetadataFileWriterTest {
 
     private static final LeaderEpochHistory EPOCHS = LeaderEpochHistory.empty().assign(1, 0);

@@ -11,7 +11,8 @@ import org.junit.jupiter.api.Test;
 
 import java.util.List;
 
-/// Tests salvaging a log that has lost a segment while transactions were open.
+/// Tests what happens to transactions when a log loses a segment and is rebuilt from the remaining
+/// ones (*salvaged*). The lost segment holds some of the transactions' records or markers.
 class TransactionSalvageTest {
 
     private final TransactionalReplica replica = new TransactionalReplica();

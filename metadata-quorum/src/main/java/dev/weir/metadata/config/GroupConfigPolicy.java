@@ -10,8 +10,9 @@ import dev.weir.metadata.image.ConfigsImage;
 import java.util.Optional;
 import java.util.SortedMap;
 
-/// Checks a change of a group's configuration against the values in the cluster metadata.
-/// Stateless.
+/// Defines the rules for changing a consumer group's configuration that depend on other stored
+/// values. The group's session timeout must stay above its heartbeat interval, and only a limited
+/// number of groups may have their own configuration. Stateless.
 public final class GroupConfigPolicy {
 
     private GroupConfigPolicy() {}

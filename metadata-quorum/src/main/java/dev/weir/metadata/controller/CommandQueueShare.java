@@ -7,9 +7,9 @@ import dev.weir.common.limits.FairShare;
 import dev.weir.common.limits.ResourceOwner;
 import dev.weir.metadata.record.MetadataChangeAuthor;
 
-/// Limits each user to a [FairShare] of the controller's command queue, even if the user sends
-/// commands through several nodes. Some of the queue therefore always remains for other users and
-/// for the nodes.
+/// Keeps one user from filling the controller's command queue, so that room remains for other users
+/// and for the nodes' own commands. [FairShare] decides how many queued commands each user may
+/// have. The count includes all of a user's commands, whichever nodes forwarded them.
 ///
 /// Thread-safe.
 final class CommandQueueShare {

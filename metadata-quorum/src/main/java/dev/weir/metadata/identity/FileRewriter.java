@@ -9,8 +9,11 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 
-/// Makes the readable contents of a file durable, even if an earlier flush of it has failed. The
-/// kernel marks the pages of a failed flush clean, so another flush alone would skip them.
+/// Makes a file durable even if an earlier `fsync` of it has failed, by overwriting the file with
+/// its own contents and flushing it.
+///
+/// Repeating the `fsync` is not enough. After the failure, the kernel marks the unwritten pages as
+/// clean, so the next `fsync` would skip them. Overwriting the pages makes them dirty again.
 public final class FileRewriter {
 
     private static final int BUFFER_BYTES = 128 << 10;

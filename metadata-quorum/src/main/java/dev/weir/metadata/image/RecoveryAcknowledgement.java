@@ -6,12 +6,13 @@ import dev.weir.metadata.record.ConfigSet;
 
 import java.util.OptionalLong;
 
-/// Stores which run of `weir recover-quorum` an operator has last acknowledged. A recovery counts
-/// as a possible loss of records until it is acknowledged, because the surviving voter's metadata
-/// may have lacked topics or leader changes.
+/// Records that an operator has acknowledged the possible data loss from `weir recover-quorum`.
+/// That command rebuilds the metadata quorum from a surviving voter, whose metadata may lack recent
+/// topics or leader changes. A recovery is therefore reported as a possible loss until it is
+/// acknowledged.
 ///
-/// The [RecoveryEpoch] is stored as cluster configuration under a reserved key, which clients can
-/// neither set nor remove. Stateless.
+/// Each recovery has a number, its [RecoveryEpoch]. The last acknowledged number is stored in the
+/// cluster configuration under a reserved key, which clients can neither set nor remove. Stateless.
 public final class RecoveryAcknowledgement {
 
     /// The reserved key; absent before the first acknowledgement.

@@ -1,13 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.image;
 
-/// Derives from a metadata offset how often the quorum has been recovered with `weir
-/// recover-quorum` (ADR 0032).
+/// Computes the *recovery epoch* of an offset in the metadata log: the number of times that a lost
+/// metadata quorum had been rebuilt with `weir recover-quorum` before that offset was written (ADR
+/// 0032).
 ///
-/// A recovery continues the metadata log at the next multiple of [#OFFSETS_PER_EPOCH]. Offsets
-/// therefore never go backwards, although the end of the old log may be lost, and any offset shows
-/// whether it belongs to the log before or after a recovery. The registration numbers of brokers
-/// also jump to that multiple.
+/// Each recovery makes the log's offsets jump to the next multiple of [#OFFSETS_PER_EPOCH], so the
+/// epoch is the offset divided by that constant. The jump also ensures that no offset is reused,
+/// even if the end of the old log was lost. The counter that numbers broker registrations jumps to
+/// the same value.
 public final class RecoveryEpoch {
     /// Lasts for 30 years at the highest measured commit rate, and keeps the offsets of 900 epochs
     /// exact as JSON numbers.

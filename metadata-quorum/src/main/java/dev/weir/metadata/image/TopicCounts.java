@@ -7,21 +7,26 @@ import dev.weir.metadata.record.PartitionState;
 import java.util.Map;
 import java.util.UUID;
 
-/// Totals over all topics. Each metadata record updates them, so that no decision has to visit
-/// every partition to count. They are derived from the records and are not stored. Immutable.
+/// Running totals over all topics, such as the number of replicas on each node. They are updated as
+/// each metadata record is applied, so that the controller need not scan all partitions to get a
+/// count. They are not stored on disk. Immutable.
 ///
-/// @param replicas the number of replicas on each node, counting reassignments as complete
-/// @param preferredLeaders the partitions that have each node as their preferred leader, counting
-///   reassignments as complete
-/// @param leaders the partitions that each node leads now
-/// @param displacedLeaders the partitions that each node does not lead although it is the first of
-///   their current replicas
-/// @param inSync the partitions that have each node in their ISR
-/// @param directories the current replicas in each log directory
-/// @param paidReplicas `replicas`, grouped by [TopicImage#payer]
-/// @param clusterReplicas the replicas that count against [TopicLimits#replicasOfCluster], by
-///   [TopicImage#payer]
-/// @param configBytes the estimated heap for topic configuration, by [TopicImage#payer]
+/// Some totals are grouped by *payer*: the user that created a topic, and against whose resource
+/// limits the topic counts ([TopicImage#payer]).
+///
+/// @param replicas for each node, the number of replicas that it will have after all current
+///   reassignments
+/// @param preferredLeaders for each node, the number of partitions whose preferred leader it will
+///   be after all current reassignments
+/// @param leaders for each node, the number of partitions that it leads now
+/// @param displacedLeaders for each node, the number of partitions that it does not lead although
+///   it is their current preferred leader
+/// @param inSync for each node, the number of ISRs that contain it
+/// @param directories for each log directory, the number of replicas that it holds now
+/// @param paidReplicas like `replicas`, but for each combination of payer and node
+/// @param clusterReplicas for each payer, the number of replicas that count toward the cluster-wide
+///   limit ([TopicLimits#replicasOfCluster])
+/// @param configBytes for each payer, the estimated heap used by topic configurations
 public record TopicCounts(
         Counts<Integer> replicas,
         Counts<Integer> preferredLeaders,

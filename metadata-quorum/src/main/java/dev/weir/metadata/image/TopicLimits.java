@@ -3,11 +3,14 @@ package dev.weir.metadata.image;
 
 import java.util.OptionalInt;
 
-/// The limits on topics that follow from the heaps of the nodes (ADR 0049). Each node reports in
-/// its registration how many replicas it can host, so the limits do not depend on which node is the
-/// controller. Immutable.
+/// Computes how many replicas and how much topic configuration a cluster may have, so that they fit
+/// in the Java heaps of its nodes (ADR 0049).
 ///
-/// @param defaultLimit the replica limit for a node whose registration has no limit
+/// When a node registers with the controller, it reports how many replicas it can host. The limits
+/// are derived from these reports, so they are the same whichever node is the controller.
+/// Immutable.
+///
+/// @param defaultLimit the replica limit of a node that has not reported one
 public record TopicLimits(BrokersImage brokers, int defaultLimit) {
 
     /// Every node holds the metadata of all partitions, and their reports when it collects the

@@ -7,12 +7,14 @@ import org.slf4j.LoggerFactory;
 
 import java.util.concurrent.atomic.AtomicBoolean;
 
-/// Starts an election when this voter has rejected a candidate whose log is shorter than its own,
-/// and no leader is elected afterwards.
+/// Keeps a Raft candidate that cannot win from blocking the election of a metadata quorum leader.
+/// If this voter rejects a candidate for having a shorter log, and there is still no leader shortly
+/// afterwards, this class makes this voter start an election.
 ///
-/// During a leadership transfer, the chosen candidate skips the pre-vote. If the old leader then
-/// hangs instead of voting, Ratis repeats that election for as long as the hang lasts. Each round
-/// has a new term, which restarts the election timer of this voter, the only one that could win.
+/// For example, with three voters, leader A transfers leadership to B and then hangs. B needs the
+/// vote of C, but C refuses because its own log is longer. Ratis, the Raft library, skips the
+/// pre-vote during a transfer, so B keeps retrying with higher terms. Each new term resets C's
+/// election timer. Without this class, C would never become a candidate, although only C can win.
 ///
 /// Thread-safe. [#onVoteRequest] does not block.
 final class OutdatedCandidateDetector {

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.quorum;
 
-/// Spaces out the probes of an address that does not respond, from one second to one minute. Times
-/// are monotonic. Thread-safe.
+/// Exponential backoff for attempts to contact an address that does not respond. The delay starts
+/// at one second and doubles after each failure, up to one minute. Callers pass times from a
+/// monotonic clock. Thread-safe.
 final class ProbeBackoff {
     private static final long MIN_DELAY_MS = 1_000;
     private static final long MAX_DELAY_MS = 60_000;

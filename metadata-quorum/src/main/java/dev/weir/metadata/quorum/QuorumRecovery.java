@@ -31,11 +31,12 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.stream.Stream;
 
-/// Makes a stopped voter the only voter, after a majority of the voters is lost for good (ADR
-/// 0032).
+/// Recovers the metadata quorum after a majority of its voters is permanently lost, by making one
+/// surviving node the only voter (ADR 0032). That node must be stopped during the recovery.
 ///
-/// This surviving voter gets a new directory id, so no former voter can address it. Its log is
-/// replaced by a snapshot of the [RecoveredImage]. The old files are kept.
+/// The node's metadata directory gets a new id. Voters address each other by these ids, so a former
+/// voter that comes back cannot reach the node. The node's Raft log is replaced by a snapshot of
+/// the recovered metadata ([RecoveredImage]). The old files are kept.
 ///
 /// An instance holds the metadata directory's lock until it is closed. Not thread-safe.
 public final class QuorumRecovery implements AutoCloseable {

@@ -27,12 +27,14 @@ import java.util.function.Consumer;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 
-/// Finds corruption in the snapshots and log segments of a stopped voter. It sets a corrupt
-/// snapshot aside if the other files hold the same metadata, and otherwise names the file and the
-/// remedy.
+/// Checks the Raft snapshots and log segments of a metadata quorum voter for corruption, while its
+/// Raft server is stopped. A corrupt snapshot is renamed so that it is no longer used, provided
+/// that the remaining files hold the same metadata. Any other corruption causes an exception that
+/// names the file and tells the operator what to do.
 ///
-/// Ratis itself reports a checksum error without a remedy, ignores all snapshots if one checksum
-/// file is malformed, and waits forever if the snapshot before its log is missing.
+/// The check is needed because Apache Ratis, the Raft library, handles corruption poorly. Its
+/// checksum errors suggest no remedy. It ignores all snapshots if one checksum file is malformed.
+/// It waits forever if the snapshot that precedes its log is missing.
 final class RaftLogChecker {
 
     private static final Logger LOG = LoggerFactory.getLogger(RaftLogChecker.class);

@@ -8,13 +8,14 @@ import java.time.Duration;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 
-/// Changes two things about the thread on which Ratis applies log entries: the thread sleeps
-/// instead of polling when idle, and it is stopped if it fails during a shutdown.
+/// Works around two problems of the thread on which Apache Ratis, the Raft library, applies log
+/// entries. It uses reflection, because Ratis has no API for either fix.
 ///
-/// After a failure, that thread relies on closing the Raft server (a *division* in Ratis) to stop
-/// itself. If a close is already waiting for the thread, the second close does nothing: the thread
-/// runs in a busy loop, and the storage stays locked. Ratis has no API to stop the thread, so the
-/// class uses reflection.
+/// - The idle thread polls every 100 ms. This class lets it sleep until an entry is committed.
+/// - A shutdown hangs if the thread fails during it. A failed thread normally stops itself by
+///   closing the Raft server (a *division* in Ratis), but that call does nothing if the server is
+///   already closing. The thread then spins forever, and the storage stays locked. This class
+///   detects the failure and stops the thread.
 ///
 /// Thread-safe.
 final class RatisApplyThread {

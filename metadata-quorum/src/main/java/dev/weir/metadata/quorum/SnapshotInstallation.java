@@ -17,13 +17,17 @@ import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.util.Comparator;
 
-/// Makes the installation of a leader's snapshot safe against a crash.
+/// Makes it safe for a voter to crash while Apache Ratis, the Raft library, installs a snapshot
+/// from the leader.
 ///
-/// Ratis writes the snapshot into a directory under `tmp/`, renames `sm/` to `sm.tmp<time>/`,
-/// renames the new directory to `sm/`, and then deletes the old snapshots and the log. It flushes
-/// neither the snapshot nor the renames, and never deletes a transfer that was abandoned. All
-/// methods of this class block on disk I/O. Unless stated otherwise, they throw
-/// [QuorumException.Io] if the I/O fails.
+/// Ratis keeps its snapshots in `sm/`, and receives a new one in a directory under `tmp/`. It
+/// renames `sm/` to `sm.tmp<time>/`, renames the new directory to `sm/`, and then deletes the old
+/// snapshots and the log. This class adds the steps that Ratis omits: flushing the new snapshot and
+/// the renames, recovering from a crash between the renames, and deleting partly received
+/// snapshots.
+///
+/// All methods block on disk I/O. Unless stated otherwise, they throw [QuorumException.Io] if the
+/// I/O fails.
 final class SnapshotInstallation {
 
     private static final Logger LOG = LoggerFactory.getLogger(SnapshotInstallation.class);

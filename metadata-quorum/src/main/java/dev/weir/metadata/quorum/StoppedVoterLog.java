@@ -31,7 +31,9 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/// Reads the snapshot, Raft log and history of a stopped voter, without a Raft server.
+/// Rebuilds the cluster metadata from the files of a stopped quorum voter, without starting a Raft
+/// server. It reads the snapshot, the Raft log, and the separate history of applied metadata
+/// changes.
 ///
 /// All entries are applied, including those that the voter does not know to be committed, because
 /// the other voters may have committed them. Not thread-safe.

@@ -21,8 +21,9 @@ import java.util.concurrent.atomic.AtomicBoolean;
 /// Records a voter's new address in the Raft configuration, like `UpdateVoter` in KIP-853 (ADR
 /// 0032). It is active only while this node is the quorum leader.
 ///
-/// A voter announces its own entry of `quorum.voters` in every status call. The leader records that
-/// address if the voter responds there and no longer responds at the address in use.
+/// Voters announce their own address, taken from their `quorum.voters` setting, in the status RPCs
+/// that they exchange. The leader records a newly announced address only if the voter responds
+/// there and no longer responds at its old address.
 ///
 /// Thread-safe.
 final class VoterAddressUpdater {

@@ -14,12 +14,14 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.UUID;
 
-/// Records in a metadata directory whether its node takes part in the quorum, so that the node
-/// keeps its role across restarts even if `quorum.voters` is outdated (ADR 0031).
+/// Records in a node's metadata directory whether the node is a voter of the metadata quorum. The
+/// node thus keeps its role across restarts, even if its `quorum.voters` setting is outdated (ADR
+/// 0031).
 ///
-/// A directory with a Raft log belongs to a voter, unless the file `removed-voter` holds the
-/// directory's id. A node that becomes a voter again does so with a new directory id and an empty
-/// log.
+/// A node whose directory contains a Raft log is a voter. When the node is removed from the quorum,
+/// it writes its directory id to the file `removed-voter`, which overrides that rule. If the node
+/// later becomes a voter again, it gets an empty log and a new directory id, so the file no longer
+/// applies.
 ///
 /// The methods throw [QuorumException] if the directory cannot be read or written. Not thread-safe.
 ///

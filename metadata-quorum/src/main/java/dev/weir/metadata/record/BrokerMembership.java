@@ -3,8 +3,9 @@ package dev.weir.metadata.record;
 
 import dev.weir.common.StableConstants;
 
-/// The stage of a broker between joining and leaving the cluster. Unlike fencing, it persists
-/// across restarts of the broker.
+/// A broker's stage in its life as a cluster member, from joining to being decommissioned.
+/// Restarting the broker does not change the stage, whereas it can change whether the broker is
+/// fenced.
 @StableConstants
 public enum BrokerMembership {
     /// The broker joined a cluster that already had partitions, and has not received its share yet.

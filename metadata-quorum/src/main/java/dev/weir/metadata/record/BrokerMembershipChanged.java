@@ -5,11 +5,12 @@ import dev.weir.common.validation.ArgumentChecks;
 
 import java.util.UUID;
 
-/// A metadata record that sets the [BrokerMembership] of a node id. The membership outlives the
-/// broker's registration. Requires [dev.weir.common.feature.FeatureLevels#REASSIGNMENT_LEVEL].
+/// A metadata record that marks a broker as joining, active, decommissioning or decommissioned
+/// ([BrokerMembership]). This state stays in the metadata after the broker is unregistered.
+/// Requires [dev.weir.common.feature.FeatureLevels#REASSIGNMENT_LEVEL].
 ///
-/// @param directoryId the broker's main log directory, which distinguishes a decommissioned node
-///   from a new node with the same id
+/// @param directoryId the id of the broker's first log directory, which distinguishes a
+///   decommissioned node from a new node that reuses its node id
 public record BrokerMembershipChanged(int nodeId, UUID directoryId, BrokerMembership membership)
         implements MetadataRecord {
 

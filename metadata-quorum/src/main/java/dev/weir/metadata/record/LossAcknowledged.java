@@ -5,11 +5,12 @@ import dev.weir.common.validation.ArgumentChecks;
 
 import java.util.UUID;
 
-/// A metadata record that stores that an operator has accepted a partition's possible loss of
-/// records. It changes neither the leader epoch nor the partition epoch. Requires
-/// [dev.weir.common.feature.FeatureLevels#RECOVERY_LEVEL].
+/// The metadata record that is written when an operator accepts that a partition may have lost
+/// records in an unclean leader election. It changes neither the leader epoch nor the partition
+/// epoch. Requires the feature level [dev.weir.common.feature.FeatureLevels#RECOVERY_LEVEL].
 ///
-/// @param uncleanEpoch the partition's current [PartitionState#uncleanEpoch]; at least 1
+/// @param uncleanEpoch the leader epoch of the partition's latest unclean election
+///   ([PartitionState#uncleanEpoch]); at least 1
 public record LossAcknowledged(UUID topicId, int partition, int uncleanEpoch)
         implements MetadataRecord {
 

@@ -12,7 +12,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Pattern;
 
-/// Checks the table of `docs/internals/ratis.md` against the sources.
+/// Checks that `docs/internals/ratis.md`, which lists Weir's workarounds for the Raft library
+/// Apache Ratis, is up to date. For example, every class and test that the page names must exist.
 class RatisDocTest {
 
     private static final Path ROOT = Path.of("..").toAbsolutePath().normalize();

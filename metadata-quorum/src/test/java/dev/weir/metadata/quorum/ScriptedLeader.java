@@ -31,8 +31,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 
-/// Sends the requests of a leader to one real voter, in the order that a test chooses. All entries
-/// and heartbeats use one stream.
+/// A fake Raft leader that sends requests to one real voter, in the order that a test chooses. All
+/// log entries and heartbeats are sent on a single gRPC stream.
 ///
 /// Not thread-safe.
 final class ScriptedLeader implements AutoCloseable {

@@ -11,8 +11,9 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
-/// Tests a [PauseDetector] whose own thread is not running, so that it extends timeouts only when
-/// an event loop is late.
+/// Tests that [PauseDetector] extends timeouts when an event loop repeatedly runs its tasks late.
+/// The detector's background thread, which detects pauses of the whole JVM, is not started, so it
+/// cannot affect the result.
 class PauseDetectorTest {
     private static final long TASK_NS = TimeUnit.MILLISECONDS.toNanos(900);
 

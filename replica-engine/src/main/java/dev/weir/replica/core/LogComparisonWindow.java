@@ -1,14 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica.core;
 
-/// A short period after a leader is elected from the eligible leader replicas (ELR), in which the
-/// other members of the ELR can compare their logs with the leader's. The leader may have lost
-/// records that one of them still has (ADR 0046).
+/// Makes a new leader wait briefly before it accepts writes, so that a replica with a longer log
+/// can take over (ADR 0046).
 ///
-/// A member with a longer log can take over only while it is in the ELR and the leader has appended
-/// nothing. While the window is open, the leader therefore rejects even `acks=0` and `acks=1`, and
-/// adds only members of the ELR to its ISR. The window closes when a follower joins the ISR, or
-/// after [#TIMEOUT_MS].
+/// The wait applies to a leader that was elected from the eligible leader replicas (ELR, KIP-966).
+/// Such a leader may have lost records that another ELR member still has. That member can take over
+/// only while it is still in the ELR and the leader has appended nothing.
+///
+/// During the wait, the leader therefore rejects writes, even with `acks=0` or `acks=1`, and adds
+/// only ELR members to its ISR. The wait ends when a follower joins the ISR, or after
+/// [#TIMEOUT_MS].
 ///
 /// Not thread-safe: owned by the replica's state machine.
 final class LogComparisonWindow {

@@ -1,20 +1,23 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica.core;
 
-/// The checksums of two batches, with which replicas check that they have the same records in a
-/// leader epoch.
+/// Checksums with which a leader and a follower verify that they have the same records in a leader
+/// epoch. Two batches serve as samples: the first batch of the epoch, and the follower's last
+/// batch.
 ///
-/// Normally, equal epochs and offsets imply equal records. After `weir recover-quorum` they may
-/// not, because the lost quorum and the recovered quorum may both have assigned the same epoch (ADR
-/// 0045).
+/// Normally, records with the same epoch and offset are identical. However, a metadata quorum that
+/// was rebuilt with `weir recover-quorum` may assign an epoch that the lost quorum had already
+/// used. Two leaders may then have written different records in the same epoch (ADR 0045).
 ///
-/// Each value has the checksum of the header fields that compaction preserves in its high 32 bits,
-/// and that of the records in its low 32 bits. Both halves are 0 if the log lacks the batch. The
-/// low half is also 0 if compaction may have removed some of the batch's records.
+/// Each `long` holds two checksums of one batch, or is 0 if the log lacks the batch:
 ///
-/// @param firstBatch the checksums of the first batch of the epoch, which compaction never removes
-/// @param lastBatch the checksums of the batch at which the follower's log ends, which retention
-///   removes last
+/// - The high 32 bits cover the header fields that compaction preserves.
+/// - The low 32 bits cover the records. They are 0 if compaction may have removed some records.
+///
+/// @param firstBatch the checksums of the epoch's first batch, chosen because compaction never
+///   removes it
+/// @param lastBatch the checksums of the follower's last batch, chosen because retention deletes
+///   older batches first
 public record LogFingerprint(long firstBatch, long lastBatch) {
 
     /// The value for a batch that a log lacks.

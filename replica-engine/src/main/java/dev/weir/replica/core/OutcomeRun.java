@@ -1,15 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica.core;
 
-/// States that a range of consecutive transactions of one producer id all committed or all aborted.
-/// The transactions are identified by their producer epochs.
+/// The common outcome, commit or abort, of consecutive transactions of one producer id. Under
+/// KIP-890, each transaction has its own producer epoch, so a range of epochs identifies the
+/// transactions.
 ///
 /// @param firstEpoch the producer epoch of the first transaction in the range
 /// @param lastEpoch the producer epoch of the last transaction in the range
-/// @param sequence the number of the last commit or abort decision in the range. The decisions of a
-///   transactional id are numbered from 1.
-/// @param keepsEpoch whether this is one transaction of a legacy client, which continues with the
-///   same epoch. Only `sequence` then distinguishes it from the client's other transactions
+/// @param sequence the sequence number of the last transaction's outcome. The commits and aborts of
+///   each transactional id are numbered from 1
+/// @param keepsEpoch whether the client uses the older protocol, in which successive transactions
+///   have the same epoch. The range is then a single transaction, identified by `sequence`
 public record OutcomeRun(
         long producerId,
         short firstEpoch,

@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica.core;
 
-/// Identifies a request in which a partition asks the transaction coordinator for permission (a
-/// *grant*) to accept a producer's writes.
+/// A token that lets a partition leader recognize stale responses from a transaction coordinator.
 ///
-/// Responses can arrive late. Whenever the partition discards a grant, it therefore uses a higher
-/// registration for its next request, and ignores responses that carry an earlier registration.
+/// Before it accepts a producer's transactional writes, the leader asks the coordinator for
+/// permission. The request carries this token, and the response repeats it. Whenever the leader
+/// discards a permission, it switches to a higher token and ignores responses with older tokens. A
+/// delayed response therefore cannot restore the discarded permission.
 ///
 /// @param leaderEpoch the partition's leader epoch
 /// @param number a counter that increases within the leader epoch

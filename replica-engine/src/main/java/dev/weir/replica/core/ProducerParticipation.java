@@ -11,14 +11,17 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.function.Supplier;
 
-/// The state that a partition's [TransactionParticipant] keeps for one producer id: the
-/// coordinator's permission to accept its writes (the *grant*), its open transaction, and the
-/// writes that wait for a grant.
+/// The transaction state that a partition leader ([TransactionParticipant]) keeps for one producer
+/// id.
 ///
-/// If there are both an open transaction and a grant, they have the same producer epoch. Whenever a
-/// grant is discarded, later queries to the coordinator use a new [ParticipantRegistration]. While
-/// there is no grant, a response with the current registration is therefore known to be newer than
-/// every write of the open transaction.
+/// The leader accepts a transactional write only after the transaction coordinator has permitted
+/// that producer id and epoch. This permission is called a *grant*. This class holds the grant, the
+/// writes that wait for a grant, and the producer's open transaction. If both a grant and an open
+/// transaction exist, they have the same producer epoch.
+///
+/// The coordinator's responses can arrive late. Each query therefore carries a token
+/// ([ParticipantRegistration]), which the response repeats. The leader changes the token whenever
+/// it discards a grant, so it can recognize responses to queries that it sent before then.
 ///
 /// Not thread-safe.
 final class ProducerParticipation<W> {

@@ -6,11 +6,13 @@ import dev.weir.common.TopicIdPartition;
 import java.util.List;
 import java.util.OptionalLong;
 
-/// A one-way message between a transaction coordinator and a participant. A participant is a
-/// partition, or a partition of `__consumer_offsets` on behalf of its groups.
+/// A one-way message between a transaction coordinator and a *participant*, a partition that the
+/// transaction writes to. For offset commits, the participant is the group's partition of
+/// `__consumer_offsets`.
 ///
-/// Messages may be lost, duplicated or reordered. Participants therefore resend their queries, and
-/// coordinators resend their decisions to commit or abort.
+/// A participant asks the coordinator whether a producer may write, and the coordinator tells
+/// participants whether to commit or abort. Both sides resend these messages, because messages may
+/// be lost. They may also be duplicated or reordered.
 public sealed interface TransactionMessage {
     /// Returns the partition whose leader sends or receives the message.
     TopicIdPartition participant();

@@ -3,13 +3,13 @@ package dev.weir.replica.core;
 
 import dev.weir.record.RecordBatchFormat;
 
-/// The range of producer ids that transaction coordinators assign. Each id contains the index of
-/// its coordinator's partition, so a partition leader can find the coordinator of any batch in its
-/// log.
+/// Defines the layout of the producer ids that transaction coordinators assign. Each id encodes the
+/// partition of `__transaction_state` that stores the producer's state. A partition leader can
+/// therefore find the coordinator for a transactional batch from the batch's producer id alone.
 ///
-/// An id is `2^52 + shard * 2^46 + n`, where `shard` is that index and `n` may contain a [hash of
-/// the client][dev.weir.log.producer.ProducerOwner]. All ids are below 2^53, which keeps them exact
-/// in JavaScript.
+/// An id is `2^52 + shard * 2^46 + n`. Here `shard` is the partition number in
+/// `__transaction_state`, and `n` distinguishes the ids of that partition. All ids are below 2^53,
+/// so JavaScript numbers represent them exactly.
 public final class TransactionalProducerIds {
     /// The number of partitions of `__transaction_state`. It can never change.
     public static final int SHARD_COUNT = 24;

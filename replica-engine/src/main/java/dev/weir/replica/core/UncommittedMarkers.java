@@ -6,9 +6,10 @@ import java.util.SequencedMap;
 
 /// Tracks which producers may have a transaction marker above the leader's high watermark.
 ///
-/// A leader acknowledges the end of a transaction to the coordinator only when the producer's
-/// markers are committed. If a producer has no marker above the high watermark, the leader can
-/// acknowledge at once, even if the high watermark is stuck at the records of another application.
+/// A partition leader confirms the end of a transaction to the coordinator only once the producer's
+/// markers are below the high watermark. Tracking this per producer avoids waiting for the whole
+/// log to be replicated. If a producer has no marker above the high watermark, the leader can
+/// confirm at once, even while other producers' records are still unreplicated.
 ///
 /// Not thread-safe: owned by the replica's state machine.
 final class UncommittedMarkers {

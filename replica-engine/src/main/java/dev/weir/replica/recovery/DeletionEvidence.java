@@ -3,9 +3,12 @@ package dev.weir.replica.recovery;
 
 import java.util.Optional;
 
-/// A reason why records can safely be deleted from a replica. Without such a reason,
-/// [RecordDisposer] sets the records aside in quarantine, because they may be the last copy. Age
-/// and lack of disk space alone are not sufficient.
+/// A reason why a replica can safely delete records, for example that they were never committed or
+/// that their topic was deleted.
+///
+/// If a replica must remove records from its log without such a reason, it may hold the last copy
+/// of them. [RecordDisposer] then quarantines the records: it keeps them on disk outside the log.
+/// Neither the age of the records nor a lack of disk space counts as a reason.
 sealed interface DeletionEvidence {
 
     /// The records were never committed. They are above the replica's high watermark, and a leader

@@ -21,7 +21,8 @@ import java.util.function.Consumer;
 /// The follower never delays reading or acknowledging, so a throttled partition causes no timeout
 /// and holds up no other partition on the same stream.
 ///
-/// Not thread-safe: confined to the partition's mailbox.
+/// Not thread-safe: used only from the partition's event queue, which one thread at a time
+/// processes.
 final class CatchUpCreditIssuer {
     /// The most unspent grants that a session holds. They cover a round trip of 40 ms at rates up
     /// to 50 MB/s.

@@ -9,12 +9,14 @@ import org.jspecify.annotations.Nullable;
 
 /// Decides when a leader may send records to a follower that is catching up, and how many bytes.
 ///
-/// Both this node's outgoing throttle and the follower's incoming throttle must allow the bytes. In
-/// addition, every byte that is appended to the log while the follower catches up lets one byte
-/// pass unthrottled. The follower's backlog therefore shrinks at the throttled rate, however fast
-/// the partition is written. This unthrottled allowance accumulates only up to [#MAX_EXEMPT_BYTES].
+/// Catch-up traffic is limited by both the leader's outgoing throttle and the follower's incoming
+/// throttle. With these limits alone, a follower would never catch up if producers wrote faster
+/// than the throttled rate. For every byte that producers append, the leader may therefore send one
+/// extra byte unthrottled. For example, with a throttle of 10 MB/s and writes of 30 MB/s, the
+/// leader may send 40 MB/s. [#MAX_EXEMPT_BYTES] limits how many unused extra bytes are saved for
+/// later.
 ///
-/// Not thread-safe: confined to the partition's mailbox.
+/// Not thread-safe: used only by the partition's tasks, which run one at a time.
 final class CatchUpPacer {
     /// The number of appended bytes that are collected for one unthrottled push.
     private static final int MIN_EXEMPT_BYTES = 64 << 10;

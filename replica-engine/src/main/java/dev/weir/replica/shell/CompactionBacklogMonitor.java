@@ -3,16 +3,18 @@ package dev.weir.replica.shell;
 
 import dev.weir.log.compaction.CompactionBacklog;
 
-/// Detects that the compaction of one log does not keep up.
+/// Detects when the compaction of one log falls behind.
 ///
-/// A busy log may always have a backlog, and a large log may need hours to compact its backlog.
-/// Neither is a problem. The monitor therefore remembers one backlog, the *baseline*, until
-/// compaction has cleared it. A log is behind if:
+/// Having a *backlog* (data that awaits compaction) is not a problem in itself: a busy log may
+/// always have one, and a large one may take hours to compact. The monitor therefore looks for
+/// growth. It records the current backlog as the *baseline*, and records a new baseline once all of
+/// that data has been compacted. The log is behind in any of these cases:
 ///
-/// - the baseline has lasted [#GRACE_MS], and the backlog has grown by half;
-/// - the previous baseline took at least that long to clear, and the backlog grew in that time and
-///   has not shrunk since; or
-/// - no compaction pass has succeeded for [#STALL_MS].
+/// - The baseline is at least [#GRACE_MS] old, and the backlog is at least 50% larger than the
+///   baseline.
+/// - The previous baseline took at least [#GRACE_MS] to compact, and the current baseline is
+///   larger. This case applies while the backlog is at least as large as the current baseline.
+/// - There is a backlog, and compaction has made no progress for [#STALL_MS].
 ///
 /// Only one thread may call [#observe]. [#isBehind] is thread-safe.
 final class CompactionBacklogMonitor {

@@ -20,12 +20,13 @@ import java.util.function.Supplier;
 /// Determines how much a partition of a coordinator's topic, such as `__consumer_offsets`, can
 /// still grow, from the free disk space of its leader and followers (ADR 0047).
 ///
-/// The log commits nothing once fewer replicas have free space than the minimum ISR requires, even
-/// if the leader's disk is empty. Followers that are low on space therefore report it in their
-/// acknowledgements. The leader ignores the fullest followers as long as the ISR can do without
-/// them, so that one full disk among three replicas does not restrict clients.
+/// A write commits only if at least `min.insync.replicas` replicas can store it, so free space on
+/// the leader alone is not enough. Followers that are low on space therefore report their free
+/// space in their replication acknowledgements. The leader ignores the fullest followers as long as
+/// enough other in-sync replicas remain. For example, with three in-sync replicas and a minimum of
+/// two, one follower's full disk does not restrict clients.
 ///
-/// Confined to the partition's mailbox, except where noted.
+/// Used only on the partition's serial executor (its mailbox), except where noted.
 final class DiskHeadroomTracker {
 
     private record Report(AssignedReplica follower, long bytes) {}

@@ -5,10 +5,11 @@ import dev.weir.log.segment.LogSlice;
 
 import java.nio.ByteBuffer;
 
-/// A log slice of batches that were read from another replica or filtered. Its buffer is
-/// garbage-collected, so releasing it has no effect.
+/// A [LogSlice] (a range of record batches) that is held in a heap buffer instead of a segment
+/// file. It is used for batches that were fetched from another replica or that result from
+/// filtering. The buffer is garbage-collected, so [#retain] and [#release] do nothing.
 ///
-/// @param batches whole batches, from index 0 to the limit
+/// @param batches complete record batches, from index 0 to the buffer's limit
 /// @param baseOffset the base offset of the first batch
 /// @param nextOffset the offset after the last batch
 record HeapLogSlice(ByteBuffer batches, long baseOffset, long nextOffset) implements LogSlice {

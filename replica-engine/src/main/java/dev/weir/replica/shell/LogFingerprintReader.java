@@ -14,10 +14,14 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Consumer;
 import java.util.zip.CRC32C;
 
-/// Reads the batch checksums with which two replicas check that they have the same records in a
-/// leader epoch. It executes a [ReplicaEffect.ReadFingerprint] on a reader thread. Thread-safe.
+/// Reads a log's *fingerprint*: the checksums of the first batch of a leader epoch and of the batch
+/// just before a follower's fetch offset. A leader and a follower compare fingerprints to check
+/// that they have the same records in that epoch.
 ///
-/// @param mailbox submits the result to the partition's mailbox
+/// Each read is requested by a [ReplicaEffect.ReadFingerprint] and runs on a background thread.
+/// Thread-safe.
+///
+/// @param mailbox adds the result to the partition's event queue
 record LogFingerprintReader(
         PartitionLog log, PartitionContext context, Consumer<PartitionMailboxMessage> mailbox) {
 

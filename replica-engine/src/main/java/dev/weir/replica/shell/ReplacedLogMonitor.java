@@ -13,15 +13,17 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 
-/// Watches a replica that has set its old log aside ([ReplacedLog]) and is copying the records from
-/// the leader again.
+/// Tracks a replica that is copying its log from the leader again, to find out when the old log can
+/// be deleted. The old log ([ReplacedLog]) stays on disk meanwhile, in case the leader's records
+/// turn out to be damaged.
 ///
-/// When the copy is complete, [RecordDisposer] decides whether the old log can be deleted. The
-/// monitor also asks for that decision after an unclean election, because the copy then no longer
-/// proves that the old records are safe. If the copy stalls, the old log is marked as overdue, so
-/// that an operator learns of it.
+/// When the copy is complete, the monitor asks [RecordDisposer] to delete or keep the old log.
+/// After an unclean election, it asks without waiting for the copy: the new leader may lack some of
+/// the old records, so even a complete copy may not replace them. If the copy stalls, the monitor
+/// has the old log reported to the operator.
 ///
-/// Confined to the partition's mailbox, except for [#reload]. Disk I/O runs on other threads.
+/// Used only on the partition's serial executor (its mailbox), except for [#reload]. Disk I/O runs
+/// on other threads.
 final class ReplacedLogMonitor {
 
     /// How long a copy may make no progress before its old log is reported to the operator.

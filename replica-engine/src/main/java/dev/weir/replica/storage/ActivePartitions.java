@@ -18,9 +18,15 @@ import java.util.function.Predicate;
 /// visit only the active ones, so their cost does not grow with the number of idle partitions (ADR
 /// 0051).
 ///
-/// A partition becomes idle when it has processed no event for [#QUIET_CHECKPOINTS] checkpoints,
-/// [is quiescent][LocalPartition#isQuiescent], and needs neither a checkpoint nor a cleanup. It
-/// becomes active with its next event, when a cleanup is due, or through [#activate].
+/// The data directory periodically writes its checkpoint files, and then calls [#onCheckpoint]. At
+/// that point, a partition becomes idle if all of the following hold:
+///
+/// - It has processed no event during the last [#QUIET_CHECKPOINTS] checkpoint intervals.
+/// - It is not waiting for anything and has no problem to report ([LocalPartition#isQuiescent]).
+/// - It has nothing to checkpoint, and neither retention nor compaction is due.
+///
+/// A partition becomes active again with its next event, when retention or compaction is due, or
+/// through [#activate].
 ///
 /// Thread-safe. [#onCheckpoint] and [#activateDue] must be called by one thread.
 final class ActivePartitions {

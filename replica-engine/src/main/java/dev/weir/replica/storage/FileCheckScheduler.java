@@ -14,14 +14,17 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;
 
-/// Selects the partitions whose segment files are checked for deletion, replacement and truncation.
+/// Schedules the periodic checks that detect whether segment files were unexpectedly deleted,
+/// replaced or truncated. A check costs one system call per segment, so a data directory with many
+/// partitions does not check all of them in every round:
 ///
-/// A check costs one system call for each segment. Active partitions are *polled*: they are checked
-/// in every round. In a directory with many partitions, an idle one is *watched* instead, and is
-/// checked in the round after the operating system reports a change. If it cannot be watched, it is
-/// still polled. Each round also checks a few watched partitions, because some changes are not
-/// reported, such as a mount over the directory. If one of these checks finds a loss, all
-/// partitions are checked.
+/// - Active partitions are *polled*: they are checked in every round.
+/// - Idle partitions are *watched*: they are checked when the operating system reports a change to
+///   their files. If a watch cannot be set up, the partition is polled instead.
+///
+/// The operating system does not report every change, for example a file system that is mounted
+/// over the directory. Each round therefore also checks a few watched partitions. If one of them
+/// fails the check, all partitions are checked.
 ///
 /// Thread-safe. All methods may block on the disk.
 final class FileCheckScheduler implements AutoCloseable {

@@ -8,9 +8,12 @@ import dev.weir.log.checkpoint.CheckpointFile;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 
-/// A marker file (`initial-copy`) in the directory of a compacted log that started empty and has
-/// not been in sync yet. It holds the leader epoch in which the replica began to copy the leader's
-/// log, and is deleted atomically with the log. See [InitialCopyTracker].
+/// A marker file, `initial-copy`, which records that a new replica of a compacted partition has not
+/// yet caught up with its leader for the first time.
+///
+/// The file holds the leader epoch in which copying began. After a restart, [InitialCopyTracker]
+/// resumes the copy only if the leader epoch is still the same. The file is in the log's directory,
+/// so deleting the log atomically deletes the file too.
 ///
 /// All methods block on the disk and throw [dev.weir.log.error.LogException] if the disk fails.
 final class InitialCopyMarker {

@@ -10,19 +10,22 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 
-/// Ensures that a new replica of a compacted partition copies its log from a single leader, until
-/// it is in sync for the first time. This applies only to copies that began while the cluster's
-/// feature level was below 7. From that level on, all leaders report how far they have removed
-/// tombstones, and `RecopyPolicy` uses that instead.
+/// Ensures that a new replica of a compacted partition copies its whole log from the same leader.
+/// If the leader changes before the replica is in sync for the first time, the copy must start
+/// again.
 ///
 /// Replicas compact independently, so replica A may still have a record and its tombstone after
 /// replica B has removed both. A new replica that copied the record from A and then continued from
 /// B would keep the deleted key.
 ///
-/// An [InitialCopyMarker] identifies an unfinished copy after a restart. The node does not know
-/// which replicas led while it was down, so it resumes the copy only in the leader epoch in which
-/// the copy began. A log without a marker is not tracked: it may be the last copy of its records,
-/// for example after a quorum recovery.
+/// An [InitialCopyMarker] file records an unfinished copy across a restart. The copy resumes only
+/// if the leader epoch is still the one in which it began, because the node cannot know who led
+/// while it was down. This class never discards a log that has no such file, because the log may
+/// hold the last copy of its records.
+///
+/// Only copies that began while the feature `weir.version` was below level 7 are tracked. From
+/// level 7 on, leaders report how far they have removed tombstones, and `RecopyPolicy` decides from
+/// those reports whether to copy again.
 ///
 /// Methods may block on the disk. Calls for the same partition must not overlap.
 final class InitialCopyTracker {

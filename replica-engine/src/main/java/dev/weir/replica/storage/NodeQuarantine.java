@@ -17,13 +17,15 @@ import java.util.UUID;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
 
-/// Gives access to the quarantined records in all open data directories of a node. These records
-/// are not served, but are kept because they may be the last copy.
+/// Lists, reads and deletes the quarantined records in all open data directories of a node.
+/// *Quarantined* records are no longer served to clients, but stay on disk because no other copy
+/// may exist.
 ///
-/// They include *orphaned* partitions, which the cluster metadata does not know. Those keep their
-/// directory names, so that they can be used again if the original metadata is restored.
+/// The quarantine includes *orphaned* partitions, which exist on disk but not in the cluster
+/// metadata. Their directories are not renamed, so the partitions can be used again if metadata
+/// that contains them is restored.
 ///
-/// Thread-safe. Methods that read or delete block on the disk, and throw [LogException] if the disk
+/// Thread-safe. Reading and deleting perform blocking I/O, and throw [LogException] if the disk
 /// fails.
 public final class NodeQuarantine {
 

@@ -11,14 +11,15 @@ import org.slf4j.LoggerFactory;
 import java.nio.file.Path;
 import java.util.UUID;
 
-/// Opens a data directory, and waits while its disk is too full for that. After a crash, replaying
-/// the write-ahead journal can need as much free space as the journal's size, which is more than
-/// the node holds back in placeholder files (ADR 0047). A failed attempt keeps the journal, so the
-/// attempt can be repeated.
+/// Opens a data directory, and retries while its disk is too full.
 ///
-/// The node cannot run without its main directory, so it waits for that directory without a
-/// timeout. Opening any other directory fails after about six seconds, or at once if a flush has
-/// failed, so that the directory does not keep the rest of the node down.
+/// After a crash, opening a directory replays its write-ahead journal into the segment files. The
+/// replay can need as much free space as the journal's size, which is more than the node keeps in
+/// reserve (ADR 0047). A failed attempt keeps the journal, so retrying is safe.
+///
+/// The node cannot run without its main data directory, so that directory is retried indefinitely.
+/// Additional data directories must not keep the node from starting. For them, this class gives up
+/// after about six seconds, or at once if a flush has failed.
 ///
 /// Thread-safe. An interrupt ends the wait by throwing the failure of the last attempt.
 public final class SpaceAwaitingOpener implements DirectoryOpener {

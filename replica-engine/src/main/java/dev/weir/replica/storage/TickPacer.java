@@ -3,13 +3,14 @@ package dev.weir.replica.storage;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 
-/// Limits the share of the worker threads' time that goes to *ticks*, the periodic events with
-/// which partitions check their timeouts.
+/// Limits the time that worker threads spend on *ticks*, the periodic events that make partitions
+/// check their timeouts.
 ///
-/// A *round* is one task that ticks all partitions of a directory that wait for something. After a
-/// failover there can be thousands of such partitions, and a round can take longer than the tick
-/// interval. Rounds would then occupy every worker, and delay the messages for which the partitions
-/// wait. A round is therefore followed by a pause in proportion to its duration.
+/// A single task, called a *round*, ticks every partition in a data directory that has a timeout to
+/// check. After a failover there can be thousands of such partitions, so a round can take longer
+/// than the tick interval. Rounds would then occupy every worker, and delay the very messages that
+/// the partitions are waiting for. Each round is therefore followed by a pause that is proportional
+/// to its duration.
 ///
 /// Thread-safe. Times are monotonic milliseconds.
 final class TickPacer {

@@ -17,9 +17,12 @@ import org.junit.jupiter.params.provider.CsvSource;
 import java.nio.ByteBuffer;
 import java.util.List;
 
-/// Tests when a log is copied again because it may have missed a removed tombstone. The replica has
-/// 20 committed records of epoch 3, and may have removed tombstones below offset 10 (its purge
-/// offset).
+/// Tests when a follower must discard its log and copy the leader's log again. This is necessary if
+/// compaction on the leader may have removed a tombstone that the follower never received, because
+/// the follower would then keep the deleted key.
+///
+/// The replica under test has 20 committed records of leader epoch 3. Its *purge offset*, below
+/// which compaction may have removed tombstones, is 10.
 class RecopyTest {
     private static final List<Integer> BOTH = List.of(NODE, OTHER);
 

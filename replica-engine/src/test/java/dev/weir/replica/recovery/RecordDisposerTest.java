@@ -41,9 +41,9 @@ import java.util.OptionalInt;
 import java.util.UUID;
 import java.util.stream.LongStream;
 
-/// Tests when records are deleted and when they are set aside in quarantine as a possible last
-/// copy. The log has the offsets 0 to 9 in leader epoch 2 and 10 to 29 in epoch 4, in several
-/// segments.
+/// Tests whether records that are removed from a replica are deleted, or kept on disk (quarantined)
+/// because no other copy may exist. The test log spans several segments, with offsets 0 to 9 in
+/// leader epoch 2 and offsets 10 to 29 in epoch 4.
 class RecordDisposerTest {
 
     private static final Path DATA = Path.of("/data");

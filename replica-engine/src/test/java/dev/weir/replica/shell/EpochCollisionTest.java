@@ -26,9 +26,10 @@ import java.util.Optional;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/// Tests replicas that have different records in the same leader epoch, because the metadata before
-/// and after a quorum recovery both assigned that epoch. The logs diverge after the record
-/// `common`.
+/// Tests replication between two replicas that have different records for the same leader epoch.
+/// This can happen when the recovery of a failed metadata quorum loses recent metadata, so that the
+/// controller assigns an epoch a second time. In these tests, both logs start with the record
+/// `common`, and differ only after it.
 class EpochCollisionTest {
 
     private final InMemoryReplicaCluster cluster = new InMemoryReplicaCluster(2);

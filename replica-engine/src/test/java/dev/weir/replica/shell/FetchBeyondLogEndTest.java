@@ -16,8 +16,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalInt;
 
-/// Tests that a leader reports an offset beyond its log as out of range only after its leadership
-/// has been confirmed.
+/// Tests fetches of an offset beyond the leader's log end. Before it responds with "offset out of
+/// range", the leader must confirm that it is still the leader, because a newer leader might have
+/// that offset.
 class FetchBeyondLogEndTest {
 
     private final InMemoryReplicaCluster cluster = new InMemoryReplicaCluster(3);

@@ -26,8 +26,9 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 import java.util.List;
 
-/// Tests that a deleted key does not survive on node 3 if the leader has removed its tombstone. The
-/// key's record is in the first segment of the log, and the tombstone in a later one.
+/// Tests that a deleted key does not survive on a follower (node 3) that missed the key's
+/// tombstone, because compaction had already removed the tombstone on the leader. The key's record
+/// is in the first segment of the log, and the tombstone in a later segment.
 class RemovedTombstoneTest {
     private final InMemoryReplicaCluster cluster = new InMemoryReplicaCluster(3);
     private SimulatedDisk oldVolume = new SimulatedDisk();

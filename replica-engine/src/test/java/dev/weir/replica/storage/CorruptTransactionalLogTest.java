@@ -46,8 +46,9 @@ import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 
-/// Tests that a follower which cannot determine the state of its transactions copies the leader's
-/// log again. Both logs start with an aborted transaction.
+/// Tests that a follower replaces its log with a copy of the leader's if corrupt batches prevent it
+/// from rebuilding its transaction state. In each test, the leader's and the follower's logs begin
+/// with the same aborted transaction.
 class CorruptTransactionalLogTest {
 
     private static final UUID CLUSTER = new UUID(1, 1);

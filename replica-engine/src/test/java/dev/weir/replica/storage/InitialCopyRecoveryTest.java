@@ -45,12 +45,16 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
-/// Tests a restart of node 1 while it is copying a compacted partition. The leaders do not report
-/// how far they have removed tombstones.
+/// Tests that a deleted key does not reappear when a new replica (node 1) restarts while it is
+/// copying a compacted partition.
 ///
-/// The values at offsets 0 to 3 are `first`, `deleted`, a tombstone for the key of `deleted`, and
-/// `last`. Node 2 still has all four, and has sent offsets 0 and 1 to node 1. Node 3 has removed
-/// offsets 1 and 2.
+/// Offsets 0 to 3 hold the value `first`, the value `deleted`, a tombstone for the key of
+/// `deleted`, and the value `last`. Node 2 has all four records, and has sent offsets 0 and 1 to
+/// node 1. On node 3, compaction has removed offsets 1 and 2. If node 1 continued its copy from
+/// node 3, it would miss the tombstone and keep `deleted` forever.
+///
+/// By default, the leaders in these tests do not tell followers up to which offset tombstones have
+/// been removed.
 @Tag("long")
 class InitialCopyRecoveryTest {
 

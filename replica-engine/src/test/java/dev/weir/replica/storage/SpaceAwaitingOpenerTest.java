@@ -21,7 +21,7 @@ import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicBoolean;
 
-/// Tests the start of a data directory whose disk has space only at the third attempt.
+/// Tests that opening a data directory on a full disk is retried, and succeeds once there is space.
 class SpaceAwaitingOpenerTest {
 
     private static final Path PATH = Path.of("/data");

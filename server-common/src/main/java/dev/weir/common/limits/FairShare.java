@@ -7,16 +7,17 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeSet;
 
-/// Counts how much of one limited resource each [ResourceOwner] holds, and decides who may have
-/// more.
+/// Divides a limited resource, such as memory, among users so that none of them can take all of it.
+/// Usage is counted per *owner* ([ResourceOwner]): a user or, without authentication, a client's IP
+/// address.
 ///
-/// A fixed share for each owner would waste the capacity of idle owners, and serving owners in the
-/// order of arrival would let one of them take everything. Instead, an owner may grow while it
-/// holds at most four times the capacity that remains free. A single owner can thus use 80% of the
-/// limit, two equal owners can use 44% each, and so on. As the free capacity shrinks, the largest
-/// owner is refused first, and something always remains for a smaller one. If the owner is a client
-/// address, each client id at that address may hold at most three times the free capacity, which
-/// leaves a reserve for the address's other clients.
+/// Fixed quotas would waste the capacity of idle owners. Instead, an owner may take more as long as
+/// it then holds at most four times the capacity that is still free. A single owner can thus use
+/// 80% of the limit, leaving 20% free, and two equal owners can use 44% each. As the resource fills
+/// up, the owner that holds the most is refused first, and some capacity remains for the others.
+///
+/// Several clients may have the same IP address. Each client id at an address may therefore hold
+/// only three times the free capacity, which leaves room for the other clients at that address.
 ///
 /// Source: Choudhury and Hahne, "Dynamic Queue Length Thresholds for Shared-Memory Packet
 /// Switches", IEEE/ACM Transactions on Networking 6(2), 1998.

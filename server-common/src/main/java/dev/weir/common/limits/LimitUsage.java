@@ -6,11 +6,13 @@ import dev.weir.common.StableConstants;
 import java.util.List;
 import java.util.function.BiPredicate;
 
-/// A snapshot of one limit of a node and its use. Immutable.
+/// A snapshot of how close a node is to one of its resource limits, such as the maximum number of
+/// replicas. Immutable.
 ///
 /// @param name the stable name that operators see, such as `replicas`
-/// @param limit the usage at which the limit takes effect. For a monitored limit that users or
-///   clients share, see [#effectiveLimit].
+/// @param limit the usage at which the limit takes effect. If clients share a monitored resource,
+///   one client can be rejected before the resource is full; [#effectiveLimit] computes that lower
+///   threshold.
 /// @param isMonitored whether the cluster's health report warns before the limit is reached. False
 ///   for caches and buffers, which may be full in normal operation.
 /// @param remedy how to raise the limit, as a clause such as "increase WEIR_HEAP"

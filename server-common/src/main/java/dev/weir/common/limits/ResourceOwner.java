@@ -1,13 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.common.limits;
 
-/// Identifies the user or client that is charged for the memory of a request or of stored state.
-/// Each owner may use only a share of a node's memory limits.
+/// Identifies the user or client on whose behalf a node uses memory, for a request or for stored
+/// state. A node tracks memory by owner, so that it can restrict each owner to a fraction of the
+/// total.
 ///
-/// The owner is the user. Without authentication, the owner is the client's address, whose share is
-/// subdivided by client id. Immutable.
+/// For an authenticated client, the owner is its user. For an unauthenticated client, the owner is
+/// its IP address and client id. All client ids at one address share the memory allowed for that
+/// address. Immutable.
 ///
-/// @param name the user's name or the address; empty for the other kinds of owner
+/// @param name the user name or IP address; empty for [#SYSTEM] and [#UNKNOWN]
 /// @param clientId the client id, truncated to [#MAX_CLIENT_ID_LENGTH] characters; empty unless
 ///   `kind` is [Kind#ADDRESS]
 public record ResourceOwner(Kind kind, String name, String clientId)

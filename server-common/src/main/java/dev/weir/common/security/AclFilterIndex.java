@@ -14,11 +14,14 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Predicate;
 
-/// Finds the filters of a request that match an ACL, without comparing the ACL with each of them. A
-/// search takes logarithmic time, plus the number of distinct filters that it returns.
+/// Indexes the ACL filters of one request, to find the filters that match a given ACL without
+/// testing every filter. A search takes logarithmic time, plus time proportional to the number of
+/// distinct matching filters.
 ///
-/// The index is a tree with one level for each component of an ACL other than its resource pattern.
-/// A search follows at most two branches on each level: the ACL's value, and "any". Immutable.
+/// The index is a tree with one level for each ACL field, such as the principal or the operation.
+/// Resource patterns are matched in the leaves. At each tree node, a search follows at most two
+/// branches: the filters that require the ACL's value for the field, and the filters that accept
+/// any value. Immutable.
 public final class AclFilterIndex {
 
     /// The branch of the filters that accept any value. Other branches have a prefix.

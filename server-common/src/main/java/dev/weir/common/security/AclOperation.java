@@ -3,8 +3,9 @@ package dev.weir.common.security;
 
 import dev.weir.common.StableConstants;
 
-/// The operations that an [Acl] can allow or deny: those of Kafka, and two narrower administrative
-/// ones. The metadata log stores the names of the constants.
+/// The operations that an [Acl] can allow or deny: Kafka's operations, plus Weir's administrative
+/// operations `OPERATE` and `GRANT`. Do not rename the constants: the metadata log stores their
+/// names.
 @StableConstants
 public enum AclOperation {
     /// Allows every operation of Kafka, or denies every operation.

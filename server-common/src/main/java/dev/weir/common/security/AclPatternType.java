@@ -3,8 +3,9 @@ package dev.weir.common.security;
 
 import dev.weir.common.StableConstants;
 
-/// How the resource name of an [Acl] is compared with that of a resource (KIP-290). The metadata
-/// log stores the names of the constants.
+/// How the resource name in an [Acl] is matched against the name of a requested resource, for
+/// example exactly or as a prefix (KIP-290). Do not rename the constants: the metadata log stores
+/// their names.
 @StableConstants
 public enum AclPatternType {
     /// The names are equal, or the ACL's name is [Acl#WILDCARD].

@@ -10,13 +10,14 @@ import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
-/// An atomic change to the password verifiers of one user. A user exists while it has a verifier.
+/// An atomic change to one user's SCRAM credentials. A user has at most one verifier (salted
+/// password hash) per SCRAM mechanism, and exists as long as it has any verifier.
 ///
 /// @param set the new verifiers
 /// @param remove the mechanisms whose verifiers are removed; the user must have a verifier for each
 ///   of them
-/// @param expectedSalt the salt ([#saltOf]) of a verifier that the user must still have for the
-///   change to succeed; empty to skip this check
+/// @param expectedSalt guards against a concurrent password change: this change succeeds only if
+///   the user still has a verifier with this salt ([#saltOf]); empty to skip the check
 public record UserChange(
         String user,
         Kind kind,

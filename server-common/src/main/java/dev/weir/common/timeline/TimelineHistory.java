@@ -6,17 +6,17 @@ import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 
-/// Records the ancestry of the cluster metadata, so that a node can check whether the current
-/// metadata descends from a state that it saw earlier (ADR 0045). Immutable.
+/// Lets a node check whether the current cluster metadata continues from a state that the node saw
+/// earlier (ADR 0045). Immutable.
 ///
-/// A *timeline* is the run of changes that one controller writes from when it becomes active.
-/// Metadata that is restored from an older copy needs a newly activated controller, so it continues
-/// on a timeline with a new random id, even though it uses the same offsets again. PostgreSQL uses
-/// the term in the same way.
+/// Offsets alone cannot show this, because metadata that is restored from an older copy reuses
+/// offsets for different changes. Each time a controller becomes active, it therefore starts a new
+/// *timeline*: a section of the metadata log with a random id, much as in PostgreSQL. Changes made
+/// after a restore thus have a different timeline id than the lost changes at the same offsets.
 ///
-/// @param formationId the id of the cluster's first timeline; empty while the cluster's feature
-///   level is below 7
-/// @param timelines the timelines in the metadata's ancestry, oldest first and at most
+/// @param formationId the id of the cluster's first timeline; empty while the feature
+///   `weir.version` is below level 7
+/// @param timelines the timelines that lead to the current metadata, oldest first and at most
 ///   [#MAX_TIMELINES]; empty if `formationId` is empty
 public record TimelineHistory(Optional<UUID> formationId, List<Timeline> timelines) {
 

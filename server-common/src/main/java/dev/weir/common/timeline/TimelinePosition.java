@@ -4,13 +4,17 @@ package dev.weir.common.timeline;
 import java.util.Optional;
 import java.util.UUID;
 
-/// Identifies one state of the cluster metadata. Unlike a cluster id or an offset, it is not
-/// repeated if the cluster is recreated from empty disks or its metadata is restored from an older
-/// copy (ADR 0045).
+/// Uniquely identifies one state of the cluster metadata (ADR 0045).
 ///
-/// @param formationId the random id that the cluster received when it was formed
-/// @param timelineId the random id of the timeline on which the offset was written
-/// @param offset the metadata offset; at least 0
+/// A cluster id and a metadata offset are not enough. The same pair can recur with different
+/// contents if the cluster is recreated from empty disks, or if its metadata is restored from an
+/// older copy. A position therefore combines the offset with two random ids.
+///
+/// @param formationId the random id that the cluster received when it was created
+/// @param timelineId the random id of the timeline that contains the offset. A timeline is the
+///   sequence of changes that one controller writes; a new one begins whenever a controller becomes
+///   active
+/// @param offset the offset in the metadata log; at least 0
 public record TimelinePosition(UUID formationId, UUID timelineId, long offset) {
 
     /// Parses the result of [#toString]. Returns empty for any other text.

@@ -3,8 +3,10 @@ package dev.weir.common.timeline;
 
 import dev.weir.common.StableConstants;
 
-/// The result of checking whether the cluster metadata descends from a state that was seen earlier
-/// ([TimelinePosition]).
+/// The result of comparing the current cluster metadata with a state of the metadata that was seen
+/// earlier (a [TimelinePosition]). It tells whether the current metadata includes every change up
+/// to that state. Changes can be missing if, for example, the metadata was restored from an older
+/// copy.
 @StableConstants
 public enum TimelineRelation {
     /// The metadata contains every change up to the position.

@@ -7,7 +7,8 @@ import org.junit.jupiter.api.Test;
 
 import java.util.Map;
 
-/// Tests the stored form and the size limit of a [ResourceOwner].
+/// Tests the serialization and the maximum size of a [ResourceOwner], which identifies the user or
+/// client to which resource usage is charged.
 class ResourceOwnerTest {
 
     @Test

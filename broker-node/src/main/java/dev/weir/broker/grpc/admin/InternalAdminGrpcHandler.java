@@ -56,12 +56,14 @@ import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.IntFunction;
 
-/// Implements the internal gRPC services through which other nodes read this node's status and disk
-/// usage, manage its quarantined records, and rebuild its damaged replicas (`weir topic salvage`).
+/// Implements the internal gRPC services through which other nodes administer this node. They can
+/// read its status and disk usage, rebuild its damaged replicas (`weir topic salvage`), and manage
+/// its quarantine, which keeps records removed from replicas for an operator to recover.
 /// Thread-safe.
 ///
-/// @param statusCalls runs the status and usage calls
-/// @param adminCalls runs the storage and salvage calls
+/// @param statusCalls runs the calls that read status and disk usage
+/// @param adminCalls runs the other calls, such as those for the quarantine and for rebuilding
+///   replicas
 public record InternalAdminGrpcHandler(
         ClusterStatusService status,
         ReassignmentService reassignments,

@@ -16,13 +16,14 @@ import java.util.List;
 import java.util.Objects;
 import java.util.UUID;
 
-/// One gRPC produce request that was admitted to the memory budget, on a stream or in an `Append`
-/// call. It releases the memory and counts rejections; a subclass sends the response.
+/// Tracks one gRPC produce request, from a stream or an `Append` call, until it is answered. The
+/// caller has already reserved memory for the request. This class releases that memory and counts
+/// rejections in the metrics; a subclass sends the response.
 ///
-/// A request contains either an encoded batch or individual records. For a batch, the produce
-/// session reports the outcome directly to this object's callbacks. For individual records, a
-/// [ReceiptCollector] gathers the results and then invokes the same callbacks in the same order.
-/// The callbacks may run on any thread and must not block.
+/// The outcome arrives through the [ProduceBatchListener] callbacks, which may run on any thread
+/// and must not block. If the request contains one encoded batch, the callbacks report on that
+/// batch directly. If it contains individual records, which may go to several partitions, a
+/// [ReceiptCollector] first combines their results.
 public abstract class ProduceCall implements ProduceBatchListener {
 
     private final MemoryBudget budget;

@@ -11,9 +11,11 @@ import org.jspecify.annotations.Nullable;
 
 import java.util.function.IntConsumer;
 
-/// Applies `producer_byte_rate` to a [ProduceStream]. While the client exceeds its quota, the
-/// stream is not read, so its requests take no memory from the node's budget and their flow-control
-/// credit is returned later. The client is notified, so that it does not mistake the delay for a
+/// Enforces the `producer_byte_rate` quota on a [ProduceStream].
+///
+/// While the client exceeds its quota, the node stops reading the stream. Flow control then slows
+/// the client down, and the unread requests do not count against the node's memory budget. The node
+/// tells the client that it is throttled, so that the client does not mistake the delay for a
 /// failure.
 ///
 /// Thread-safe.

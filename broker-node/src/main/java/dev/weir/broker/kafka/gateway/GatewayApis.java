@@ -59,11 +59,13 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
-/// Defines, for each Kafka API that must reach a partition leader or a coordinator, how a request
-/// is split and retried and how the responses are merged. A node uses these definitions in gateway
-/// mode, in which it relays client requests to the other nodes.
+/// Registers the Kafka request handlers for *gateway mode*. In this mode, a node presents itself to
+/// clients as the cluster's only broker, and relays their requests to the partition leaders and
+/// coordinators. For each relayed API, this class defines how a request is split among the nodes,
+/// when it is retried, and how the responses are merged.
 ///
-/// @param handlers this node's handlers, configured to advertise a single broker
+/// @param handlers this node's local handlers, already configured to advertise a single broker;
+///   [#register] wraps them
 public record GatewayApis(GatewayService service, KafkaHandlerRegistry handlers) {
 
     /// The first version of `OffsetFetch` with a list of groups.

@@ -13,12 +13,14 @@ import org.apache.kafka.common.protocol.ApiMessage;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
-/// The part of a Kafka request that this node serves itself while it relays the other parts to
-/// other nodes (gateway mode). The regular handler sees an ordinary [KafkaCall], but its response
-/// completes a future, so that it can be merged with the responses of the other nodes.
+/// A [KafkaCall] that captures the handler's response instead of sending it to the client.
+///
+/// In gateway mode, a node splits a client's request, serves one part itself, and relays the other
+/// parts to other nodes. The regular handler serves the local part through this class, so that its
+/// response can be merged with the responses of the other nodes.
 ///
 /// @param result the future for the handler's response, completed on the event loop. Cancelling it
-///   runs the handler's disconnect actions
+///   runs the callbacks that the handler has registered for a client disconnect
 record LocalCall<R>(KafkaCall outer, RequestContext caller, CompletableFuture<Reply<R>> result)
         implements KafkaCall {
 

@@ -24,13 +24,19 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 
-/// Handles `Produce` in gateway mode, in which clients reach the cluster only through this node.
-/// Each batch is sent to its partition's leader at most once.
+/// Handles Kafka `Produce` requests in gateway mode, in which clients reach the cluster only
+/// through this node. It forwards each batch to its partition's leader at most once, and leaves
+/// retries to the client.
 ///
-/// The client retries, not the gateway: a batch that waited here for a new leader could overtake an
-/// earlier one whose error the client has not seen yet. For the same reason, an idempotent batch is
-/// not relayed while an earlier batch has been refused and not yet retried, or while an earlier
-/// batch is pending at another node; see [ProducerBatchOrder].
+/// Retrying here could reorder batches. Suppose that batch 1 has failed, and the client has not
+/// seen the error yet. If this node retried batch 2 at a new leader, batch 2 would arrive before
+/// the client's retry of batch 1.
+///
+/// To preserve the order, [ProducerBatchOrder] also rejects an idempotent producer's batch in two
+/// cases:
+///
+/// - An earlier batch was refused, and the client has not retried it yet.
+/// - An earlier batch is still in flight to a different node, such as the previous leader.
 record ProduceRelay(Relay<ProduceRequestData, ProduceResponseData> relay)
         implements KafkaApiHandler<ProduceRequestData> {
 

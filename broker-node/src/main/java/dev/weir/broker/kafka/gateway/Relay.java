@@ -19,9 +19,13 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
-/// Delivers the parts of a Kafka request that has been split by leader or coordinator. The part for
-/// this node goes to the regular handler, and those for other nodes go through the connection's
-/// [GatewaySession]. An instance serves one API, and is used only on event loops.
+/// Forwards the parts of a Kafka request in gateway mode, in which a client reaches the whole
+/// cluster through this node. The request has already been split into one part per partition leader
+/// or coordinator.
+///
+/// The part for this node goes to the regular request handler. The other parts go to their nodes
+/// through the client connection's [GatewaySession]. An instance serves one Kafka API, and is used
+/// only on event loops.
 ///
 /// @param newResponse creates an empty response
 record Relay<Q extends ApiMessage, R extends ApiMessage>(

@@ -24,9 +24,12 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.function.ToIntFunction;
 
-/// Splits a Kafka request into one part for each node that serves some of its entries, so that this
-/// node can relay the parts. Entries without a leader, including unknown and unauthorized ones, go
-/// to this node, whose handler reports the error.
+/// Splits a Kafka request by destination, so that this node can relay each part to the right
+/// partition leader or coordinator. For example, a `ListOffsets` request becomes one request per
+/// leader.
+///
+/// A partition or group that cannot be routed, because it has no leader, is unknown or is not
+/// authorized, goes into the part for this node. The local handler then reports the error.
 interface Splitter<Q extends ApiMessage> {
 
     /// Moves the entries of a request to `parts`.

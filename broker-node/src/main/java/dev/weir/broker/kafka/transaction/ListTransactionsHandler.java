@@ -20,9 +20,9 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.OptionalLong;
 
-/// Handles `ListTransactions` (KIP-664). Clients ask every broker, so a node lists only the
-/// transactional ids that it coordinates. In gateway mode, clients see only one broker, so the node
-/// lists the ids of the whole cluster.
+/// Handles `ListTransactions` (KIP-664). Clients normally ask every broker, so a node lists only
+/// the transactional ids that it coordinates. A node in gateway mode is a proxy for the whole
+/// cluster and the only broker that its clients see, so it lists the ids of all coordinators.
 record ListTransactionsHandler(TransactionService transactions, boolean isGateway)
         implements KafkaApiHandler<ListTransactionsRequestData> {
 

@@ -6,9 +6,9 @@ import org.jspecify.annotations.Nullable;
 import java.util.Iterator;
 import java.util.List;
 
-/// Holds the keyed entries of a Kafka message, and allows equal keys. Every keyed list of Kafka's
-/// generated messages extends it. Like its superclass, it is Weir's implementation of a class in
-/// `kafka-clients`.
+/// Weir's replacement for the class of the same name in `kafka-clients`. Kafka's generated message
+/// classes extend it for lists whose entries can be looked up by key, such as topics by name.
+/// Unlike its superclass, it allows several entries with the same key.
 ///
 /// @param <E> the type of the entries
 public class ImplicitLinkedHashMultiCollection<E extends ImplicitLinkedHashCollection.Element>

@@ -10,7 +10,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 import java.util.UUID;
 
-/// Tests the error codes of transactional batches that follow a refused one.
+/// Tests the error codes that a Kafka producer gets for further batches of a transaction after an
+/// earlier batch was rejected.
 class TransactionalBatchErrorsTest {
 
     private static final short LEGACY = 7;

@@ -13,11 +13,13 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 
-/// Detects observers that have applied metadata which this voter's history does not contain, for
-/// example because the voter was restored from an older copy (ADR 0045).
+/// Runs on a voter of the metadata quorum, and detects observers (non-voting nodes) that have
+/// applied metadata changes which this voter does not have. That happens, for example, if the voter
+/// was restored from an older copy of its disk (ADR 0045).
 ///
-/// An observer's calls identify the last metadata that it has applied. This class remembers those
-/// positions, so that mismatches can be reported. Thread-safe.
+/// Requests from an observer include its position in the metadata history. This class remembers
+/// each observer's latest position, and reports the positions that do not match the voter's
+/// history. Thread-safe.
 public final class ObserverTimelineTracker {
 
     /// How long a call is remembered.

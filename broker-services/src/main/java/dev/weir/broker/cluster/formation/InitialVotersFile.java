@@ -15,8 +15,9 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Collectors;
 
-/// The file `initial-voters` in `data.dir`. Its presence records that the node's cluster exists. It
-/// has one line for each voter with which the cluster was formed, in the format of `quorum.voters`.
+/// Reads and writes the file `initial-voters` in `data.dir`, which lists the quorum voters with
+/// which the cluster was created. If the file exists, the node knows that its cluster has already
+/// been created. Each line holds one voter, in the format of the `quorum.voters` setting.
 ///
 /// The methods block, and throw [QuorumException] if the file is corrupt or inaccessible.
 public final class InitialVotersFile {

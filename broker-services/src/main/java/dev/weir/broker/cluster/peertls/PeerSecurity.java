@@ -15,12 +15,15 @@ import dev.weir.metadata.quorum.peer.VoterConnections;
 
 import org.jspecify.annotations.Nullable;
 
-/// Groups the components that secure a node's connections to other nodes with TLS. Thread-safe.
+/// Groups the components that secure the connections between nodes with TLS. Nodes connect to each
+/// other's *quorum port* for Raft traffic, and to the *internal listener* for other calls.
+/// Thread-safe.
 ///
 /// @param encryption secures the connections to internal listeners; null if they use plaintext
 /// @param voters secures the connections to and from quorum ports
-/// @param probe diagnoses TLS failures of connections to internal listeners and quorum ports
-/// @param senders verifies the sender of each call on the internal listener; null without `tls.dir`
+/// @param probe diagnoses TLS failures of both kinds of connections
+/// @param senders verifies which node sent each call on the internal listener; null if TLS is not
+///   configured (`tls.dir` is unset)
 public record PeerSecurity(
         @Nullable PeerEncryption encryption,
         VoterConnections voters,

@@ -2,14 +2,16 @@
 package dev.weir.broker.cluster.replication;
 
 /// Decides how often one end of a replication stream sends keepalives, and how often it expects
-/// them.
+/// them from the other end. Time is counted in ticks of the stream's timer.
 ///
-/// A stream in use sends a keepalive on every timer tick in which it has sent no other message. On
-/// an idle cluster, these keepalives would be the largest cost, so a stream becomes *quiet* after
-/// [#QUIET_TICKS] without a message in either direction. On a quiet stream, the leader still sends
-/// keepalives often enough for the follower to detect a failure after
-/// [ReplicationStream#SILENT_TICKS]. The follower sends less often, because the leader is not
-/// waiting for any response.
+/// Normally, each end sends a keepalive in every tick in which it has sent nothing else. On an idle
+/// cluster, these keepalives would be most of the work. Both ends therefore slow down after
+/// [#QUIET_TICKS] ticks in which the stream has carried only keepalives:
+///
+/// - The leader sends one every second tick, because the follower suspects a failure after three
+///   ticks without data ([ReplicationStream#SILENT_TICKS]).
+/// - The follower sends one every sixth tick. That is enough, because an idle leader is not waiting
+///   for any response.
 ///
 /// [#onMessage] is thread-safe. Only the stream's timer calls the other methods.
 final class KeepalivePolicy {

@@ -18,7 +18,8 @@ import java.util.concurrent.Executor;
 /// Sends one [LeaderRequest] to its partition's leader, using a [Route] to find that leader and to
 /// retry.
 ///
-/// Thread-safe. Events are processed serially, on the threads that report them.
+/// Thread-safe. Responses and the callbacks from the `Route` are processed one at a time, on the
+/// threads that deliver them.
 final class RoutedCall<A> implements Route.Listener {
 
     /// The time that a replaced leader has to respond to a request that is not freely retriable.

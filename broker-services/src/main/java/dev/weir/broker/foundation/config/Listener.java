@@ -6,7 +6,8 @@ import dev.weir.common.StableConstants;
 
 import java.util.Locale;
 
-/// The network listeners of a node, as `insecure.listeners` names them.
+/// The kinds of network listener that a node has. Settings such as `insecure.listeners` refer to
+/// them by their lowercase names.
 @StableConstants
 public enum Listener {
     /// Serves gRPC and Kafka clients.

@@ -3,10 +3,12 @@ package dev.weir.broker.foundation.limits;
 
 /// Detects a client that sends a request so slowly that the node should stop holding memory for it.
 ///
-/// Normally a request may fall 15 seconds behind a minimum transfer rate, and a fast start earns it
-/// no extra time. The rule is stricter while other requests wait for the memory. The request must
-/// then arrive at a rate that completes it in 30 seconds, the default request timeout of Kafka's
-/// clients, and may fall only 2 seconds behind.
+/// A request is too slow when its transfer is more than 15 seconds behind a given minimum rate. A
+/// client cannot build up credit by sending quickly at first.
+///
+/// A stricter rule applies while other requests are waiting for the memory. The required rate is
+/// then at least the request's size divided by 30 seconds, the default request timeout of Kafka's
+/// clients. The transfer may be only 2 seconds behind this rate.
 ///
 /// The monitor measures time by counting its periodic checks instead of reading a clock, so a pause
 /// of the node is not held against the client. Not thread-safe.

@@ -7,9 +7,11 @@ import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Queue;
 
-/// Holds the requests that wait for an event loop, and orders them so that all users and addresses
-/// with waiting requests get the same CPU time. The time of one IP address is in turn divided
-/// equally among the client ids at that address. The requests of one user or client stay in order.
+/// Queues the requests that wait for an event loop, so that clients share its CPU time fairly.
+///
+/// Each request is attributed to a user or to an IP address. All users and addresses with waiting
+/// requests get the same CPU time. Within one address, that time is divided equally among the
+/// client ids. Requests of the same user, or of the same address and client id, stay in order.
 ///
 /// Not thread-safe.
 final class FairRequestQueue {

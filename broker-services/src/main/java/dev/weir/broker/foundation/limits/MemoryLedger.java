@@ -9,9 +9,10 @@ import java.util.Map;
 
 /// Counts the bytes that each owner (a user or client) holds under one memory limit.
 ///
-/// An oversized request can take its owner beyond its [FairShare]. Those bytes, the **excess**, are
-/// counted separately and do not reduce the shares of other owners, so that the request does not
-/// delay them.
+/// [FairShare] determines how much an owner may hold (its *share*), based on how much memory is
+/// still free. A very large request can take an owner beyond its share. Such bytes, called
+/// *excess*, are counted separately and left out when shares are computed. Otherwise one large
+/// request would shrink the shares of all other owners and delay their requests.
 ///
 /// Not thread-safe.
 final class MemoryLedger {

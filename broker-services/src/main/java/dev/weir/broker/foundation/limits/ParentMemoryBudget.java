@@ -7,26 +7,28 @@ import dev.weir.common.limits.FairShare;
 import dev.weir.common.limits.ResourceOwner;
 import dev.weir.common.limits.ResourceUsage;
 
-/// Limits the total memory of several [MemoryBudget]s, so that their individual limits can safely
-/// add up to more than the heap. Each owner (a user or client) has a share of this total. A request
-/// must fit both in its owner's share and in the individual budget that it is charged to, so an
-/// owner that fills all budgets at once still leaves memory for the others.
+/// Limits the total memory of several child [MemoryBudget]s, so that their individual limits can
+/// safely add up to more than the heap.
 ///
-/// Requests can wait for memory, but new connections and subscriptions cannot. An owner's requests
-/// therefore start to wait a little before its share is full, which leaves room for new connections
-/// and subscriptions. Conversely, the budgets of low priority, such as those for connections,
-/// subscriptions and fetched records, may take only four fifths of the share, so that requests do
-/// not starve.
+/// Each user or client may use only a part of the total, called its *share*. An allocation must fit
+/// both in that share and in the child budget. A client that fills all child budgets at once
+/// therefore still leaves memory for other clients. Two rules keep one kind of use from taking a
+/// client's whole share:
 ///
-/// A request can be too large both for its owner's share of the total and for its owner's share of
-/// the individual budget. One budget at a time may **overdraw** the total for such a request.
-/// Memory use is thus bounded by the sum of the total limit, the small excess that each budget
-/// allows, and one request.
+/// - Requests start to wait for memory a little before the share is full. This leaves room for new
+///   connections and subscriptions, which cannot wait.
+/// - Low-priority uses, such as connections, subscriptions and fetched records, may take only four
+///   fifths of the share. This leaves room for requests.
 ///
-/// Memory held by other nodes and by super users counts towards the total, but is limited only by
-/// the individual budgets.
+/// A single request can be larger than both this class and the child budget allow one client. So
+/// that it can still be served, one child at a time may exceed (*overdraw*) the total limit for
+/// such a request. Each child also tolerates a small overrun of its own. Memory use is thus at most
+/// the total limit, plus these overruns, plus one request.
 ///
-/// Thread-safe. It calls nothing while it holds its lock.
+/// Memory used on behalf of other nodes and super users counts towards the total, but is limited
+/// only by the child budgets.
+///
+/// Thread-safe. It calls no other component while it holds its lock.
 public final class ParentMemoryBudget {
 
     /// The fractions of its own size that memory of low and of normal priority leaves unused.

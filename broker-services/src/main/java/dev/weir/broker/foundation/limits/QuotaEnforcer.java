@@ -34,8 +34,8 @@ import java.util.concurrent.Future;
 /// protocols, connections and threads together. Streams and connections use a [Throttle], and
 /// single calls use [#delay].
 ///
-/// Only requests that a client sent to this node count. Requests that were forwarded, or that are
-/// part of another request, have been charged where the client is connected.
+/// A request is charged once, on the node to which the client is connected. It is not charged again
+/// when it is forwarded to another node, or when serving it requires further internal requests.
 ///
 /// Thread-safe; never blocks. Without quotas, every check is one volatile read.
 public final class QuotaEnforcer implements ImageListener {

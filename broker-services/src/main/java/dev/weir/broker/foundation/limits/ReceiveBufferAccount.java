@@ -4,9 +4,9 @@ package dev.weir.broker.foundation.limits;
 /// Charges a client's memory budget for the bytes that one connection or call has received but not
 /// yet processed.
 ///
-/// These bytes are already in memory, so they cannot wait for the budget as a request can. Instead,
-/// the node reads less at a time as the client's share fills, and ends the connection or call only
-/// if the budget has no room even for these smaller reads.
+/// These bytes are already in memory, so they are charged even if they exceed the budget. To keep
+/// them small, the node reads less from the socket at a time as the client's budget fills. It ends
+/// the connection or call only if even these smaller reads do not fit.
 ///
 /// Not thread-safe.
 public final class ReceiveBufferAccount {

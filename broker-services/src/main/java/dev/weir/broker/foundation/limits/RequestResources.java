@@ -8,9 +8,11 @@ import dev.weir.broker.foundation.security.RequestContext;
 /// Selects the limits, memory budgets and metrics that apply to a request, depending on whether it
 /// comes from a client or from another node ([RequestContext.Source]).
 ///
-/// Requests from other nodes have their own budgets, so that two nodes that forward to each other
-/// cannot deadlock. Only the node that the client contacted records a request, its errors and its
-/// stream in the metrics.
+/// Forwarded requests have separate memory budgets. Otherwise, two nodes could fill their budgets
+/// with client requests, forward those requests to each other, and deadlock waiting for memory.
+///
+/// To avoid double counting, only the node that the client contacted updates the metrics for
+/// requests, errors and streams.
 ///
 /// Thread-safe.
 public final class RequestResources {

@@ -21,26 +21,24 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
-/// Divides the time of an event loop between client requests and the traffic between nodes. The
-/// time for client requests is in turn divided among their *owners*, the users or clients that send
-/// them (ADR 0042).
+/// Schedules client requests on an event loop, so that they starve neither the traffic between
+/// nodes nor the requests of other clients (ADR 0042). The user or client that sends a request is
+/// called the request's *owner*.
 ///
 /// An event loop serves both clients and other nodes. If it started every request that had arrived,
 /// a burst of requests would delay replication and heartbeats by the length of the burst. Client
 /// requests therefore run in time slices:
 ///
-/// 1. Once requests have used [#SLICE_NS], no further one starts until the loop has served its
-///    other connections and timers. A request that has started is not interrupted.
-/// 2. The owners of waiting requests get equal CPU time ([FairRequestQueue]). An owner with a
-///    series of small requests therefore waits for at most one large request of another owner,
-///    instead of waiting again before each small request.
-/// 3. While the events queued for the node's partitions have been waiting for longer than
-///    [#MAX_QUEUE_AGE_MS], each slice is followed by a pause, which leaves the processors to the
-///    work that was already admitted. The pause is finite, so a node with a hung disk still tells
-///    its clients where the leaders are.
-/// 4. On a node with very little CPU, a single request can take seconds, and its replication takes
-///    as long again. An owner whose requests repeatedly exceed [#LONG_REQUEST_NS] is therefore
-///    paused for a multiple of the time that those requests took, while the other owners continue.
+/// 1. Once requests have run for [#SLICE_NS], no further request starts until the loop has served
+///    its other connections and timers. A running request is not interrupted.
+/// 2. Owners with waiting requests get equal CPU time ([FairRequestQueue]). For example, after one
+///    large request of owner A, owner B can run many small requests before A's next turn.
+/// 3. If work for the node's partitions has been queued for longer than [#MAX_QUEUE_AGE_MS], client
+///    requests pause after each slice to leave CPU time for that work. They never stop entirely, so
+///    a node with a hung disk still answers metadata requests.
+/// 4. If an owner's requests repeatedly take longer than [#LONG_REQUEST_NS], that owner alone is
+///    paused for a multiple of the time that they took. This protects nodes with very little CPU,
+///    where a request can take seconds to handle and just as long to replicate.
 ///
 /// Each event loop has one instance, which only its thread uses. The static methods use the
 /// instance of the calling thread, and limit nothing if that thread is not an event loop.

@@ -22,12 +22,13 @@ import java.util.concurrent.Future;
 /// The stream calls [#tryAdmit] before it reads a request or sends records, and then reports the
 /// number of bytes to [#charge].
 ///
-/// Several streams can share a quota. When they have exceeded it, a stream waits only until the
-/// excess that existed at the start of its wait is paid off. It may then make one request, even if
-/// other streams have added to the excess meanwhile. The streams are therefore served in turn, and
-/// each exceeds the quota by at most one request.
+/// If the quota is exceeded, the stream must wait. For example, a client that is 2 MB over a quota
+/// of 1 MB/s waits for two seconds. Several streams can share a quota, but traffic on the other
+/// streams never extends a wait that has begun. After its wait, a stream may make one request even
+/// if the quota is exceeded again. No stream is therefore starved, and each exceeds the quota by at
+/// most one request.
 ///
-/// Thread-safe. No callback runs while its lock is held.
+/// Thread-safe. No callback runs while the throttle's lock is held.
 public final class Throttle implements AutoCloseable {
 
     /// Set while [#runTimed] measures a thread, so that nested work is counted once.

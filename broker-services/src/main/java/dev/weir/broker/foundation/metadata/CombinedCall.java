@@ -19,13 +19,15 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 
-/// Sends the controller a list of commands that [CommandCombiner] has grouped. The commands are
-/// sent in order and one metadata batch at a time.
+/// Sends a list of commands, collected by [CommandCombiner], to the controller. The list is split
+/// into batches that each fit into one write to the metadata log. The batches are sent in order,
+/// one at a time.
 ///
 /// If a batch fails as a whole, the commands after it are not sent. ACL changes rely on this: an
 /// `ALLOW` ACL must not take effect if an earlier `DENY` ACL could not be created.
 ///
-/// Not thread-safe: after [#start], each step runs when the previous one has ended.
+/// Not thread-safe. After [#start], its callbacks may run on different threads, but never
+/// concurrently.
 final class CombinedCall {
     /// One command, with its author if it has one.
     ///

@@ -21,17 +21,17 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
-/// Batches the commands that this node sends to the controller, because a separate call with its
-/// own metadata batch costs far more than one more record in a shared batch. Commands of the same
-/// kind from the same caller are sent as one [ControllerCommand.Combined], and each still gets its
-/// own result.
+/// Batches the commands that this node sends to the controller, because one RPC and one metadata
+/// write for many commands cost far less than one for each. Commands are batched into a
+/// [ControllerCommand.Combined] if they are of the same kind and were requested by the same client.
+/// Each command still gets its own result.
 ///
-/// - The commands that are submitted within [#together] are sent when that method ends.
-/// - Any other command is sent at once, unless a call with the same kind of command from the same
-///   caller is in flight. The command then waits for that call, but only briefly, because the call
-///   may hang on a controller that has been replaced.
+/// - Commands that are submitted inside a [#together] block are sent when the block ends.
+/// - Other commands are normally sent at once. But while an RPC for the same kind and client is in
+///   flight, new commands are collected until it completes. They wait at most [#MAX_WAIT_MS],
+///   because an RPC to a former controller may hang.
 ///
-/// Thread-safe; no method blocks. The callers bound the number of commands.
+/// Thread-safe; no method blocks. Callers must limit the number of outstanding commands.
 public final class CommandCombiner {
     private static final long MAX_WAIT_MS = 20;
 

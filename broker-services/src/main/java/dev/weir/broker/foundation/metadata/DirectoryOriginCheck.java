@@ -10,17 +10,21 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 
-/// Checks, before a starting node opens its replicas, that the cluster's metadata continues the
-/// history of the metadata under which the replicas were written (ADR 0045).
+/// Keeps a starting node from opening its replicas if the cluster's metadata has been rolled back
+/// since they were written, for example by restoring an old copy (ADR 0045).
 ///
-/// Metadata that was restored from an older copy reuses leader epochs that the logs already
-/// contain, so replicas with different records could appear to match. Older metadata is
-/// nevertheless safe in two cases. First, after `weir recover-quorum`, replicas compare checksums
-/// as well as epochs. Second, partitions of topics that the metadata lacks are only kept on disk,
-/// not served.
+/// After a rollback, the controller would assign leader epochs that the logs already contain.
+/// Replicas compare their logs by epoch and offset, so different records could appear to match.
 ///
-/// @param origins for each data directory, the position in the metadata history at which the
-///   directory was last used before this start
+/// A data directory is accepted despite a rollback in two cases:
+///
+/// - The operator has since run `weir recover-quorum`. Replicas then compare checksums as well as
+///   epochs.
+/// - None of the directory's topics exists in the metadata. Their files stay on disk, but are not
+///   served.
+///
+/// @param origins for each data directory, its topics and the position that the metadata log had
+///   reached when the directory was last used
 public record DirectoryOriginCheck(List<DirectoryOrigin> origins) {
 
     public DirectoryOriginCheck {

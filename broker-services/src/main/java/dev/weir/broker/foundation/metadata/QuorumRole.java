@@ -8,18 +8,21 @@ import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 
-/// One node's report of its role in the metadata quorum.
+/// What one node reports about its role in the metadata quorum, the Raft group that stores the
+/// cluster metadata.
 ///
-/// @param directoryId the id of its metadata directory; empty if it runs no quorum member
-/// @param quorumAddress the address that it advertises to voters
-/// @param voterAddresses the internal addresses of the voters in its view
+/// @param directoryId the id of the node's metadata directory; empty if the node runs no Raft
+///   server
+/// @param quorumAddress the address that the node advertises to voters
+/// @param voterAddresses the internal addresses of the voters that the node knows of
 /// @param committed the committed set of voters; present only if the node leads the quorum and no
 ///   voter change is in progress
-/// @param metadataId distinguishes the cluster's metadata from metadata that was created by
-///   formatting a node again
-/// @param startsOwnQuorum whether its configuration file would start a new quorum if the node were
-///   formatted again
-/// @param isSuspended whether it has stopped its quorum member because its metadata disk is full
+/// @param metadataId identifies the metadata that the node has. Metadata that is created from
+///   scratch after reformatting a node has a different id from the cluster's original metadata
+/// @param startsOwnQuorum whether the node, if reformatted with its current configuration file,
+///   would start a new quorum instead of joining the existing quorum
+/// @param isSuspended whether the node has stopped its Raft server because its metadata disk is
+///   full
 public record QuorumRole(
         int nodeId,
         Optional<UUID> directoryId,

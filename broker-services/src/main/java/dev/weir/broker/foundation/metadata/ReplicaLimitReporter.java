@@ -12,13 +12,13 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 
-/// Reports to the controller how many replicas this node can host, once an upgrade is finalized
-/// (ADR 0049).
+/// Tells the controller the maximum number of replicas that this node can host, if the node's
+/// registration lacks that limit (ADR 0049).
 ///
-/// If a node started while the cluster's feature level was below
-/// [dev.weir.common.feature.FeatureLevels#GROWTH_LEVEL], the node registered without its replica
-/// limit. The other nodes then do not know how many replicas fit into its heap. The report is
-/// repeated until the metadata contains the limit.
+/// A node normally includes the limit when it registers. During a rolling upgrade, it cannot do so
+/// while the cluster's feature level (like Kafka's `metadata.version`) is below
+/// [dev.weir.common.feature.FeatureLevels#GROWTH_LEVEL]. Once the upgrade is finalized, this class
+/// sends the limit, and retries until it appears in the metadata.
 ///
 /// Thread-safe; never blocks.
 public final class ReplicaLimitReporter implements AutoCloseable {

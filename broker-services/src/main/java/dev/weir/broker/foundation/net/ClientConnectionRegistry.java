@@ -20,10 +20,11 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
-/// Tracks the open connections of a node's client listener, and closes those of blocked users. The
-/// protocol adapters report who uses each connection.
+/// Tracks a node's open client connections, and closes a user's connections when an administrator
+/// blocks that user. The code for each protocol calls [#identify] to report who uses a connection.
 ///
-/// The owner must subscribe the registry to metadata changes. Thread-safe; never blocks.
+/// Blocked users are listed in the cluster metadata, so the code that creates the registry must
+/// subscribe it to metadata changes. Thread-safe; never blocks.
 public final class ClientConnectionRegistry implements ImageListener {
 
     private static final int MAX_CLIENT_ID_LENGTH = 255;

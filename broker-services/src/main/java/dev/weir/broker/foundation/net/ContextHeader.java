@@ -24,9 +24,11 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.UnknownHostException;
 
-/// The header that carries a [RequestContext] to another node, or to this node's in-process server.
+/// The gRPC header that carries the original caller's identity and deadline ([RequestContext]) when
+/// a request is forwarded to another node, or to this node's in-process gRPC server.
 ///
-/// The header is not signed. It must be read only on connections that clients cannot open.
+/// The header is not signed, so a client could forge it. It must be read only on connections that
+/// clients cannot open.
 public final class ContextHeader {
 
     /// The gRPC header. Its value is a `weir.internal.v1.CallerContext`.

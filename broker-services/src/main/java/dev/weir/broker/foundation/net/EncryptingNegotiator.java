@@ -13,9 +13,11 @@ import io.netty.util.AsciiString;
 
 import java.util.OptionalInt;
 
-/// Runs a gRPC channel's connections over a [PeerEncryption]. gRPC's own TLS support is not used,
-/// because it cannot share its TLS handler with the gateway's connections, and would check host
-/// names instead of node ids.
+/// Adds TLS to a gRPC channel to another node, using the Netty handler from [PeerEncryption].
+///
+/// gRPC's own TLS support is not used, for two reasons. It would verify the peer's host name
+/// instead of its node id. And its handler could not be reused for the non-gRPC connections on
+/// which a node forwards the requests of Kafka clients.
 ///
 /// This class uses gRPC's Netty internals, so retest it with each gRPC upgrade.
 final class EncryptingNegotiator

@@ -19,16 +19,18 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
-/// Authorizes users by the ACLs in this node's latest metadata image. Everything that no ACL allows
-/// is denied, so a node that has no metadata yet allows nothing. No ACL allows anything to
-/// [Principal#ANONYMOUS].
+/// Authorizes requests by the ACLs in this node's latest metadata image. The rule depends on the
+/// network listener that the client uses:
 ///
-/// The exception is a listener that requires no credentials. Its callers may do everything that no
-/// ACL denies, as with Kafka's `allow.everyone.if.no.acl.found`. Their operations on the cluster
-/// resource cannot be denied, because there may be no super user to remove an ACL that denies them.
+/// - If the listener requires credentials, an operation is denied unless an ACL allows it. A node
+///   that has no metadata yet therefore allows nothing. [Principal#ANONYMOUS] is always denied.
+/// - If the listener requires no credentials, an operation is allowed unless an ACL denies it, much
+///   as with Kafka's `allow.everyone.if.no.acl.found`. Operations on the cluster resource are
+///   always allowed, because there may be no super user who could remove an ACL that locks everyone
+///   out.
 ///
-/// The authorizer reports ACL changes only if its owner subscribes it to metadata changes.
-/// Thread-safe; never blocks.
+/// Callbacks passed to [#addListener] run after ACL changes, provided that the authorizer has been
+/// subscribed to metadata updates. Thread-safe; never blocks.
 public final class AclAuthorizer implements Authorizer, ImageListener {
     private final Supplier<? extends NavigableSet<Acl>> acls;
     private final Predicate<Principal> isAllowedByDefault;

@@ -14,9 +14,9 @@ import java.util.Optional;
 
 import javax.security.auth.x500.X500Principal;
 
-/// Determines the principal of a client's certificate by `ssl.principal.mapping.rules` (KIP-371).
-/// The rules are for ordinary users only: they neither apply to nor yield a super user or a node.
-/// Thread-safe.
+/// Maps a client's certificate to a principal, using `ssl.principal.mapping.rules` (KIP-371). A
+/// certificate that identifies a super user or a node bypasses the rules. A name that the rules
+/// produce always denotes an ordinary user. Thread-safe.
 public final class CertificateUserMapper {
     /// Has no rules, and names users as [CertificateIdentity] does.
     public static final CertificateUserMapper NONE = new CertificateUserMapper(null);

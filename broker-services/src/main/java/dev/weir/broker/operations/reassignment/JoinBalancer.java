@@ -28,14 +28,15 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
 
-/// Balances the cluster when new nodes have joined it, as [JoinBalancePolicy] decides.
+/// Rebalances replicas automatically after new nodes have joined the cluster. It periodically asks
+/// [JoinBalancePolicy] what to do, but only while a live new node is waiting for the rebalance.
 ///
-/// Every node runs an instance, but only the one on the active controller's node acts. The joining
-/// nodes are recorded in the metadata, so the next controller continues after a failure. A timer
-/// runs only while a live node is joining.
+/// Every node runs an instance, but only the instance on the active controller acts. The waiting
+/// nodes are recorded in the cluster metadata, so the next controller continues the work after a
+/// failover.
 ///
-/// Thread-safe. At most one check is scheduled or running at a time, and only that check accesses
-/// the unsynchronized fields.
+/// Thread-safe. At most one periodic check is scheduled or running at a time, and only that check
+/// accesses the unsynchronized fields.
 public final class JoinBalancer implements ImageListener {
     private static final Logger LOG = LoggerFactory.getLogger(JoinBalancer.class);
     private static final long CHECK_INTERVAL_MS = 1_000;

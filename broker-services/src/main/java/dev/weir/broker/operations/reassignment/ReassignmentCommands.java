@@ -32,12 +32,14 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.stream.Gatherers;
 
-/// Sends the commands of one reassignment request to the controller. The returned futures complete
-/// on `executor`, with the metadata offset that this node has then applied, or fail with an
-/// [ApiException].
+/// Sends the commands of one reassignment request to the controller.
 ///
-/// @param caller the author of the changes; empty if the cluster makes them by itself
-/// @param visibility the topics that the request's response may name
+/// The returned futures complete on `executor`, or fail with an [ApiException]. The result of a
+/// change is the offset up to which this node has applied the metadata log when the change
+/// completes.
+///
+/// @param caller the client that requested the changes; empty if the cluster initiated them
+/// @param visibility the topics whose names the caller is allowed to see
 record ReassignmentCommands(
         CommandSubmitter submitter,
         Executor executor,

@@ -41,13 +41,15 @@ import java.util.concurrent.CompletionStage;
 
 /// Plans, starts, cancels and lists partition reassignments. Stateless and thread-safe.
 ///
-/// Changes require `ALTER` or `OPERATE` on the cluster, and queries require `DESCRIBE`. A change
-/// that names a topic also requires `DESCRIBE` on that topic. Other changes apply to all topics,
-/// but their plans, warnings and errors name only the topics that the caller may describe.
+/// Listing requires `DESCRIBE` on the cluster. Making a change requires `ALTER` or Weir's
+/// additional ACL operation `OPERATE` on the cluster, and `DESCRIBE` on each topic that the request
+/// names. A request that names no topic applies to all topics, but its response mentions only those
+/// that the caller may describe.
 ///
-/// A change completes when the target replicas are committed, not when the data has been copied.
-/// With `validateOnly`, it returns the same plan and changes nothing. A rejected request throws, or
-/// fails its stage with, an [ApiException].
+/// A change completes when the new assignment is committed to the metadata log, without waiting for
+/// data to be copied. With `validateOnly`, a method returns the planned reassignments without
+/// starting them. A rejection is an [ApiException], which is either thrown or fails the returned
+/// stage.
 public final class ReassignmentService {
     private static final int MAX_CANCEL_WARNINGS = 10;
 

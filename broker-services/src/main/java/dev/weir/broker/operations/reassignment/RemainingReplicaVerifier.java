@@ -33,13 +33,15 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
 
-/// Checks a local replica for corruption before a reassignment makes it the only replica of its
-/// partition, and reports to the controller if it is intact.
+/// Scans a local replica for corruption before a reassignment makes it the only replica of its
+/// partition. If the replica is intact, this class tells the controller.
 ///
-/// Lowering the replication factor copies nothing, so nothing else would find corruption before the
-/// replicas that can repair it are deleted. The replicas are scanned one at a time. Progress is not
-/// stored, so a restarted node scans again. A replica that is known to be corrupt is scanned only
-/// after the scrubber has repaired it.
+/// A reassignment that only lowers the replication factor copies no data. Without this scan,
+/// corruption would go unnoticed until the other replicas, which are needed for a repair, had been
+/// deleted.
+///
+/// Replicas are scanned one at a time, and a restarted node starts over. If a replica is already
+/// known to be corrupt, its scan waits until the background repair has finished.
 ///
 /// Thread-safe. At most one check is scheduled or running at a time, and only that check accesses
 /// the unsynchronized fields.

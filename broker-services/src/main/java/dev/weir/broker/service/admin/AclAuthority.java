@@ -26,9 +26,13 @@ import org.jspecify.annotations.Nullable;
 import java.util.List;
 import java.util.NavigableSet;
 
-/// Decides which ACLs the caller of one request may list or change. A caller with the required
-/// permission on the cluster has access to all ACLs. A delegated administrator has access only to
-/// those that [AclDelegation] allows. The methods throw [ApiException]. Immutable.
+/// Decides which ACLs the caller of one request may list or change.
+///
+/// A caller with the required permission on the cluster resource has access to all ACLs. A caller
+/// that only has Weir's `GRANT` permission on some resources, such as topics, may manage ACLs for
+/// those resources within the rules of [AclDelegation].
+///
+/// A failed check throws [ApiException]. Immutable.
 final class AclAuthority {
     /// The maximum number of ACLs or filters in a delegated change. It bounds the work of the
     /// checks.

@@ -25,14 +25,16 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
-/// Creates, deletes and lists ACLs. Changes require `ALTER` on the cluster, and listing requires
-/// `DESCRIBE`, as in Kafka. A caller that only has Weir's `GRANT` permission on some resources may
-/// manage the ACLs that [AclAuthority] allows. A change completes when this node has applied it.
-/// Thread-safe.
+/// Creates, deletes and lists ACLs. As in Kafka, changes require `ALTER` on the cluster, and
+/// listing requires `DESCRIBE`. Weir also has a `GRANT` permission, which delegates the management
+/// of ACLs for specific resources; [AclAuthority] defines its rules.
 ///
-/// Every method throws [ApiException] if it rejects the whole request. A large request takes
-/// several metadata batches. ACLs that deny are created first and deleted last, so an operation
-/// that is forbidden both before and after the request is never permitted between its batches.
+/// A large request is not atomic, because it is written as several metadata batches. `DENY` ACLs
+/// are therefore created before `ALLOW` ACLs and deleted after them, so that a partly applied
+/// request never permits something that is forbidden both before and after the request.
+///
+/// A change completes when this node has applied it. Every method throws [ApiException] if it
+/// rejects the whole request. Thread-safe.
 public final class AclService {
     private static final ItemType<AclFilter> FILTERS =
             new ItemType<>(

@@ -21,10 +21,12 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 
-/// Keeps one user from using up the limit on consumer groups that have their own configuration
-/// ([GroupConfigPolicy#maxGroups]). Each user gets a [FairShare] of that limit. The metadata does
-/// not record who created a configuration, so a configuration counts against the share of every
-/// user that may alter it. Thread-safe.
+/// Keeps one user from configuring so many consumer groups that other users cannot configure any.
+///
+/// Only a limited number of groups may have their own configuration
+/// ([GroupConfigPolicy#maxGroups]), and [FairShare] decides how many of them one user may have. The
+/// metadata does not record who configured a group, so the group is counted for every user that is
+/// authorized to alter its configuration. Thread-safe.
 final class GroupConfigShare {
 
     /// Everything about a caller on which its permissions depend.

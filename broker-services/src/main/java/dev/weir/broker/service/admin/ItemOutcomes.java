@@ -7,10 +7,11 @@ import dev.weir.broker.foundation.error.ApiException;
 import java.util.List;
 import java.util.Optional;
 
-/// The result of a request whose items succeed or fail separately.
+/// The result of an admin request that contains several changes (items), each of which succeeds or
+/// fails separately.
 ///
-/// @param errors the error of each item, in request order; empty for an item that is now in effect
-/// @param metadataOffset a metadata offset that includes the changes
+/// @param errors the error of each item, in request order; empty for an item that succeeded
+/// @param metadataOffset an offset in the metadata log at which all successful items are in effect
 public record ItemOutcomes(List<Optional<ApiError>> errors, long metadataOffset) {
     /// Returns the metadata offset.
     ///

@@ -25,8 +25,10 @@ import java.util.stream.Gatherers;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/// Submits the items of a request about users, ACLs or quotas, in as many controller commands as
-/// they need. The commands take effect in order, and share metadata batches. Thread-safe.
+/// Sends the user, ACL or quota changes of one admin request to the controller. A controller
+/// command holds a limited number of changes, so a large request is split into several commands.
+/// The commands take effect in order, and several can be written in one batch of the metadata log.
+/// Thread-safe.
 final class SecurityCommandSubmitter {
     /// The maximum number of items in one request.
     static final int MAX_REQUEST_ITEMS = 10_000;

@@ -32,9 +32,11 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
 
-/// One call of the [VoterChangeService]. It reads the voters from the quorum leader, checks the
-/// target nodes, plans the steps, starts the Raft servers of the new voters, and then has the
-/// leader commit one step after another.
+/// Executes one request to change the voters of the metadata quorum, for [VoterChangeService].
+///
+/// It reads the current voters from the quorum leader, checks the requested nodes, and plans the
+/// change as a series of steps. It then starts the Raft servers of the new voters, and asks the
+/// leader to commit the steps one at a time.
 ///
 /// Blocks its thread. Failures are thrown as [ApiException].
 final class VoterChangeOperation {

@@ -12,8 +12,9 @@ import java.util.Map;
 /// Holds audit events until they are written, and combines identical ones. Not thread-safe.
 ///
 /// A flood of events must neither exhaust memory nor displace other events. Each type of event
-/// therefore has its own capacity, and a principal's denials beyond [#MAX_DENIALS_PER_PRINCIPAL]
-/// are only counted.
+/// therefore has its own capacity. Also, the buffer keeps the details of at most
+/// [#MAX_DENIALS_PER_PRINCIPAL] different denied requests for each principal. Further denied
+/// requests of that principal are only counted.
 final class AuditBuffer {
     /// The maximum number of distinct events of each type.
     static final int MAX_ENTRIES_PER_TYPE = 1_000;

@@ -25,12 +25,13 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 
-/// Confirms that a partition's leader had not been replaced when a request arrived. A leader that
-/// was cut off or paused cannot tell that from its own state.
+/// Confirms that this node was still the leader of a partition when a request arrived. The local
+/// metadata alone cannot prove this: a node that was disconnected or paused may have missed the
+/// election of a new leader.
 ///
-/// This class therefore queries other nodes until the local metadata is known to be recent enough
-/// ([LeadershipQueries]), and then looks up the leader epoch. It writes nothing to the metadata
-/// log.
+/// This class therefore asks other nodes how recent their metadata is, and waits until the local
+/// metadata has caught up. It then checks that the partition's leader epoch is unchanged.
+/// [LeadershipQueries] decides which nodes must respond. Nothing is written to the metadata log.
 ///
 /// Thread-safe; never blocks. All state is confined to one executor.
 public final class LeadershipConfirmer {

@@ -8,23 +8,24 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.OptionalLong;
 
-/// Decides when a partition leader can be sure that it had not been replaced at the time a request
-/// arrived. For that, its metadata must include the election of every leader that had served
-/// clients by then. This class tracks the queries that a [LeadershipConfirmer] sends to establish
-/// this.
+/// Decides whether a partition leader's metadata is recent enough to confirm that it was still the
+/// leader when a client request arrived. With stale metadata, a leader may not know that it has
+/// been replaced.
 ///
-/// A query goes to a node or to the controller. It succeeds when the local metadata has become as
-/// new as the metadata of the query's target. A query counts only for requests that arrived before
-/// it started. Successful queries to either of these sets are sufficient:
+/// To find out, a [LeadershipConfirmer] asks other nodes and the controller how recent their
+/// metadata is. This class tracks those queries. A query succeeds once the local metadata has
+/// caught up with that of the queried node. Only queries that started after the client request
+/// arrived count for that request. The local metadata is recent enough after successful queries to
+/// either of these sets:
 ///
-/// - **All replicas of the partition.** The first successor of the leader is one of them, and
-///   applies its own election to its metadata before it serves anything. This needs no controller.
-/// - **The controller and a majority of the voters in its term**, as in Raft's ReadIndex. The
-///   voters confirm that no later controller existed, so the queried controller knew of every
+/// - **All replicas of the partition.** The next leader must be one of them, and it serves clients
+///   only after its own metadata shows its election. This works without a controller.
+/// - **The controller, and a majority of the voters, all in the same Raft term**, as in Raft's
+///   ReadIndex. The voters confirm that the controller had not been replaced, so it knew of every
 ///   election.
 ///
-/// Each target has at most one query in flight, which all requests share. Timestamps are used only
-/// to order events, never to measure durations. Not thread-safe.
+/// At most one query is in flight to each node and to the controller, and waiting requests share
+/// it. Timestamps are used only to order events, never to measure durations. Not thread-safe.
 final class LeadershipQueries {
 
     /// The target that stands for the active controller. All others are node ids.

@@ -17,16 +17,20 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 
-/// Tracks the end offsets of a `Consume` stream with `until_end`: how far the stream may read, and
-/// which offsets the group must commit before the stream ends.
+/// Decides when a `Consume` stream with the `until_end` option is finished. Such a stream reads the
+/// existing records as a member of a consumer group, and then ends.
 ///
-/// The stream waits for the whole group, so that it can take over from a member that fails. It
-/// reads the high watermarks twice. The first pass gives the *targets*, which the group must
-/// commit. The second pass gives the *limits*, up to which this stream reads. With a single pass,
-/// two members that start during writes could each wait for an offset beyond the other's limit.
-/// With two passes, the member that gets its targets first does so before any member gets its
-/// limits. The group can therefore reach those targets, so that member ends and releases its
-/// partitions.
+/// The stream stays open until the whole group has committed those records, so that it can take
+/// over the partitions of a member that fails. At its start, it reads all high watermarks twice:
+///
+/// - The first pass gives the *targets*. The stream ends when the group has committed them.
+/// - The second pass gives the *limits*. The stream does not read beyond them.
+///
+/// A single pass could deadlock while producers are writing. Members A and B could each see a
+/// higher end offset for the other's partition, and wait for a commit that the other never makes.
+/// With two passes, suppose that A is the first to have all its targets. Every member reads its
+/// limits after that, so no limit is below A's targets. A can therefore finish, and its partitions
+/// pass to the remaining members.
 ///
 /// Not thread-safe. Methods that query the cluster block, and throw [ClientException].
 final class ConsumeEndOffsets {

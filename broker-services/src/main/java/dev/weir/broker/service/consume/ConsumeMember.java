@@ -16,8 +16,11 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 
-/// The group member that a [ConsumeStream] runs for its client. Each method has the contract of the
-/// [Consumer] method with the same name, and reports failures as a [ClientException].
+/// A consumer group member that runs inside the broker on behalf of a remote client. A
+/// [ConsumeStream] polls it and sends the records to that client.
+///
+/// Each method has the contract of the [Consumer] method with the same name, and reports failures
+/// as a [ClientException].
 ///
 /// Not thread-safe, except for [#wakeup].
 public interface ConsumeMember {

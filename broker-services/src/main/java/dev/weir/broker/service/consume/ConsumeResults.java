@@ -20,12 +20,16 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
-/// Passes the `result` requests of a [ConsumeStream] to a [ResultCommitter], which is created when
-/// the first such request arrives. Makes the committer fail when the stream's assigned partitions
-/// change in a way that could count a record twice.
+/// Handles the requests for exactly-once processing on a [ConsumeStream]. The client sends `result`
+/// requests, which contain the output records for the input that it has consumed. This class
+/// validates them and passes them to a [ResultCommitter], which commits the output and the consumed
+/// offsets in one transaction. The committer is created for the first result.
 ///
-/// Thread-safe. Requests arrive on the protocol adapter's threads, and commits start on the
-/// stream's thread.
+/// If a change of the stream's assigned partitions could cause a record to be processed twice, the
+/// uncommitted results are aborted and further results are rejected.
+///
+/// Thread-safe. Requests arrive on the transport's threads, and commits start on the stream's
+/// thread.
 final class ConsumeResults {
 
     private final Supplier<ResultCommitter> newCommitter;

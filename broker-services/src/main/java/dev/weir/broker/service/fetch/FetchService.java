@@ -46,13 +46,14 @@ import java.util.function.ToLongFunction;
 
 /// Serves records and offsets to consumers of any protocol, and authorizes their requests.
 ///
-/// Streams, reads, searches and offset lookups are routed to the partition's leader. Kafka's
-/// clients find the leader themselves, so the Kafka protocol adapter reads from this node's replica
-/// instead.
+/// Weir's own clients may send a request to any node, and this service routes it to the partition's
+/// leader. That applies to streaming fetches, single reads, record searches and offset lookups.
+/// Kafka clients connect to the leader themselves, so their requests are served from this node's
+/// replica without routing.
 ///
-/// Thread-safe; never blocks. Methods throw an [ApiException] for a request that is invalid, is not
-/// authorized, or exceeds the caller's quota and cannot be delayed. The returned futures fail, and
-/// can be cancelled, as described for [LeaderRouter#call].
+/// Thread-safe; never blocks. Methods throw an [ApiException] if a request is invalid or
+/// unauthorized, or if the caller is over its quota and the request cannot wait. See
+/// [LeaderRouter#call] for the failures and the cancellation of the returned futures.
 public final class FetchService {
 
     /// This node's replica of a partition on which the caller is authorized. It may be a follower.

@@ -28,9 +28,9 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
-/// A TCP connection to another node's internal listener that carries the length-prefixed requests
-/// of one client. Responses arrive in request order. A large response is read only after memory has
-/// been reserved for it.
+/// A TCP connection over which this node relays one client's requests to another node's internal
+/// listener. Requests are length-prefixed, and responses arrive in request order. A large response
+/// is read only after memory has been reserved for it.
 ///
 /// Not thread-safe: confined to the event loop of the client's connection.
 final class PeerConnection extends ChannelInboundHandlerAdapter {

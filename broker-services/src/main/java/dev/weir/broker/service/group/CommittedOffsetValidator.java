@@ -21,20 +21,24 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 
-/// Validates committed offsets against the leader's log before a consumer resumes at them, like a
-/// Kafka consumer does (KIP-320).
+/// Corrects a group's committed offsets for log truncation before a consumer resumes from them.
+/// This is a server-side version of the check that Kafka's consumer makes (KIP-320).
 ///
-/// After an unclean election, new records take the offsets of the lost ones. An offset whose leader
-/// epoch predates the partition's last unclean election is therefore lowered to the end of its
-/// epoch in the leader's log. The stored offset does not change. An offset is returned as it is if
-/// it has no epoch, or if the leader is unavailable, so that one partition cannot stop a whole
-/// group. The consumer also receives the offset's epoch, so that it can ask the leader to validate
-/// the offset before it reads.
+/// An unclean election can lose records, and new records then reuse their offsets. A consumer that
+/// had committed past the lost records would skip the new ones. The offset that the consumer
+/// receives therefore depends on the leader epoch that was committed with it:
 ///
-/// If the partition has a leader and has had no unclean election since the offset's epoch, the
-/// epoch is not returned. The reason is that some Kafka clients always commit the same epoch. A
-/// consumer that took over their group and validated that epoch would rewind to the end of that
-/// epoch.
+/// - If there was an unclean election after that epoch, the offset is capped at the end of the
+///   epoch in the leader's log.
+/// - If there was none, the offset is returned without its epoch, so that the consumer does not
+///   validate it again. Some Kafka clients always commit the same epoch, and validating against
+///   that epoch would wrongly rewind the consumer.
+/// - If the partition has no leader, or the leader must be asked and does not respond, the offset
+///   and epoch are returned unchanged. One partition thus cannot block the whole group, and the
+///   consumer can validate the offset later.
+/// - An offset that was committed without an epoch is returned unchanged.
+///
+/// The stored offsets are never modified.
 ///
 /// Thread-safe; never blocks. The returned futures never fail, and are already complete unless a
 /// leader must be asked.

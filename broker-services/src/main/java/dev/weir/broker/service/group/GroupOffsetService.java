@@ -55,11 +55,13 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /// Reads, commits and deletes the offsets of consumer groups, for all protocols. As in Kafka,
-/// reading an offset requires DESCRIBE on its topic, and changing one requires READ. gRPC callers
-/// get the offsets as the [CommittedOffsetValidator] corrects them.
+/// reading an offset requires DESCRIBE on its topic, and changing one requires READ.
 ///
-/// [#alter], [#fetchStable] and [#commitInTransaction] can be used on any node. For the other
-/// requests, and for threading and errors, see [GroupService].
+/// After an unclean election, a committed offset may point past records that were lost.
+/// [CommittedOffsetValidator] lowers such an offset before it is returned to a gRPC caller.
+///
+/// [#alter], [#fetchStable] and [#commitInTransaction] can be called on any node. All other
+/// requests must be made on the group's coordinator. For threading and errors, see [GroupService].
 public final class GroupOffsetService {
     private final GroupRouter router;
     private final RemoteGroupClient remote;

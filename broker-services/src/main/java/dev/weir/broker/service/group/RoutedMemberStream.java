@@ -27,11 +27,13 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.function.BiConsumer;
 
-/// Authorizes a member's stream and connects it to the group's coordinator, on this node or
-/// another.
+/// Connects a consumer group member to its group coordinator, on this node or another, after
+/// checking the member's authorization. The member talks to the coordinator over one long-lived
+/// stream.
 ///
-/// If the coordinator changes before the first response, the stream connects to the new
-/// coordinator. A later change ends the stream with an error and the member rejoins with its id.
+/// If the coordinator changes before the member has received a response, the stream is redirected
+/// to the new coordinator. If it changes later, the stream ends with an error, and the member
+/// rejoins with its member id.
 ///
 /// Thread-safe. Events are processed serially, on the threads that report them.
 final class RoutedMemberStream implements MemberStream, Route.Listener {

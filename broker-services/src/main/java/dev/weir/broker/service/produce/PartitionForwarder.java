@@ -17,8 +17,8 @@ import org.jspecify.annotations.Nullable;
 /// Forwards the batches that one client produces to one partition, when the leader is on another
 /// node. A [Route] finds the leader, and a [ForwardQueue] decides which batch may be sent next.
 ///
-/// Once a leader is found, any number of batches are sent to it. The route looks for the leader
-/// again when a batch must be retried.
+/// The leader is not looked up for each batch. Batches keep going to the known leader, and the
+/// lookup is repeated when a batch must be retried.
 ///
 /// Not thread-safe: confined to the executor of its [ProduceForwarder].
 final class PartitionForwarder implements Route.Listener {

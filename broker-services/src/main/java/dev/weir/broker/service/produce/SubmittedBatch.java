@@ -22,8 +22,8 @@ import java.util.concurrent.atomic.AtomicBoolean;
 /// fails. If the local replica turns out not to be the leader, the batch is forwarded to the
 /// leader.
 ///
-/// Whatever happens to the batch, the submitter's listener is notified exactly once that the
-/// batch's bytes are released. After that, it is notified at most once of success or failure.
+/// The submitter's [ProduceBatchListener] is always notified exactly once that the batch's buffer
+/// is no longer needed. After that, the listener is notified at most once of success or failure.
 /// Thread-safe.
 final class SubmittedBatch implements ProduceListener {
 

@@ -47,8 +47,9 @@ import java.util.function.LongFunction;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
-/// Coordinates the transactional ids whose `__transaction_state` partition this node leads, on a
-/// [CoordinatorPool]. The pool is created when the topic first exists.
+/// This node's transaction coordinator. As in Kafka, it manages the transactional ids whose
+/// `__transaction_state` partition this node leads. It runs on the threads of a [CoordinatorPool],
+/// which is created only once `__transaction_state` exists.
 ///
 /// Thread-safe; never blocks. Results complete on a coordinator thread.
 public final class TransactionCoordinator implements ImageListener, AutoCloseable {

@@ -22,8 +22,9 @@ import java.util.List;
 import java.util.OptionalInt;
 import java.util.concurrent.CompletionStage;
 
-/// Tests what the subscribers to a node's metadata see when the node switches to another copy of
-/// it, as it does when it becomes a voter or an observer.
+/// Tests which metadata updates subscribers receive when a node switches to a source of cluster
+/// metadata that is ahead of or behind its previous source. A node switches sources when it changes
+/// from observer to voter of the metadata quorum, or back.
 class SwitchableMetadataSourceTest {
     private final SwitchableMetadataSource source =
             new SwitchableMetadataSource(

@@ -20,8 +20,9 @@ import java.util.List;
 import java.util.NavigableSet;
 import java.util.TreeSet;
 
-/// Tests that a user who manages ACLs through the `GRANT` permission cannot create so many ACLs
-/// that other such users can create none.
+/// Tests the limit on the number of ACLs for users with the `GRANT` permission, which lets a user
+/// manage ACLs. One such user must not be able to use up the limit and so keep the others from
+/// creating ACLs.
 class AclAuthorityTest {
 
     private final NavigableSet<Acl> acls = new TreeSet<>();

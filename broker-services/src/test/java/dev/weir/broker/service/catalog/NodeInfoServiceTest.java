@@ -32,7 +32,8 @@ import java.util.OptionalLong;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 
-/// Tests that [NodeInfoService] reports the clocks of other nodes to the clock monitor.
+/// Tests that [NodeInfoService] passes the wall-clock times in other nodes' responses to the local
+/// `ClockMonitor`, so that clock skew between nodes is detected.
 class NodeInfoServiceTest {
 
     private static final int OTHER = 2;

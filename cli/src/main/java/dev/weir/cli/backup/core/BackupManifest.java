@@ -11,20 +11,25 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 
-/// The contents of a backup. The names of the components of this record, and of the records that it
-/// contains, are the field names of the stored format.
+/// The table of contents of a backup directory. Each run of `weir backup create` updates the backup
+/// and replaces the manifest.
+///
+/// The component names of this Java record, and of the records that it contains, are stored as
+/// field names. Renaming one changes the backup format.
 ///
 /// @param clusterId the id of the source cluster. It only prevents another cluster from being
 ///   backed up into the same directory, and is not restored.
 /// @param run the number of completed runs of `weir backup create`
 /// @param createdAtMs the start of the last run, in milliseconds since the Unix epoch
-/// @param topics the current and former versions of the topics, sorted by name and run
+/// @param topics the latest copy of each topic and any older copies that the backup still keeps,
+///   sorted by topic name and then by the run that wrote them
 /// @param groupConfigs the configuration overrides of consumer groups, by group
 /// @param security the ACLs and quotas; null if no run has read them
-/// @param heldOffsets describes why the backup has kept the group offsets of an earlier run; null
-///   if the group offsets are those that the last run read
-/// @param position the source cluster's position in its metadata history. The metadata that a later
-///   run sees must descend from it. Null if the cluster had no position
+/// @param heldOffsets if the last run could not update the consumer group offsets and kept those of
+///   an earlier run, the details of why; otherwise null
+/// @param position identifies the state of the source cluster's metadata at the time of the backup,
+///   so that a later run can detect that the cluster was recreated or rolled back; null if the
+///   cluster did not provide it
 public record BackupManifest(
         String clusterId,
         int run,

@@ -3,13 +3,12 @@ package dev.weir.cli.backup.core;
 
 import java.util.regex.Pattern;
 
-/// The part of a segment file that belongs to a backup. The file may be longer, because a later run
-/// appends to it.
+/// Describes one segment file of a backup. Only the first `sizeBytes` bytes belong to the backup.
+/// The file may be longer, because a later backup run appends to the same file.
 ///
 /// @param file the file's name in the `segments` directory
-/// @param sizeBytes the length of the part, which starts at the beginning of the file
-/// @param endOffset the offset after its last batch
-/// @param checksum the chained checksum of its batch headers
+/// @param endOffset the offset after the last batch in those bytes
+/// @param checksum a running checksum over the headers of all batches in those bytes
 public record BackupSegment(String file, long sizeBytes, long endOffset, int checksum) {
     /// The pattern of file names: the topic ID, the partition, the first offset and a random
     /// number.

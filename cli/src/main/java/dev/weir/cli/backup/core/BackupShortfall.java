@@ -12,11 +12,13 @@ import java.util.List;
 /// Lists the records and group offsets that are missing from the selected topics of a backup. `weir
 /// backup create`, `verify` and `restore` all use it for their reports.
 ///
-/// @param missing the missing ranges of records, with those caused by failures listed first
-/// @param heldOffsets describes why the backup has kept the group offsets of an earlier run; null
-///   if the group offsets are those of the last run
-/// @param offsetsAheadOf the names of the topics whose backup may lack an application's output,
-///   although the backed-up group offsets mark the corresponding input as consumed
+/// @param missing the missing ranges of records. Ranges that could not be read come before those
+///   that were only postponed because a transaction was open
+/// @param heldOffsets why the last backup run kept older group offsets instead of storing the
+///   current ones; null if it stored the current ones
+/// @param offsetsAheadOf the names of incompletely copied topics that may be inconsistent with the
+///   stored group offsets. After a restore, an application could skip input whose output is missing
+///   from these topics
 public record BackupShortfall(
         List<Entry> missing, @Nullable HeldOffsets heldOffsets, List<String> offsetsAheadOf) {
     private static final int MAX_DESCRIBED_RANGES = 20;

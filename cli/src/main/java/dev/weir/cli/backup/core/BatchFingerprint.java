@@ -4,10 +4,10 @@ package dev.weir.cli.backup.core;
 import dev.weir.record.RecordBatch;
 import dev.weir.record.RecordBatchFilter;
 
-/// Identifies the last batch of a partition's backup, to find out later whether the cluster's log
-/// still continues from it.
+/// Identifies the last record batch in a partition's backup. A later backup run compares it with
+/// the cluster's batch at the same offset, to detect whether the log has diverged from the backup.
 ///
-/// @param endOffset the offset after the batch
+/// @param endOffset the batch's last offset plus one
 public record BatchFingerprint(
         long baseOffset, long endOffset, int leaderEpoch, int recordCount, int crc) {
 

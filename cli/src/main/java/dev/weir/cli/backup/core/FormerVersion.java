@@ -3,11 +3,11 @@ package dev.weir.cli.backup.core;
 
 import dev.weir.common.StableConstants;
 
-/// Marks an older copy of a topic that a backup still keeps, and gives the reason: the topic was
-/// deleted, or the cluster may have lost records that this copy has.
+/// Explains why a backup still keeps an older copy of a topic: either the topic was deleted, or the
+/// cluster may have lost records that the copy contains.
 ///
-/// @param sequence a number, starting at 1, that distinguishes older copies with the same topic
-///   name and backup run
+/// @param sequence numbers the older copies, starting at 1, in case the same run of `weir backup
+///   create` wrote several with the same topic name
 public record FormerVersion(Cause cause, int sequence) {
 
     /// The event that ended a version.

@@ -14,16 +14,19 @@ import java.util.stream.IntStream;
 
 /// Selects the consumer group offsets that a run of `weir backup create` stores.
 ///
-/// An application that has committed an offset may have written its results to any topic. If a
-/// backup had the offset but not the results, the application would skip that input after a
-/// restore. Group offsets are therefore stored only if every topic was copied up to an end offset
-/// that was read after the group offsets. Otherwise the backup keeps the latest offsets for which
-/// that is true, and remembers the new ones as pending.
+/// A backup must not mark input as consumed while it lacks the output that an application produced
+/// from that input. After a restore, the application would skip the input, and the output would be
+/// lost. The output can be in any topic.
 ///
-/// The kept offsets were checked against the topics of an earlier run. If a topic has been added or
-/// copied again since then and its copy is incomplete, the offsets are marked as possibly ahead of
-/// that topic. They are not reset, because the backup may hold the only remaining copy of those
-/// offsets.
+/// A run therefore first reads the group offsets, then reads the end offsets of all topics, and
+/// then copies the records. The group offsets are *safe* once every topic has been copied up to
+/// those end offsets. If the new group offsets are not safe yet, the backup keeps the last safe
+/// ones. It saves the new ones as *pending*, for a later run to use.
+///
+/// Older group offsets are known to be safe only for the topics that the backup had at the time. If
+/// a topic was added or recopied later and its copy is incomplete, the backup records that this
+/// topic may lack output. The group offsets are still kept, because no other copy of them may
+/// exist.
 public final class GroupOffsetSelector {
     private GroupOffsetSelector() {}
 

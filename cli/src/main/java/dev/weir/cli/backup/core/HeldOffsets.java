@@ -5,17 +5,20 @@ import org.jspecify.annotations.Nullable;
 
 import java.util.List;
 
-/// Notes that the last run of a backup kept older consumer group offsets, because it could not read
-/// the current ones or could not copy all records that had been written when the current ones were
-/// read. See [GroupOffsetSelector].
+/// Records that a backup contains older consumer group offsets, because its latest run could not
+/// safely store the current offsets.
 ///
-/// @param readAtMs the start of the run that read the kept offsets, in milliseconds since the Unix
-///   epoch; 0 if all groups are at the start of their partitions
+/// Group offsets are safe to store only once the backup has every record that was written before
+/// the offsets were read. Otherwise, a restored application could skip input whose output is
+/// missing from the backup. A run that cannot copy all those records, or cannot read the offsets,
+/// keeps the older offsets. See [GroupOffsetSelector].
+///
+/// @param readAtMs the start time of the run that read the older offsets, in milliseconds since the
+///   Unix epoch; 0 if all groups are at the start of their partitions
 /// @param failure why the last run could not read the current offsets; null if it could
-/// @param pending newer offsets, which a later run uses once it has copied all records that had
-///   been written when they were read
-/// @param aheadOf the IDs of the topics that may lack records which were written before the kept
-///   offsets were read; null if there are none
+/// @param pending newer offsets that are not safe yet; a later run uses them once they are safe
+/// @param aheadOf the IDs of the topics whose copies may lack so many records that even the older
+///   offsets are unsafe; null if there are none
 public record HeldOffsets(
         long readAtMs,
         @Nullable String failure,

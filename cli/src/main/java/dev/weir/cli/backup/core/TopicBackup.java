@@ -11,20 +11,23 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/// One version of a topic in a backup: its configuration, records and group offsets.
+/// One copy of a topic in a backup: its configuration, records and consumer group offsets.
+///
+/// A backup normally holds only the latest copy of a topic. If the topic is deleted, or the cluster
+/// loses records that were already backed up, the existing copy is kept as a *former version*.
 ///
 /// @param id the topic's ID in the source cluster, as 32 hexadecimal digits
-/// @param run the number of the run of `weir backup create` that wrote this version
+/// @param run the number of the run of `weir backup create` that wrote this copy
 /// @param capturedAtMs the start of that run, in milliseconds since the Unix epoch
-/// @param isFormer whether the topic has since been deleted, or has diverged from this version
+/// @param isFormer whether this copy is a former version
 /// @param configs the topic's configuration overrides
 /// @param inheritedConfigs the source cluster's defaults that decide which records the topic
 ///   accepts and retains
 /// @param partitions the backed-up records, indexed by partition number
 /// @param groups the committed offsets, by group and partition number; none exceeds its partition's
 ///   end offset
-/// @param former the details that only a former version has; null if `isFormer` is false, or if an
-///   older release of Weir wrote this version
+/// @param former why this former version is kept; null if `isFormer` is false, or if an older
+///   release of Weir wrote this copy
 public record TopicBackup(
         String name,
         String id,

@@ -12,7 +12,9 @@ import org.junit.jupiter.api.Test;
 
 import java.util.List;
 
-/// Tests that compaction of a transaction is not mistaken for a diverged log.
+/// Tests that a backed-up transactional batch still matches the cluster's copy after log compaction
+/// has rewritten that copy. A mismatch would make `weir backup` conclude that the cluster's log has
+/// diverged from the backup.
 class BatchFingerprintTest {
 
     private static RecordBatch transactionalBatch(int value) {

@@ -6,7 +6,8 @@ import dev.weir.client.TopicPartition;
 
 import java.util.OptionalLong;
 
-/// Implements [OffsetReset] as a value.
+/// The immutable implementation of [OffsetReset]: a consumer group's offset for one partition,
+/// before and after a reset.
 record OffsetResetImpl(
         TopicPartition partition, OptionalLong oldOffset, long newOffset, String owner)
         implements OffsetReset {

@@ -19,9 +19,11 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 
-/// Applies a client's TLS settings and credentials to the calls on the channel to one node. If the
-/// certificate of the channel's connection is rejected, this class replaces the connection.
-/// Thread-safe.
+/// Applies a client's TLS settings and credentials to the calls on its gRPC channel to one node.
+///
+/// An open connection cannot change its client certificate. If the node rejects a call as
+/// unauthenticated on a connection with such a certificate, later calls therefore use a new
+/// connection, which can present a renewed certificate. Thread-safe.
 final class ChannelSecurity {
     /// The minimum timeout of a call that waits for a TLS connection. The first handshake of a
     /// process can take longer than the deadlines of lookups and liveness probes.

@@ -7,13 +7,12 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 
-/// Decides whether the failure of one short call shows that its node is unresponsive.
+/// Decides, after a short RPC has failed, whether the client should treat the node as unresponsive.
 ///
-/// A node is not necessarily unresponsive if nothing arrived from it just before the call's
-/// deadline. The response may be queued behind a large message while the link stalls or this
-/// process is paused, for example by garbage collection. The node therefore counts as alive if
-/// message data arrived at any time during the call. Pings and stream resets do not count, because
-/// a node sends them even if it cannot serve requests.
+/// A timeout alone is not proof. The response may have been queued behind a large message on a
+/// stalled network link, or the client may have been paused by garbage collection. The node
+/// therefore counts as alive if any message data arrived from it during the call. HTTP/2 pings and
+/// stream resets do not count, because a node sends them even if it cannot serve requests.
 ///
 /// An instance is created when the call starts. [#onFailure] may be called once, on any thread.
 public final class LivenessCheck {

@@ -24,12 +24,15 @@ import java.util.OptionalLong;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Supplier;
 
-/// Implements [Consumer#transform]. Each step fetches the available batches, transforms them, and
-/// commits the results and the input's offsets in one transaction.
+/// Implements [Consumer#transform], a transactional consume-transform-produce loop. Each iteration
+/// fetches the available batches and passes them to the application's transform function. It then
+/// writes the output and commits the input's offsets in one transaction.
 ///
-/// Invariant: between steps, [#processedOffset] is where the group would resume. No transaction is
-/// open then, so a rebalance has nothing to wait for. The transformer runs before the transaction
-/// begins, so a slow transformer neither blocks readers nor runs into the transaction timeout.
+/// The function runs before the transaction begins. A slow function therefore cannot cause a
+/// transaction timeout or hold up `read_committed` consumers.
+///
+/// Between iterations, no transaction is open, so a rebalance need not wait for one.
+/// [#processedOffset] then returns the offset at which another member of the group would resume.
 ///
 /// Runs on the consumer's polling thread.
 final class TransformPipeline implements ProcessingProgress, AutoCloseable {

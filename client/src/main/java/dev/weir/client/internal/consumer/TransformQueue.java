@@ -22,10 +22,14 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 
-/// Holds the fetched batches of [Consumer#transform] and applies a [RecordTransformer] to them in
-/// rounds: sequentially within each partition and concurrently across partitions.
+/// Queues the batches that [Consumer#transform] has fetched, and passes their records to the
+/// application's [RecordTransformer].
 ///
-/// Not thread-safe. No transformer call is in progress between rounds.
+/// Each call of [#runRound] processes batches until the queue is empty or a time limit is reached.
+/// The batches of one partition are processed in order, and different partitions concurrently. All
+/// transformer calls have finished when the method returns.
+///
+/// Not thread-safe.
 final class TransformQueue {
 
     /// The stored size of the queued batches above which no more are added.

@@ -6,7 +6,7 @@ import dev.weir.client.Receipt;
 
 import java.util.List;
 
-/// Implements [Receipt] as a value.
+/// The record class that implements [Receipt], the result of a successful send.
 record ReceiptImpl(
         String topic,
         int partition,

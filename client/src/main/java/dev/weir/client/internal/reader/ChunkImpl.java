@@ -5,7 +5,8 @@ import dev.weir.client.StoredBatchReader;
 
 import java.nio.ByteBuffer;
 
-/// Implements [StoredBatchReader.Chunk] as a value.
+/// The record class that implements [StoredBatchReader.Chunk], the undecoded record batches of one
+/// fetch response.
 record ChunkImpl(ByteBuffer batches, long lastStableOffset, int leaderEpoch)
         implements StoredBatchReader.Chunk {
 

@@ -20,8 +20,8 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
-/// One `Transact` stream to a node, with blocking calls. Any failure of a call ends the stream,
-/// which aborts its open transaction.
+/// A blocking client for one `Transact` gRPC stream, over which an application runs transactions on
+/// a node. If a request fails, the stream ends, and any transaction that is open on it is aborted.
 ///
 /// Thread-safe, but only one [#call] may be in progress.
 final class TransactStream implements ClientResponseObserver<TransactRequest, TransactResponse> {

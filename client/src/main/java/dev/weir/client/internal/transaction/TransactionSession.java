@@ -26,14 +26,16 @@ import java.util.Objects;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 
-/// The dialogue of one application instance with its transaction coordinator, over a series of
-/// [TransactStream]s. It obtains the producer identity (id and epoch) for each transaction, and
-/// ends the transaction.
+/// The client's session with the transaction coordinator, for one instance of an application. It
+/// obtains the producer id and epoch for each transaction, and commits or aborts the transaction.
 ///
-/// A transaction never outlives its stream. If the stream breaks before a commit is answered, the
-/// commit is repeated on a new stream to learn its outcome. When the session starts again, it sends
-/// its latest producer identity, so that an instance that has been fenced cannot fence the instance
-/// that replaced it.
+/// The session uses one [TransactStream] at a time. If the stream breaks, the open transaction is
+/// aborted, unless its commit has already reached the coordinator. A commit that got no response is
+/// therefore repeated on a new stream to learn the outcome.
+///
+/// On reconnecting, the session sends its latest producer id and epoch. The coordinator can thus
+/// reject an instance that has been fenced, which would otherwise look new and fence its own
+/// replacement.
 ///
 /// Calls block and must not overlap, except for [#close].
 public final class TransactionSession {

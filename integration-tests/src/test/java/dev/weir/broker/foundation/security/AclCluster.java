@@ -22,9 +22,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 
-/// Creates the users, topics and ACLs of a [TestCluster] of three nodes with TLS, through Kafka's
-/// admin client. Node 1 has the only replica of each topic, so node 2 forwards gRPC requests. Node
-/// 3 is a Kafka gateway.
+/// A three-node [TestCluster] with TLS for testing ACLs. It has helpers to set up users, topics and
+/// ACLs, and uses Kafka's admin client.
+///
+/// Node 1 has the only replica of each topic, so tests can check the authorization of forwarded
+/// requests. Node 2 forwards gRPC requests to node 1, and node 3 (the gateway) forwards Kafka
+/// requests.
 final class AclCluster implements AutoCloseable {
     static final int GATEWAY = 3;
 

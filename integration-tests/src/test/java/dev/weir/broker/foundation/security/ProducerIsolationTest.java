@@ -42,8 +42,9 @@ import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.function.LongPredicate;
 
-/// Tests on three secure nodes that one user cannot bump the epoch of another user's producer. Also
-/// tests that every replica charges a producer's state to the user that writes with that producer.
+/// Tests that one user cannot fence another user's producer by bumping its epoch. Also tests that,
+/// on every replica, the memory for a producer's state counts against the limit of the user who
+/// writes with that producer. Runs on three nodes with authentication and ACLs.
 @Tag("long")
 @Timeout(180)
 class ProducerIsolationTest {

@@ -25,8 +25,9 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/// Tests that groups, transactional ids and topics are charged to the user that has created them.
-/// This must hold even if another node has forwarded the request, and after a restart of all nodes.
+/// Tests that groups, transactional ids and topics count against the resource limits of the user
+/// who created them. This must hold even if another node forwarded the user's request, and after a
+/// restart of all nodes.
 @Tag("long")
 class StateOwnersTest {
 

@@ -12,12 +12,13 @@ import dev.weir.metadata.record.PartitionState;
 import java.util.ArrayList;
 import java.util.OptionalLong;
 
-/// Handles [AcknowledgeLoss], with which an operator accepts that an unclean election or a quorum
-/// recovery may have lost records.
+/// Handles [AcknowledgeLoss], with which an operator accepts that records may have been lost in an
+/// unclean leader election or in a recovery of the metadata quorum.
 ///
-/// An acknowledgement identifies the event by its epoch. It is stored only if that is the latest
-/// such event and is not acknowledged yet, so that it cannot cover a later loss. All other
-/// acknowledgements are ignored.
+/// The command names each election or recovery by its epoch, so that the operator cannot
+/// accidentally accept a later loss. An acknowledgement is stored only if it names the partition's
+/// latest unclean election, or the latest recovery. Outdated and repeated acknowledgements are
+/// ignored.
 final class AcknowledgeLossDecider {
 
     private AcknowledgeLossDecider() {}

@@ -15,12 +15,15 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/// Handles [ControllerCommand.Combined], which carries several controller commands, its *parts*. It
-/// processes them in order until their records fill one metadata batch.
+/// Handles [ControllerCommand.Combined], which carries several controller commands in one request.
+/// It processes the commands in order, and stops at either of two limits:
 ///
-/// Parts that are rejected or only validated write no records, but still take time. Processing
-/// therefore also stops once it has visited [#MAX_VISITED_PARTITIONS] partitions. The remaining
-/// parts are sent again, and queue behind the commands of other users.
+/// - The resulting records fill one metadata batch.
+/// - The commands have examined [#MAX_VISITED_PARTITIONS] partitions in total. This bounds the time
+///   spent on rejected and validate-only commands, which write no records.
+///
+/// The sender must submit the remaining commands again, so other users' commands can run in
+/// between.
 final class CombinedCommandDecider {
     static final int MAX_VISITED_PARTITIONS = 10_000;
 

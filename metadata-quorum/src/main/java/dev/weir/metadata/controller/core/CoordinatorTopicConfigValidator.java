@@ -12,8 +12,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/// Refuses configuration with which an internal topic of a coordinator, such as
-/// `__consumer_offsets`, would lose its state or reject the coordinator's records.
+/// Validates the configuration of a coordinator's internal topic, such as `__consumer_offsets`. It
+/// refuses settings that would make the topic lose the coordinator's state or reject the
+/// coordinator's writes.
 final class CoordinatorTopicConfigValidator {
     /// The limits on records, which may be raised but not lowered.
     private static final List<ConfigKey> LIMITS =

@@ -11,12 +11,13 @@ import java.util.stream.Stream;
 /// Splits the records of a controller command into several metadata batches if they do not fit into
 /// one.
 ///
-/// The controller may fail after any batch. The changes of partitions therefore come first, and the
-/// records that say that the command has happened, such as a broker's registration, come last. A
-/// partial result is then a valid state in which the command has not happened: its sender has no
-/// response and repeats the command, and the controller then changes the remaining partitions. In
-/// the opposite order, a node could be registered while it was still in the ISR of partitions whose
-/// logs it has lost.
+/// The controller may crash between two batches, so their order matters. Partition changes come
+/// first. The records that complete the command, such as a broker's registration, come last. After
+/// a crash, the metadata is then still valid and the command is merely unfinished. The sender gets
+/// no response and retries, and the controller changes the remaining partitions.
+///
+/// For example, a broker that has lost its logs must be removed from the ISRs when it registers. If
+/// the registration came first, a crash could leave the broker registered and still in some ISRs.
 final class DecisionSplitter {
 
     private DecisionSplitter() {}

@@ -10,12 +10,16 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 
-/// Advances leader epochs and producer ids by a large step when the controller cannot rule out that
-/// its metadata was restored from an older copy (ADR 0045). Otherwise it could assign values that
-/// the logs of some nodes already contain.
+/// Skips a large range of leader epochs and producer ids, so that the controller does not assign
+/// any of them twice (ADR 0045).
 ///
-/// The size of the step is random, because an earlier controller may already have made such a step
-/// from the same state, in the part of the metadata that was lost.
+/// The controller does this when its metadata may have been restored from an older copy. Such a
+/// copy lacks the epochs and ids that were assigned after it was made, but partition logs may still
+/// contain them.
+///
+/// The size of the range is random. An earlier controller may already have skipped from the same
+/// starting point, in a change that the copy lacks. With a fixed size, both controllers would
+/// arrive at the same values.
 final class EpochSkip {
 
     static final int MIN_EPOCHS = 2_000;

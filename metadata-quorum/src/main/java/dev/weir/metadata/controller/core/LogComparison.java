@@ -12,12 +12,12 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 
-/// Chooses the leader of a partition when no live replica is known to have all committed records.
+/// Chooses the leader of a partition by comparing the replicas' logs, when no live replica is known
+/// to have all committed records (KIP-966, ADR 0046).
 ///
-/// The leader is always the candidate with the *longest log*: the one whose last batch has the
-/// highest leader epoch and, among those, the highest offset. Only two things depend on the
-/// situation: which replicas the controller waits for, and whether the election is unclean, which
-/// means that it may lose committed records. Source: KIP-966 and ADR 0046. Stateless.
+/// The replica whose last batch has the highest leader epoch wins, and the highest offset breaks a
+/// tie. This class also decides which replicas must report their logs before the election, and
+/// whether the election is unclean, meaning that it may lose committed records. Stateless.
 final class LogComparison {
 
     private LogComparison() {}

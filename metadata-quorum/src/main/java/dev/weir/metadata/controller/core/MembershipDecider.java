@@ -17,9 +17,9 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 
-/// Moves brokers through the stages of joining and leaving the cluster ([BrokerMembership]). It
-/// decides the changes that [ChangeMembership] requests, and those that follow from a registration
-/// or an upgrade.
+/// The controller logic that changes a broker's membership state ([BrokerMembership]), such as
+/// joining, active or decommissioned. A change is either requested with a [ChangeMembership]
+/// command, or caused by a broker's registration or a cluster upgrade.
 final class MembershipDecider {
 
     private static final ControllerDecision UNCHANGED =

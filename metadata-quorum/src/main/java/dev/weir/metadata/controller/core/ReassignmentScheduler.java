@@ -14,18 +14,21 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.TreeMap;
 
-/// Moves partitions towards their target replicas (KIP-455, ADR 0030).
+/// Decides the controller's next steps for the partition reassignments in progress (KIP-455, ADR
+/// 0030). A reassignment has three steps:
 ///
-/// 1. The new replicas are appended to the replica list, for at most
-///    [ReassignmentConfig#maxConcurrent] partitions per receiving node at a time.
-/// 2. They catch up and join the ISR like any other follower. If the target instead consists of
-///    just one existing replica, that replica verifies its log; see [VerifiedReplicasDecider].
-/// 3. One metadata record then removes the other replicas, sets the replication factor and, if the
-///    leader was removed or the target has another preferred leader, elects a target replica.
+/// 1. The new replicas are appended to the replica list. A node receives at most
+///    [ReassignmentConfig#maxConcurrent] new replicas at a time.
+/// 2. The new replicas catch up and join the ISR like any other follower. If the reassignment
+///    instead reduces the partition to one of its existing replicas, that replica checks its log
+///    for corruption; see [VerifiedReplicasDecider].
+/// 3. One metadata record removes the replicas that are not in the target list, and sets the
+///    replication factor. It also elects a leader from the target list if the current leader is
+///    removed or the preferred leader changes.
 ///
-/// The next step is a function of the metadata, the live brokers and the reports that brokers keep
-/// resending, so any controller continues where the previous one stopped. An instance computes one
-/// batch of metadata records.
+/// An instance computes one batch of metadata records, and no state is kept between batches. The
+/// only inputs are the metadata, the live brokers, and reports that brokers resend regularly. After
+/// a failover, the new controller can therefore continue where the previous one stopped.
 final class ReassignmentScheduler {
 
     private final DecisionContext context;

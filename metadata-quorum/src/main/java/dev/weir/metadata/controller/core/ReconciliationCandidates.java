@@ -17,13 +17,14 @@ import java.util.TreeSet;
 /// to run the much more expensive [PartitionLeaderElector#reconcile] on all of them. A partition is
 /// selected if one of these conditions holds:
 ///
-/// - It is [degraded][PartitionState#isDegraded], or a replica has a fault.
-/// - A member of its ISR is on a broker that is not active, or that has a failed directory.
-/// - Its leader is on a broker that is not fit to lead.
+/// - It has no leader, or has candidates for leader outside its ISR ([PartitionState#isDegraded]).
+/// - A fault has been reported for one of its replicas.
+/// - A member of its ISR is on a broker that is not active, or that has a failed data directory.
+/// - Its leader is on a broker that should not lead, such as one that is leaving the cluster.
 ///
-/// The per-broker totals in the metadata image show whether any partition can meet one of the last
-/// two conditions. Only then are all partitions visited. An instance is valid for one
-/// [DecisionContext], and is not thread-safe.
+/// The last two conditions require a scan of all partitions. The scan is skipped if no such broker
+/// has an in-sync replica or a leader, respectively; the metadata image keeps these counts per
+/// broker. An instance is valid for one [DecisionContext], and is not thread-safe.
 final class ReconciliationCandidates {
     private final DecisionContext context;
     private final SortedSet<Integer> impairedMembers = new TreeSet<>();

@@ -21,14 +21,17 @@ import java.util.UUID;
 /// Decides in which order partitions get new leaders and ISRs after an event that affects many of
 /// them, such as the failure of a broker (ADR 0053).
 ///
-/// Every node must apply a whole metadata batch before any partition in that batch recovers. The
-/// first batch is therefore for the partitions that brokers have reported as recently written. The
-/// others form a backlog. Work on the backlog starts after a short delay, which leaves the CPU to
-/// the recovering clients, and has one batch in flight at a time, so that heartbeats and commands
-/// are not held up.
+/// The controller writes these changes in metadata batches, and a change takes effect on a node
+/// only when the node has applied the whole batch. One large batch would thus make busy partitions
+/// wait for idle ones. The first batch is therefore for the partitions that brokers have reported
+/// as recently written.
 ///
-/// The order does not affect safety (ADR 0011). A partition in the backlog is in the same state as
-/// before the failure was detected. Owned by the controller and kept in memory only.
+/// The remaining partitions follow after a short delay, which leaves CPU time for the clients of
+/// the busy partitions to recover. Their batches are written one at a time, so that broker
+/// heartbeats and other controller requests are not held up.
+///
+/// The order does not affect safety (ADR 0011): a waiting partition simply keeps the state that it
+/// had before the failure was detected. Used only by the controller; nothing is persisted.
 final class ReconciliationScheduler {
     /// Up to this many changes are made in one batch, regardless of writes.
     static final int SMALL_BATCH_RECORDS = 256;

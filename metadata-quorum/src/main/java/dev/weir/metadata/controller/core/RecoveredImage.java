@@ -20,11 +20,13 @@ import java.util.List;
 import java.util.OptionalInt;
 import java.util.UUID;
 
-/// Computes the metadata with which a cluster continues after `weir recover-quorum` (ADR 0032).
+/// Computes the cluster's new metadata when `weir recover-quorum` rebuilds a lost metadata quorum
+/// from one surviving voter (ADR 0032).
 ///
-/// The lost voters may have committed changes that the surviving voter lacks, and brokers and
-/// clients may have acted on them. The result reuses no leader epoch, producer id, registration
-/// number or metadata offset that those changes may have assigned.
+/// The lost voters may have committed changes that the survivor never received, and brokers and
+/// clients may already use the numbers that those changes assigned. To avoid assigning a number
+/// twice, the new metadata skips ahead in leader epochs, producer ids, broker registration numbers
+/// and metadata offsets.
 public final class RecoveredImage {
     private static final long SKIPPED_PRODUCER_IDS = 1_000_000_000_000L;
 

@@ -14,13 +14,16 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 
-/// Rejects new partitions and reassignments that would give one user more than its [FairShare] of a
-/// broker's replicas. The share applies to each broker, because a client can choose the brokers,
-/// and a broker at its replica limit blocks every new partition that needs a replica there. New
-/// partitions must also fit the user's share of the cluster-wide replica limit.
+/// Keeps one user from using up the number of replicas that a broker or the cluster may host. It
+/// rejects new partitions and reassignments that would take the user over the per-user limit that
+/// [FairShare] computes.
 ///
-/// Shares apply only to ordinary users. Super users, nodes and the clients of a cluster without
-/// authentication may create replicas up to the limit.
+/// The check is made for each broker separately. Otherwise a user could fill one chosen broker, and
+/// thereby block every new partition that needs a replica there. New partitions are also checked
+/// against the user's part of the cluster-wide limit.
+///
+/// Super users, nodes and the clients of a cluster without authentication have no per-user limit.
+/// They may create replicas until the broker or the cluster is full.
 final class ReplicaShareValidator {
 
     private ReplicaShareValidator() {}

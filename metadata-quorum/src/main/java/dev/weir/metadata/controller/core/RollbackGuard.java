@@ -18,20 +18,23 @@ import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
-/// Keeps a controller whose metadata was restored from an older copy from assigning leader epochs
-/// and producer ids a second time (ADR 0045).
+/// Keeps a controller from reusing leader epochs and producer ids after its metadata was restored
+/// from an older copy (ADR 0045).
 ///
-/// A voter cannot tell a restore from a restart. Only the observers can reveal a restore, because
-/// their calls to the controller identify the last metadata that they have applied. The check runs
-/// after a *cold start*, in which a node becomes the controller without having registered with
-/// another controller since it started. The controller then makes no change until each observer has
-/// either confirmed the metadata, or had the epochs of its partitions advanced by [EpochSkip]. A
-/// sole voter first waits for the observers that may be running, because they have no other voter
-/// to call.
+/// To a quorum voter, a restore looks like a restart. Only observers (brokers that do not vote) can
+/// reveal it. Each of their calls tells the controller which metadata they last applied. If the
+/// controller lacks that metadata, its own has been rolled back.
 ///
-/// If at any time the number of observers that prove a restore exceeds half the number of voters,
-/// the controller makes no further change. One observer therefore cannot stop a quorum of several
-/// voters.
+/// A restore is possible after a *cold start*, when a node becomes the controller without having
+/// registered with another controller since it started. Before the controller makes any other
+/// change, it then checks each observer. If an observer has not reported metadata that the
+/// controller also has, [EpochSkip] raises the leader epochs of that observer's partitions by a
+/// large step, to avoid epochs that may already be in use. If the controller is the only voter, it
+/// first waits a limited time for the observers to call.
+///
+/// The controller stops making changes altogether whenever enough observers reveal a restore. Their
+/// number must exceed half the number of voters: for example, two observers for three voters. A
+/// single observer therefore cannot stop a quorum of several voters.
 ///
 /// Not thread-safe: owned by the controller.
 final class RollbackGuard {

@@ -25,9 +25,12 @@ import java.util.Optional;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
-/// Handles a [SecurityCommand]. The command's items are checked in order, each against the state
-/// that results from the earlier items. An item that changes nothing writes no record. An instance
-/// serves one command.
+/// Validates a request to change users, ACLs or quotas ([SecurityCommand]) on the controller, and
+/// produces the metadata records for it.
+///
+/// A request can contain several changes. They are validated in order, and each sees the effects of
+/// the earlier ones. A change that has no effect produces no record. Each request gets its own
+/// instance.
 final class SecurityDecider {
 
     /// The maximum number of ACLs that one command deletes, if they fit a metadata batch.

@@ -12,12 +12,13 @@ import dev.weir.metadata.record.MetadataRecord;
 import java.util.List;
 import java.util.Optional;
 
-/// Rejects topic configuration that would give one user more than its [FairShare] of the memory for
-/// topic configurations. Every node keeps the configuration of all topics, including those that it
-/// does not host.
+/// Keeps one user from using up the memory for topic configurations. This memory is limited because
+/// every node holds the configuration of every topic in the cluster.
 ///
-/// A topic's configuration counts against the share of the topic's owner. The topics that no user
-/// owns have one common share, and internal topics are never rejected.
+/// The size of a topic's configuration is charged to the user who created the topic. A change is
+/// rejected if it would take that user over the per-user limit that [FairShare] computes. Topics
+/// that no user created are counted together, as if they belonged to one user. Changes to internal
+/// topics are never rejected.
 final class TopicConfigShareValidator {
 
     private TopicConfigShareValidator() {}

@@ -6,11 +6,14 @@ import org.apache.ratis.util.AwaitForSignal;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 
-/// Wakes a log appender when there is a new entry or a response. The appender looks for work and
-/// then waits, and Ratis 3.3.0 loses a signal between the two steps, so that the work waits for the
-/// next heartbeat. This class remembers such a signal, so that the next wait returns at once.
+/// Wakes a log appender, the Raft leader's thread that replicates to one follower, when there is a
+/// new log entry or a response.
 ///
-/// Thread-safe, for one waiting thread.
+/// The appender checks for work and then waits. The Raft library (Ratis 3.3.0) loses a signal that
+/// arrives between these two steps, which delays the work until the next heartbeat. This class
+/// remembers the signal, so that the next wait returns at once.
+///
+/// Thread-safe, but only one thread may wait.
 final class AppenderSignal extends AwaitForSignal {
     private final Semaphore signals = new Semaphore(0);
 

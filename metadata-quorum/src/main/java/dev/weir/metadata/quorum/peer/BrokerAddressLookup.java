@@ -19,8 +19,11 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
-/// Finds the internal addresses of a cluster's brokers through a voter's quorum port. A voter whose
-/// disk was replaced needs this, because `quorum.voters` lists only quorum addresses.
+/// Asks a voter of the metadata quorum, on its Raft port, for the inter-broker addresses of the
+/// cluster's brokers.
+///
+/// A voter whose disk was replaced needs this lookup. It has lost the metadata that lists the
+/// brokers, and its `quorum.voters` setting contains only Raft addresses.
 public final class BrokerAddressLookup {
     private static final Logger LOG = LoggerFactory.getLogger(BrokerAddressLookup.class);
     private static final int MAX_ADDRESSES = 64;

@@ -8,11 +8,16 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/// The file `superseded` in a metadata directory, which records that the quorum was recovered
-/// without this voter (ADR 0032). The voter does not start while the file exists, so that former
-/// voters cannot form a quorum at a time when the recovered cluster is unreachable.
+/// A marker file, named `superseded`, that prevents a former voter of the metadata quorum from
+/// starting (ADR 0032).
 ///
-/// The file holds one line of UTF-8 for operators, which Weir does not read.
+/// After losing a majority of the voters, an operator can rebuild the quorum from one survivor. If
+/// the lost voters came back, they could form a second quorum among themselves. A voter that
+/// discovers the rebuilt quorum therefore writes this file to its metadata directory. The file
+/// stops the voter on later starts, even if the rebuilt quorum is unreachable then.
+///
+/// The file holds a one-line UTF-8 explanation for operators. Weir only checks whether the file
+/// exists.
 public final class SupersededMarker {
     private static final String FILE = "superseded";
 

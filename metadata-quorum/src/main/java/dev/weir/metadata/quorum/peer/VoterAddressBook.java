@@ -11,14 +11,18 @@ import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiConsumer;
 
-/// Tracks the quorum address at which this voter calls each other voter (ADR 0032).
+/// Tracks the address that this node uses to reach each other voter of the metadata quorum (ADR
+/// 0032).
 ///
-/// The address in use is replaced only when calls to it fail and the voter responds at another
-/// address from `quorum.voters` or from the Raft configuration. An address that a voter announces
-/// is never used directly, because the announcement may come from a clone of that voter. The leader
-/// must record the address in the Raft configuration first.
+/// This node switches to another address for a voter only if calls to the current address fail and
+/// the voter responds at the other address. Candidates come from the `quorum.voters` setting and
+/// the Raft configuration.
 ///
-/// Voters are identified by peer id, and addresses have the form `host:port`. Thread-safe.
+/// Voters also announce their own addresses, but an announcement could come from a second process
+/// with a copy of the voter's identity. An announced address is therefore used only after the
+/// quorum leader has recorded it in the Raft configuration.
+///
+/// Voters are identified by Raft peer id, and addresses have the form `host:port`. Thread-safe.
 public final class VoterAddressBook {
     private static final Logger LOG = LoggerFactory.getLogger(VoterAddressBook.class);
 

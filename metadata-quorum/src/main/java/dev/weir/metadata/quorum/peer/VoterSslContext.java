@@ -17,8 +17,10 @@ import java.util.function.IntPredicate;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLSessionContext;
 
-/// The client side of TLS for connections to quorum ports. It uses the JDK's provider instead of
-/// the BoringSSL that Ratis bundles, and a separate JDK context for each connection. Thread-safe.
+/// The Netty `SslContext` for outgoing connections to the Raft port of a metadata quorum voter. It
+/// uses the JDK's TLS implementation instead of the BoringSSL that is bundled with Apache Ratis,
+/// the Raft library. Each connection gets its own JDK `SSLContext`, which can check that the peer
+/// is the expected node. Thread-safe.
 final class VoterSslContext extends SslContext {
     private static final ApplicationProtocolConfig HTTP2 =
             new ApplicationProtocolConfig(

@@ -11,11 +11,14 @@ import org.apache.ratis.server.raftlog.RaftLogIOException;
 import org.apache.ratis.util.AwaitForSignal;
 import org.jspecify.annotations.Nullable;
 
-/// Replicates the leader's log to one follower, and waits while it has nothing to send. The
-/// appender of Ratis 3.3.0 runs in a busy loop if the follower is unreachable, or responds to
-/// heartbeats but not to entries (ADR 0005). In other cases Ratis's appender waits for the next
-/// heartbeat although the follower lacks entries, which can delay a commit until the leader counts
-/// as stalled.
+/// Replicates the Raft leader's log to one follower. It extends the log appender of Apache Ratis
+/// 3.3.0, the Raft library, to fix two problems (ADR 0005):
+///
+/// - Ratis runs in a busy loop if the follower is unreachable, or responds to heartbeats but not to
+///   entries. This class waits until it has something to send.
+/// - Ratis sometimes waits for the next heartbeat although the follower lacks entries, for example
+///   after a stream has failed. This can delay a commit for so long that the leader is considered
+///   stalled. This class retries sooner.
 final class WaitingLogAppender extends GrpcLogAppender {
     /// The longest wait while the follower has not acknowledged the whole log. Ratis does not wake
     /// the appender when a stream fails.

@@ -30,9 +30,9 @@ import java.util.OptionalInt;
 import java.util.UUID;
 import java.util.stream.IntStream;
 
-/// Tests controller commands whose records exceed one metadata batch, on brokers with the highest
-/// node ids and the maximum number of replicas. The harness decodes every batch, and decoding fails
-/// if a batch is too large.
+/// Tests controller commands that produce more records than fit in one metadata batch. To make the
+/// output as large as possible, the brokers have the highest possible node ids and host the maximum
+/// number of replicas. An oversized batch fails the test when the test harness decodes it.
 class LargeDecisionTest {
 
     private static final int NODE = Integer.MAX_VALUE;

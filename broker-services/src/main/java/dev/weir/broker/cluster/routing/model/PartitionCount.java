@@ -3,5 +3,5 @@ package dev.weir.broker.cluster.routing.model;
 
 import java.util.UUID;
 
-/// The number of partitions that a topic had at `metadataOffset`.
+/// The number of partitions that a topic had as of a given offset in the cluster's metadata log.
 public record PartitionCount(String topic, UUID topicId, int partitions, long metadataOffset) {}

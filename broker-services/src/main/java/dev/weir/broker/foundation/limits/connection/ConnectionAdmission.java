@@ -23,14 +23,15 @@ import org.jspecify.annotations.Nullable;
 import java.net.InetAddress;
 import java.util.function.IntConsumer;
 
-/// Limits the connections of one listener, whatever their protocol.
+/// Limits the number of connections to one listener, so that unauthenticated peers cannot use up
+/// the connections that users need. It applies to every protocol, and has two separate limits:
 ///
-/// After its TLS handshake, a connection is *pending*. Pending connections have a small limit of
-/// their own. At that limit, a new connection replaces a pending connection of the IP address that
-/// has the most of them. A connection is *admitted* when its principal is known, and only then
-/// counts toward the listener's limit. Peers without credentials therefore cannot use up the
-/// connections of users. A connection with a client certificate is admitted at once. Additional
-/// connections beyond the listener's limit are reserved for super users.
+/// - *Pending* connections have completed the TLS handshake but have not authenticated yet. Their
+///   limit is small. When it is reached, a new connection evicts one from the IP address that has
+///   the most pending connections.
+/// - *Admitted* connections have a known principal, and count toward the listener's main limit. A
+///   connection with a client certificate is admitted at once. Super users may open some additional
+///   connections beyond this limit.
 ///
 /// Thread-safe; never blocks.
 public final class ConnectionAdmission {

@@ -20,11 +20,15 @@ import java.util.Objects;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 
-/// Represents one connection in its listener's connection limits ([ConnectionAdmission]), and
-/// closes the connection if it has not logged in and been admitted in time.
+/// Tracks how one connection counts toward its listener's connection limits
+/// ([ConnectionAdmission]).
 ///
-/// A connection that is rejected at the limit still counts as pending until it is closed, so that
-/// the client can be sent an error first. Thread-safe; never blocks.
+/// A new connection is *pending*, and counts toward a small separate limit. Once the client is
+/// identified, the connection is *admitted*, and counts toward the listener's main limit. This
+/// class closes a connection that is not admitted in time.
+///
+/// If the main limit is reached, the connection is rejected, but stays open briefly so that the
+/// client can be sent an error. It counts as pending until it is closed. Thread-safe; never blocks.
 public final class ConnectionSlot {
 
     /// The time within which a client must log in.

@@ -14,14 +14,14 @@ import org.slf4j.LoggerFactory;
 import java.util.function.IntSupplier;
 import java.util.function.Supplier;
 
-/// Limits the bytes that one connection has read from its socket and cannot process yet: incomplete
-/// TLS records and frames, and the requests that are queued behind a waiting request.
+/// Limits the memory that one connection uses for bytes that it has read but cannot process yet:
+/// incomplete TLS records and frames, and requests that must wait for an earlier request.
 ///
-/// These bytes count against the client's memory budget. While the client uses little of its
-/// budget, the socket is read in large pieces. As the budget fills, a read takes only the bytes
-/// that the protocol expects next plus 4 KiB, so each further stalled connection holds at most that
-/// much, or one TLS record. A connection is closed only if the budget has no room even for such a
-/// small read.
+/// These bytes count against a memory budget that all connections of the same client share. While
+/// the budget has plenty of room, the socket is read in large chunks. When it runs low, each read
+/// takes only the bytes that can be processed immediately, plus 4 KiB. A connection that stalls
+/// then holds at most one such small read, or one TLS record. The connection is closed only if even
+/// that does not fit into the budget.
 ///
 /// Not thread-safe: its state is confined to the connection's event loop.
 public final class ReceiveBufferLimiter {

@@ -6,10 +6,10 @@ import dev.weir.common.security.QuotaKey;
 
 import org.jspecify.annotations.Nullable;
 
-/// The quota that applies to a client.
+/// The quota that applies to a client, such as its `producer_byte_rate`.
 ///
-/// @param scope the clients that share the rate
-/// @param limit the configured value, which applies on each node; above 0
+/// @param scope identifies the clients whose combined usage counts against this quota
+/// @param limit the configured rate, which each node enforces separately; greater than 0
 public record ClientQuota(Scope scope, double limit) {
 
     /// The period over which Kafka averages a rate by default.

@@ -15,9 +15,14 @@ import java.util.Set;
 /// `producer_byte_rate`, takes its value from the first of these entities for which the key is
 /// configured:
 ///
-/// 1. the user with the client id, with the default client id, or alone
-/// 2. the default user with the client id, with the default client id, or alone
-/// 3. the client id, or the default client id
+/// 1. this user and this client id
+/// 2. this user and the default client id
+/// 3. this user
+/// 4. the default user and this client id
+/// 5. the default user and the default client id
+/// 6. the default user
+/// 7. this client id
+/// 8. the default client id
 ///
 /// Immutable.
 public final class QuotaRules {

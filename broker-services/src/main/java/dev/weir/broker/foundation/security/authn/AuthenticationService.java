@@ -19,11 +19,12 @@ import java.net.SocketAddress;
 /// Determines the principal of a client, for every protocol. Only the node that the client connects
 /// to authenticates it; other nodes receive the principal in the [RequestContext].
 ///
-/// A protocol adapter calls [#connect] for each connection, and asks the returned object for a
-/// [Login]. For anything that outlives a request, the adapter uses [#watch] or [#isValid] to learn
-/// when the login ends.
+/// The server code of each protocol calls [#connect] for a new connection, and uses the returned
+/// authenticator to obtain a [Login]. A login can become invalid later, for example when its token
+/// expires. Long-lived streams and sessions detect this with [#watch] or [#isValid].
 ///
-/// Without `tls.dir` the service is disabled: it ignores credentials, and has no threads.
+/// If TLS is not configured (`tls.dir` is unset), the service ignores credentials and starts no
+/// threads.
 ///
 /// Thread-safe; never blocks.
 public final class AuthenticationService implements AutoCloseable {

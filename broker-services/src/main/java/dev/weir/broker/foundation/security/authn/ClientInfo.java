@@ -22,9 +22,9 @@ import javax.net.ssl.SSLSession;
 /// @param protocol the protocol's name in the audit log, such as `grpc`
 /// @param remote the client's address, or null if the transport has none
 /// @param certificate the certificate that the TLS handshake verified, if any
-/// @param isEncrypted whether passwords and tokens may be sent: the connection uses TLS, or a proxy
-///   has terminated it
-/// @param isOpen whether the connection is still open; thread-safe
+/// @param isEncrypted whether the client uses TLS, either to this node or to a proxy in front of
+///   it. Passwords and tokens are allowed only if it does.
+/// @param isOpen returns whether the connection is still open; may be called on any thread
 public record ClientInfo(
         String protocol,
         @Nullable SocketAddress remote,

@@ -22,8 +22,9 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 
-/// Checks clients' credentials on a node that has `tls.dir`, and watches them for expiry. It starts
-/// its threads when the first password or token arrives, and stops the threads when they are idle.
+/// Verifies clients' credentials when they log in, and detects when those credentials later expire.
+/// It is used on nodes that have TLS configured (`tls.dir`). Its threads start when the first
+/// password or token arrives, and stop when they are idle.
 ///
 /// Thread-safe; never blocks.
 final class CredentialChecker implements AutoCloseable {

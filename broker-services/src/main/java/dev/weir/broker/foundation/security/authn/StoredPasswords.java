@@ -20,12 +20,13 @@ import java.util.List;
 import java.util.UUID;
 import java.util.stream.IntStream;
 
-/// Checks passwords against the users' SCRAM verifiers in the metadata.
+/// Checks passwords against the SCRAM credentials that are stored in the cluster's metadata.
 ///
-/// A user who does not exist gets a decoy verifier that no password matches. The decoy's salt is
-/// derived from the cluster id, so the salt is the same on every node and at every attempt. Clients
-/// learn the cluster id only after a login. The decoy's format and iteration count are those of an
-/// existing user.
+/// A login attempt must not reveal whether a user exists. For an unknown user, this class therefore
+/// makes up a decoy credential that no password matches. The decoy copies the salt format and
+/// iteration count of an existing user. Its salt is derived from the user name and the cluster id,
+/// so, like a real salt, it is the same on every node and at every attempt. A client cannot compute
+/// this salt to recognize the decoy, because clients learn the cluster id only after logging in.
 ///
 /// Thread-safe.
 final class StoredPasswords {

@@ -4,9 +4,11 @@ package dev.weir.broker.foundation.security.core;
 import java.util.Optional;
 import java.util.UUID;
 
-/// The transactional ids that Weir generates for the members of a consumer group. Such an id has
-/// the form `__group/GROUP/SUFFIX`, is authorized like its group, and expires soon after its last
-/// use.
+/// Builds and parses the transactional ids that Weir generates for members of a consumer group, as
+/// opposed to ids that an application chooses.
+///
+/// A generated id has the form `__group/GROUP/SUFFIX`, with a random suffix. Access to it is
+/// checked against the group's ACLs, and it expires soon after its last use.
 public final class TransactionalIds {
     private static final String GROUP_PREFIX = "__group/";
 

@@ -6,13 +6,12 @@ import dev.weir.metadata.image.ClusterImage;
 import java.util.UUID;
 import java.util.function.Predicate;
 
-/// The topics and groups that a caller may describe; all others are hidden. Code that evaluates the
-/// whole cluster receives a `Visibility` with its input. Such code takes hidden topics and groups
-/// into account for its decisions and totals, and consults the `Visibility` before it names or
-/// describes a topic or group.
+/// Tells which topics and groups a caller is authorized to describe, so that reports about the
+/// whole cluster can hide the others. The code that builds such a report still includes hidden
+/// topics and groups in its decisions and totals, but must not name or describe them.
 ///
-/// @param topics tests the name of a topic, which need not exist
-/// @param groups tests the name of a group, which need not exist
+/// @param topics returns whether the caller may see a topic with this name, which need not exist
+/// @param groups returns whether the caller may see a group with this name, which need not exist
 public record Visibility(Predicate<String> topics, Predicate<String> groups) {
     /// Hides nothing.
     public static final Visibility ALL = new Visibility(_ -> true, _ -> true);

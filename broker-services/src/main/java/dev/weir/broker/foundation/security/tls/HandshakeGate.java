@@ -25,9 +25,9 @@ import java.util.concurrent.TimeUnit;
 
 import javax.net.ssl.SSLException;
 
-/// The handler between the socket and the `SslHandler` of one connection. It tells TLS from
-/// plaintext by the first byte, limits the time and memory of the handshake, and reports each
-/// refusal once.
+/// Guards the TLS handshake of one incoming connection, as a Netty handler between the socket and
+/// the `SslHandler`. It detects plaintext clients by their first byte, and limits the time and
+/// memory that the handshake may use. If the connection is refused, it reports the cause once.
 ///
 /// Not thread-safe, except for [#evict]: its state is confined to the connection's event loop.
 final class HandshakeGate extends ChannelDuplexHandler {

@@ -5,13 +5,13 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.handler.codec.ByteToMessageDecoder;
 
-/// Collects a connection's encrypted input on the heap. The JDK decrypts a record in place, and its
-/// AES-GCM works only on arrays: from a direct buffer, it copies each record out and back through
-/// temporary arrays.
+/// Makes Netty collect a connection's incoming TLS bytes in a heap buffer, where they are cheaper
+/// to decrypt. The JDK's AES-GCM works only on byte arrays. With a direct buffer, it would copy
+/// each TLS record to a temporary array and back.
 ///
-/// When this class is passed an empty buffer, it moves any incomplete TLS record into a direct
-/// buffer that is just large enough. A connection that waits for the rest of the record then does
-/// not retain the buffer of a large read.
+/// A large read may end with an incomplete TLS record, which keeps the whole heap buffer allocated
+/// until the rest arrives. To release that buffer, the caller passes empty input. This class then
+/// moves the incomplete record into a direct buffer that is just large enough.
 enum HeapCumulator implements ByteToMessageDecoder.Cumulator {
     INSTANCE;
 

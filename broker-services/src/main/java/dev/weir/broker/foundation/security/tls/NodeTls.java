@@ -5,7 +5,9 @@ import dev.weir.broker.foundation.config.BrokerConfig;
 import dev.weir.broker.foundation.config.BrokerConfigKey;
 import dev.weir.client.tls.ReloadingTls;
 
-/// The certificates of a node that has `tls.dir`. [CertificateMonitor] reloads them. Thread-safe.
+/// Holds the TLS certificates that a node presents to other nodes and to clients. They are loaded
+/// from the directories in the settings `tls.dir` and, optionally, `client.tls.dir`.
+/// [CertificateMonitor] reloads them. Thread-safe.
 public final class NodeTls {
     private final ReloadingTls node;
     private final ReloadingTls clientFacing;

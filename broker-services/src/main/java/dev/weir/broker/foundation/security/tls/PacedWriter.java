@@ -9,13 +9,15 @@ import io.netty.channel.CoalescingBufferQueue;
 
 import java.nio.channels.ClosedChannelException;
 
-/// Hands a connection's output to the `SslHandler` only as fast as the socket takes it.
+/// Passes a connection's output to Netty's `SslHandler` only as fast as the socket can send it.
 ///
-/// By itself, the `SslHandler` encrypts everything that has been written at each flush. A large
-/// fetch response would block the event loop and be copied into direct memory at once. Also, if the
-/// client does not read, the response would no longer count as used memory although its encrypted
-/// copy is still held. With this class, output that the socket cannot take yet waits unencrypted.
-/// It still counts as used memory, and towards the channel's writability.
+/// By itself, the `SslHandler` encrypts all pending output at each flush. Encrypting a large fetch
+/// response in one step would block the event loop and copy the whole response into direct memory.
+/// The node's memory limits do not count that encrypted copy, which stays in memory for as long as
+/// the client does not read.
+///
+/// This class instead queues the output unencrypted. Queued bytes still count towards the memory
+/// limits and the channel's write buffer watermarks.
 ///
 /// Not thread-safe: its state is confined to the connection's event loop.
 final class PacedWriter extends ChannelDuplexHandler {

@@ -5,9 +5,9 @@ import dev.weir.time.Clock;
 
 import java.util.concurrent.TimeUnit;
 
-/// Detects a peer that occupies a connection by sending something a few bytes at a time. A slow
-/// network is not reported, because it still delivers full TCP segments, and neither is a peer that
-/// waits for flow control.
+/// Detects a peer that ties up a connection by sending data a few bytes at a time, as in a
+/// Slowloris attack. A peer on a slow network is not reported, because its data still arrives in
+/// full TCP segments. A peer that is blocked by flow control is not reported either.
 ///
 /// It needs no timer, and reads the clock only when a very small piece of data arrives. Not
 /// thread-safe.

@@ -19,12 +19,13 @@ import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
-/// Rejects appends to a nearly full data directory if their topic's owner already uses too much of
-/// the disk, as [DiskSharePolicy] defines.
+/// Keeps one user's topics from filling a data directory's disk. When the disk is nearly full, an
+/// append is rejected if the user that owns the topic already occupies more space than
+/// [DiskSharePolicy] allows.
 ///
-/// The free space is measured only now and then. Until the next measurement, all growth of the
-/// directory's files is subtracted from the measured value, so that no write rate can fill the disk
-/// between two measurements.
+/// The free space is measured only periodically, and a fast producer could fill the disk between
+/// two measurements. This class therefore uses an estimate: the last measured free space, minus the
+/// amount by which the directory's files have grown since.
 ///
 /// Thread-safe. It takes a lock only while the disk is nearly full.
 final class DiskShareAdmission implements DiskAdmission {

@@ -25,13 +25,15 @@ import java.util.UUID;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
-/// Keeps one user's topics from filling a disk for everybody. It gives each data directory a
-/// [DiskShareAdmission], supplies that object with measurements of the free space, and reports
-/// whose writes are being rejected.
+/// Keeps one user's topics from filling a disk for everybody. Each data directory has a
+/// [DiskShareAdmission], which rejects the writes to the largest users' topics when the disk is
+/// nearly full. This class creates those objects, periodically measures the free space for them,
+/// and reports which users are affected.
 ///
-/// Disk usage is added up for the user that owns each topic. A topic without an owner is treated as
-/// a user of its own, and writes to internal topics are never rejected. Followers are limited like
-/// leaders, because a user's topics can fill the disk of a node that hosts only their followers.
+/// A topic's size is charged to the user recorded as its owner. A topic without an owner is counted
+/// separately, as if it were a user. Writes to internal topics are never rejected. The limit also
+/// applies to replication, because a user's topics can fill the disk of a node that hosts only
+/// their followers.
 ///
 /// Thread-safe; never blocks.
 public final class DiskShareMonitor {

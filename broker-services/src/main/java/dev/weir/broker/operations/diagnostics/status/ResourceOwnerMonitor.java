@@ -27,15 +27,21 @@ import java.util.StringJoiner;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
-/// Adds a problem to the cluster's health when an owner (a user or client) has used up its share of
-/// one of this node's memory limits.
+/// Reports a cluster health problem when a user or client (an *owner*) has used up its *share*: the
+/// part of one of this node's memory limits that a single owner may use.
 ///
-/// For stored state, such as consumer groups, the owner is reported at once. A full budget for
-/// requests, however, is ordinary backpressure, and is reported only if it persists. The monitor
-/// samples each budget periodically and keeps a score for the owner that uses the most. A sample
-/// adds one point if that owner is being refused, makes no progress, or holds its full share while
-/// another owner waits. Any other sample subtracts two points. The owner is reported from when its
-/// score reaches [#REPORTED_POINTS] until the score is back at zero.
+/// If the memory holds stored state, such as consumer groups, the owner is reported at once.
+///
+/// If the memory holds requests in progress, running out is ordinary backpressure, and is reported
+/// only if it persists. For each such limit, the monitor periodically checks the owner that uses
+/// the most memory, and updates that owner's score:
+///
+/// - It adds one point if the owner was refused memory. It also does so if the owner holds its full
+///   share, and either makes no progress or keeps another owner waiting.
+/// - Otherwise it subtracts two points.
+///
+/// The problem appears when the score reaches [#REPORTED_POINTS], and clears when it is back at
+/// zero.
 ///
 /// Thread-safe; never blocks.
 public final class ResourceOwnerMonitor {

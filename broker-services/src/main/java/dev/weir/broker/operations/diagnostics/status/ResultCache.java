@@ -10,10 +10,12 @@ import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.Predicate;
 
-/// A small LRU cache for the results of frequently repeated queries. Entries never expire, so the
-/// key must include everything that the result depends on, except for the caller's [Visibility].
-/// The cache records which topics and groups a query checked for visibility, and reuses the result
-/// for any caller for whom those checks give the same answers.
+/// A small LRU cache for the results of frequently repeated diagnostic queries. Entries never
+/// expire, so the key must include every input of the query other than the caller's permissions.
+///
+/// The cache handles permissions itself. While a query runs, the cache records each topic and group
+/// that the query checks, and whether the caller may see it ([Visibility]). Another caller gets the
+/// cached result only if it has the same access to all of those topics and groups.
 ///
 /// Thread-safe.
 public final class ResultCache<K, V> {

@@ -16,8 +16,9 @@ import java.util.stream.Stream;
 /// and receive, and divides it by the node's replication throttle. The slowest node determines the
 /// duration.
 ///
-/// New writes do not count toward the throttle once a copy has started. Until its copy starts,
-/// however, a queued partition grows, which adds to the data to copy. Not thread-safe.
+/// Records that are produced to a partition while it waits for its turn to be copied add to the
+/// estimate. Records that are produced after its copy has started do not, because they are exempt
+/// from the throttle. Not thread-safe.
 final class CopyTraffic {
     private static final long MAX_GROWTH = 10;
     private static final long SHORT_DURATION_MS = 60_000;

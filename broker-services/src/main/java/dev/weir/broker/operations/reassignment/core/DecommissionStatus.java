@@ -11,12 +11,14 @@ import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
 
-/// The progress of a node's decommission. Immutable.
+/// The progress of decommissioning a node, which moves its replicas to other nodes and then removes
+/// it from the metadata quorum. Immutable.
 ///
-/// @param plan the reassignments that the current step has started, or would start
-/// @param progress the reassignments that remove a replica from the node
-/// @param targetVoters the voters after the decommission, or empty if the node is not a voter. In
-///   the stage `COMPLETE`, it lists the quorum's committed voters
+/// @param plan the reassignments that the current step of the decommission has started, or would
+///   start if it were run
+/// @param progress the progress of the reassignments that move replicas off the node
+/// @param targetVoters the ids of the quorum's voters after the decommission; empty if the node is
+///   not a voter. Once `stage` is `COMPLETE`, this is the quorum's committed list of voters
 /// @param waitingFor what the decommission waits for, as a phrase that can follow "waiting for";
 ///   empty if the decommission is complete
 /// @param isBlocked whether the wait can end only if a node returns or an operator intervenes

@@ -7,10 +7,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 
-/// The disk space and replica sizes that one node reports. Immutable.
+/// The disk space and replica sizes that one node reports for the planning of reassignments.
+/// Immutable.
 ///
-/// @param disks the data directories whose file systems responded, the main one first
-/// @param replicas the sizes of the requested replicas; omits replicas whose size is not available
+/// @param disks the total and free space of each data directory, starting with the node's main
+///   directory; omits directories whose file system did not respond
+/// @param replicas the sizes of the replicas that the node was asked about; omits replicas whose
+///   size is not available
 public record NodeUsage(List<Disk> disks, Map<TopicIdPartition, Replica> replicas) {
     public NodeUsage {
         disks = List.copyOf(disks);

@@ -10,16 +10,18 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 
-/// New target replicas for a set of partitions, and their predicted effect. Immutable.
+/// A plan for a partition reassignment: the new replicas of each partition, the estimated duration,
+/// and the effect on each node. Immutable.
 ///
 /// @param partitions the partitions whose target replicas the plan changes, sorted by topic name
 ///   and number
-/// @param minDurationMs the duration if the throttle is the only limit and nothing is written
-/// @param maxDurationMs the duration at the current write rates; empty if queued partitions grow
-///   much faster than the throttle allows them to be copied
+/// @param minDurationMs the estimated duration if data is copied at the full rate that the
+///   replication throttle allows, and producers write nothing
+/// @param maxDurationMs the estimated duration if producers keep writing at their current rates;
+///   empty if the partitions that wait to be moved grow much faster than they can be copied
 /// @param nodes the effect on each registered node, sorted by node id
-/// @param withoutSpace the partitions that were left out for lack of disk space, each with the
-///   cause and remedy
+/// @param withoutSpace the partitions that were left out of the plan for lack of disk space, each
+///   with a message that gives the cause and the remedy
 public record PlacementPlan(
         List<PartitionChange> partitions,
         long minDurationMs,

@@ -13,9 +13,9 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Predicate;
 
-/// Describes the drawbacks of a reassignment plan and the goals that it does not meet. There is one
-/// warning for each kind of problem or node, however many partitions it affects. An instance serves
-/// one plan.
+/// Builds the warnings that an operator sees for a reassignment plan, for example that a disk will
+/// be nearly full. A problem that affects many partitions produces a single warning, or one for
+/// each affected node. Each plan needs a new instance.
 final class PlanWarnings {
     /// The health check reports a fuller disk.
     private static final int NEARLY_FULL_PERCENT = 90;

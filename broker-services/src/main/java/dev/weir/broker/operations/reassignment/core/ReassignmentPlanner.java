@@ -16,11 +16,12 @@ import java.util.UUID;
 import java.util.function.Predicate;
 import java.util.function.ToIntFunction;
 
-/// Chooses target replicas and predicts their effect. Stateless and deterministic: the same
-/// metadata and sizes give the same plan.
+/// Plans partition reassignments: chooses the nodes for each partition's replicas, and predicts the
+/// effect of the moves. Stateless and deterministic: the same metadata and sizes give the same
+/// plan.
 ///
-/// A goal that cannot be met, such as distinct racks, is a warning in the plan. Disk space is the
-/// only hard limit; see [PlacementPlan#withoutSpace].
+/// If a placement goal cannot be met, such as putting replicas in different racks, the plan only
+/// includes a warning. Disk space is the only hard limit; see [PlacementPlan#withoutSpace].
 public final class ReassignmentPlanner {
     /// How long a decommission waits for a node that has already received data before it chooses
     /// another. A restart takes less time.

@@ -16,11 +16,12 @@ import java.util.stream.Stream;
 /// The progress of a set of unfinished reassignments, and the condition that each one waits for.
 /// Immutable.
 ///
-/// @param partitions the progress of each partition, sorted with started reassignments first and
-///   then by topic name and number
-/// @param remainingMs the estimated time until all are complete; empty if one is blocked or is
-///   being verified, or if queued partitions grow much faster than the throttle allows them to be
-///   copied
+/// @param partitions the progress of each partition, sorted by [State], topic name and partition
+///   number
+/// @param remainingMs the estimated time until all reassignments are complete. There is no estimate
+///   if a reassignment is blocked or waits for a replica to be checked for corruption. There is
+///   also none if the partitions that wait to be copied grow much faster than the replication
+///   throttle's rate.
 public record ReassignmentReport(List<Entry> partitions, OptionalLong remainingMs) {
     /// The report without reassignments.
     public static final ReassignmentReport EMPTY =

@@ -14,7 +14,8 @@ import java.util.function.Predicate;
 import java.util.function.ToIntFunction;
 import java.util.stream.Collectors;
 
-/// Changes a [ReplicaLayout] in small steps until it is balanced. The goals are, in order:
+/// Plans a balanced assignment of replicas to nodes. It makes one small change at a time to a model
+/// of the assignment ([ReplicaLayout]). The goals are, from highest to lowest priority:
 ///
 /// 1. The replicas of each partition are spread evenly over the racks.
 /// 2. The nodes have equal numbers of replicas, of each topic and in total.
@@ -22,11 +23,11 @@ import java.util.stream.Collectors;
 /// 4. The nodes are the preferred leaders of equal numbers of partitions, of each topic and in
 ///    total.
 ///
-/// Each step improves one goal without harming an earlier one. Therefore the search ends, it copies
-/// no data without a benefit, and a balanced layout stays unchanged.
+/// Each change improves one goal without harming a goal of higher priority. As a result, the
+/// algorithm terminates, plans no useless moves, and leaves a balanced assignment unchanged.
 ///
-/// Only eligible nodes give or receive replicas. Partitions that are being reassigned or have no
-/// leader keep their replicas. An instance serves one plan.
+/// Replicas move only between nodes that can currently accept new replicas. Partitions that are
+/// being reassigned or have no leader are not moved. Each plan uses a new instance.
 final class ReplicaBalancer {
     /// A safety limit. A step for one goal can enable a step for another, but rarely more than
     /// twice.

@@ -12,11 +12,13 @@ import java.util.List;
 import java.util.OptionalLong;
 import java.util.function.Predicate;
 
-/// Lists the events that may have lost records, such as unclean elections, and that no operator has
-/// acknowledged yet. It shows only what the caller is authorized to see. Immutable.
+/// Lists the possible data losses that no operator has acknowledged yet. A loss can affect a
+/// partition, as after an unclean election, or the cluster metadata, after the metadata quorum was
+/// rebuilt with `weir recover-quorum`. Immutable.
 ///
-/// @param partitions the visible partitions, sorted by topic name and index; at most
-///   [AcknowledgeLoss#MAX_PARTITIONS], so that one command can acknowledge them
+/// @param partitions the affected partitions that the caller is authorized to see, sorted by topic
+///   name and index; at most [AcknowledgeLoss#MAX_PARTITIONS], so that one command can acknowledge
+///   them
 /// @param totalPartitions the number of all affected partitions, including those that are hidden
 ///   from the caller or do not fit into `partitions`
 /// @param recoveryEpoch the epoch of the last quorum recovery; empty if there was none or it is

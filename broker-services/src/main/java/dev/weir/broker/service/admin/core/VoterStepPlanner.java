@@ -11,12 +11,15 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.stream.Collectors;
 
-/// Splits a change of the quorum's voters into Raft configuration changes.
+/// Plans how to get from the metadata quorum's current voters to a target set of voters, as a
+/// sequence of Raft configuration changes.
 ///
-/// Each step adds fewer voters than it keeps, as Ratis requires, except that a quorum of one voter
-/// may grow to two. Within that limit, a step adds as many as possible. The quorum never shrinks
-/// before the last new voter has joined, and never contains the same node twice with different
-/// directory ids.
+/// Ratis, the Raft library, requires the new voters to be a minority after each change, except when
+/// a single voter is joined by a second. Each step adds as many voters as this rule allows. For
+/// example, a quorum grows from one voter to five in the steps 1, 2, 3, 5.
+///
+/// The quorum never shrinks before the last new voter has joined. If a node rejoins with a new
+/// directory id, its old entry is removed in the same step, so that it is never a voter twice.
 public final class VoterStepPlanner {
     /// The result of planning.
     public sealed interface Plan {

@@ -30,7 +30,8 @@ import java.util.OptionalInt;
 /// Reads and writes one partition of a coordinator's internal topic, such as `__consumer_offsets`,
 /// during one leader epoch. It first replays the whole log and then appends records to it.
 ///
-/// Not thread-safe: used on the coordinator thread, where its [Owner] is also called.
+/// Not thread-safe: used only on the coordinator thread. Results are reported on that same thread,
+/// through the callback interface [Owner].
 final class CoordinatorLog<R> {
 
     private static final Logger LOG = LoggerFactory.getLogger(CoordinatorLog.class);

@@ -8,11 +8,12 @@ import java.util.concurrent.ThreadFactory;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 
-/// Specifies how a node runs its group and transaction coordinators: the number of threads, the
-/// environment of each thread, and the limit on the state that they load.
+/// The thread settings and the load limit for a node's group and transaction coordinators.
 ///
 /// @param count the maximum number of threads for one coordinator; at least 1
-/// @param environments creates the environment of one thread
+/// @param environments creates one coordinator thread, together with its timers and its access to
+///   metadata and logs
+/// @param loadLimiter limits how much state the coordinators load from their internal topics
 public record CoordinatorThreads(
         int count,
         Function<ThreadFactory, NodeCoordinatorEnvironment> environments,

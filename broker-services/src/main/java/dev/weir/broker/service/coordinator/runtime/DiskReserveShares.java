@@ -12,10 +12,10 @@ import java.util.concurrent.ConcurrentHashMap;
 /// Holds one [DiskReserveShare] for each nearly full disk on which a coordinator stores its state.
 /// A `DiskReserveShare` divides the disk's remaining space among clients.
 ///
-/// The coordinator's shards, one for each partition, run on several threads, and must not promise
-/// the same free space twice. A shard therefore runs under the lock of its disk's
-/// `DiskReserveShare`. While a disk has ample space, its shards share no lock and run in parallel.
-/// Thread-safe.
+/// The coordinator processes the partitions of its internal topic on several threads. Two
+/// partitions on the same disk must not both allocate the same free space. While a disk is nearly
+/// full, a thread therefore locks the disk's `DiskReserveShare` to process a partition. Partitions
+/// on a disk with enough space need no lock and are processed in parallel. Thread-safe.
 final class DiskReserveShares {
     private final Map<UUID, DiskReserveShare> byDirectory = new ConcurrentHashMap<>();
 

@@ -10,9 +10,11 @@ import java.util.LinkedHashMap;
 import java.util.Queue;
 import java.util.SequencedMap;
 
-/// A task queue that serves users round-robin, and the tasks of each user in order. Without
-/// authentication, each IP address counts as one user, and the client ids at that address share
-/// that user's turns.
+/// A task queue that serves users round-robin, so that a user with many tasks cannot starve the
+/// others. Each user's tasks are served in the order in which they were added.
+///
+/// Unauthenticated clients have no user name. For them, the queue rotates among IP addresses, and
+/// within each address among client ids.
 ///
 /// Not thread-safe.
 final class FairTaskQueue {

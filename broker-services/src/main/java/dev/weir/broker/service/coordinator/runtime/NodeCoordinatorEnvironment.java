@@ -22,13 +22,13 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 
-/// The production [CoordinatorEnvironment]. It runs a coordinator's tasks on one dedicated thread,
-/// which starts with the first task.
+/// The production [CoordinatorEnvironment]. It runs the tasks of a group or transaction coordinator
+/// on one dedicated thread, which starts with the first task.
 ///
-/// Client tasks wait in a [FairTaskQueue], and are passed to the thread one at a time. One client's
-/// backlog therefore delays neither other clients nor commits and timers. The number of waiting
-/// tasks needs no limit, because streams and calls already limit the events that they have in
-/// flight.
+/// Tasks for client requests wait in a [FairTaskQueue], and are passed to the thread one at a time.
+/// One client's backlog therefore does not hold up other clients, or internal tasks such as timers
+/// and the handling of committed writes. The queue needs no size limit, because each client stream
+/// or call already limits its outstanding work.
 public final class NodeCoordinatorEnvironment implements CoordinatorEnvironment, AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(NodeCoordinatorEnvironment.class);

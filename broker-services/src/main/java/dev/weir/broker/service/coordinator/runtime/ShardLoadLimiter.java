@@ -14,13 +14,15 @@ import java.util.Map;
 import java.util.TreeSet;
 import java.util.concurrent.atomic.AtomicLong;
 
-/// Keeps a node from loading more coordinator state than its heap can hold (ADR 0050).
+/// Keeps a node from loading more group and transaction coordinator state than its heap can hold
+/// (ADR 0050). A *shard* is the in-memory state of one partition of `__consumer_offsets` or
+/// `__transaction_state`.
 ///
-/// After a cluster has shrunk or its heaps were reduced, the partitions of a coordinator's topic
-/// can hold several times as much state as their memory limits allow. Node failures alone never
-/// cause that. If a node ran out of memory while loading such partitions, the next leader would
-/// load them and fail too. The node therefore leaves some partitions unloaded, and reports them in
-/// the cluster's health.
+/// The shards normally fit, even when nodes fail. But after an operator has removed nodes or
+/// reduced their heaps, the existing state may be several times too large. Loading it would crash
+/// the partitions' leader, and then each node that takes over. A node that reaches its limit
+/// therefore leaves some partitions unloaded, and reports the problem in the cluster's health
+/// report.
 ///
 /// Thread-safe; never blocks.
 public final class ShardLoadLimiter {

@@ -7,8 +7,8 @@ import dev.weir.common.limits.ResourceOwner;
 import java.util.ArrayDeque;
 import java.util.function.BooleanSupplier;
 
-/// Holds, in order of arrival, the requests that wait for a coordinator to load their partition of
-/// its internal topic.
+/// Queues the requests that arrive while a coordinator is still loading the state that they need
+/// from a partition of its internal topic. Requests are kept in order of arrival.
 ///
 /// Not thread-safe: used only on the coordinator thread.
 final class WaitingCalls {

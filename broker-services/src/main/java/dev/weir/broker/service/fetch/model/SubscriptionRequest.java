@@ -11,12 +11,12 @@ import java.util.OptionalInt;
 
 /// A consumer's request to subscribe to one partition on a `FetchStream`.
 ///
-/// @param lastFetchedEpoch the leader epoch of the batch that the consumer read last. If, in the
-///   leader's log, that epoch ends below the requested start offset, the subscription starts where
-///   the epoch ends
+/// @param lastFetchedEpoch the leader epoch of the last batch that the consumer read, for detecting
+///   log truncation. If that epoch ends before the requested start offset in the leader's log, the
+///   subscription starts at the end of the epoch instead
 /// @param maxBytes the size limit of each response that the node pushes, or 0 for the node's limit
-/// @param rack the consumer's rack, which lets a leader in another rack name a preferred read
-///   replica; empty to read from the leader
+/// @param rack the consumer's rack. A leader in another rack may redirect the consumer to a
+///   preferred read replica. Empty to read from the leader
 /// @param isFromFollower whether to read from this node's replica even if it is a follower
 /// @param partitionCount the topic's partition count as the consumer knows it; if present, the
 ///   consumer is notified when the actual count differs

@@ -15,7 +15,7 @@ import dev.weir.broker.service.fetch.model.ReadQuery;
 
 import java.util.concurrent.CompletableFuture;
 
-/// Converts single reads to and from the `Read` RPC.
+/// Converts a [ReadQuery] and its result to and from the protobuf messages of the unary `Read` RPC.
 public final class ReadCodec {
 
     private ReadCodec() {}

@@ -14,7 +14,8 @@ import dev.weir.broker.service.fetch.model.SearchQuery;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 
-/// Converts record searches to and from the `Search` RPC.
+/// Converts the requests and responses of the `Search` RPC to and from protobuf, and makes this
+/// call to other nodes. The RPC finds the records of a partition that match a filter.
 public final class SearchCodec {
 
     private SearchCodec() {}

@@ -18,14 +18,17 @@ import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
-/// Moves the classic members of a mixed group toward the target assignment. A group is *mixed*
-/// while it has both classic members and members with server-side assignment (KIP-848).
+/// Assigns partitions to the classic-protocol members of a consumer group that also has members
+/// with server-side assignment (KIP-848).
 ///
-/// The classic members stay in their [ClassicGroup], which keeps their sessions and generations and
-/// fences their commits. This class takes the place of their group leader. In each generation, it
-/// assigns the classic members those of their target partitions that no other member may still be
-/// reading. It starts a rebalance when that set of partitions changes. When only classic members
-/// remain, one more rebalance elects a group leader again.
+/// Classic members normally get their partitions from a group leader, which is one of the clients.
+/// In a mixed group, the coordinator computes a target assignment for all members, and this class
+/// acts as the group leader. It gives a classic member a partition from the target assignment only
+/// when no other member may still be reading that partition. Whenever the partitions that it can
+/// assign change, it starts a rebalance.
+///
+/// [ClassicGroup] still manages the classic members' sessions and generations, and fences their
+/// commits. When only classic members remain, a final rebalance makes one of them the group leader.
 ///
 /// Not thread-safe: driven by its [ConsumerGroup].
 final class ClassicMemberReconciler {

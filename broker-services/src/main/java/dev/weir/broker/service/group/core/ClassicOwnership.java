@@ -19,12 +19,14 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
-/// Tracks the partitions that classic members may still be reading in a group that also has members
-/// with server-side assignment (KIP-848), so that no other member is assigned them.
+/// Prevents a partition from being assigned twice in a consumer group whose members use both the
+/// classic rebalance protocol and server-side assignment (KIP-848). It tracks the partitions that
+/// the classic members may still be reading, which must not be given to another member yet.
 ///
-/// **Invariant:** a classic member's partition is released to other members only after the
-/// assignment that takes it away is in the log. After a failover, the new coordinator therefore
-/// never finds a classic member holding a partition that has another owner.
+/// **Invariant:** when a new assignment takes a partition away from a classic member, no other
+/// member gets the partition until that assignment is in `__consumer_offsets`. Otherwise, a
+/// coordinator that loads the group after a failover could find the partition assigned to both
+/// members.
 ///
 /// Not thread-safe: driven by its [ClassicMemberReconciler].
 final class ClassicOwnership {

@@ -11,13 +11,16 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.function.ObjLongConsumer;
 
-/// Tracks which owners (users or clients) are charged for the memory of one consumer group.
+/// Tracks how much of one consumer group's memory counts against the memory limit of each user.
+/// Unauthenticated clients are tracked in the same way as users.
 ///
-/// Several users may have access to a group. If its creator paid for everything, another user could
-/// use up the creator's share. Each owner therefore pays for the growth that it causes. This class
-/// does not track who paid for each member or offset. Freed memory is deducted first from the
-/// charge of the owner that frees it, and any remainder from the charges of the owners that have
-/// added to the group most recently.
+/// Several users may have access to a group. If all its memory were charged to its creator, another
+/// user could exhaust the creator's limit. When a request makes the group grow, the added bytes are
+/// therefore charged to the user who sent the request.
+///
+/// Only a total per user is kept, not who added each member or offset. When a request frees memory,
+/// the bytes are subtracted from its sender's total. If that total reaches zero, the rest is
+/// subtracted from the other users, starting with the user who added to the group last.
 ///
 /// Not thread-safe: owned by a [GroupMemoryAccount].
 final class GroupCharges {

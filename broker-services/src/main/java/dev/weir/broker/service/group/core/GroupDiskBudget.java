@@ -10,10 +10,11 @@ import org.jspecify.annotations.Nullable;
 import java.util.HashMap;
 import java.util.Map;
 
-/// Counts the writes to one partition of `__consumer_offsets` against each client's share of the
-/// remaining disk space ([DiskReserveShare]), so that one client cannot use up a nearly full disk.
+/// Keeps one client from using up a nearly full disk with writes to `__consumer_offsets`.
+/// [DiskReserveShare] divides the remaining disk space among the clients. This class checks and
+/// charges the writes to one partition against the amount that each client may use.
 ///
-/// Not thread-safe: driven by its [GroupCoordinatorShard].
+/// Not thread-safe: called by the partition's group coordinator, a [GroupCoordinatorShard].
 final class GroupDiskBudget {
 
     /// The owner of the last request that enlarged each group while the disk was nearly full.

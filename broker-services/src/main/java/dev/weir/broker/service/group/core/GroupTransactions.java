@@ -33,20 +33,20 @@ import java.util.stream.Stream;
 /// `__consumer_offsets`. A [TransactionParticipant] exchanges messages with the transaction
 /// coordinators.
 ///
-/// The offsets of an open transaction block the next consumer of their partitions. If the member
-/// that sent them has left, this class may therefore request an abort before the transaction times
-/// out:
+/// While an open transaction contains an offset for a partition, the partition's next consumer must
+/// wait to learn where to resume. If the group member that sent the offset has left, that wait
+/// could last until the transaction times out. This class therefore asks the transaction
+/// coordinator to abort early, depending on who sent the offset:
 ///
-/// | The offsets came from | The abort is requested |
-/// |---|---|
-/// | A member that uses gRPC | As soon as the member is gone |
-/// | A Kafka consumer | If it is gone, [#ABORT_DELAY_MS] after its offsets block a request |
-/// | No member | Never |
+/// - A member that uses gRPC: the abort is requested as soon as the member has left.
+/// - A Kafka consumer: the member must have left, and another request must be waiting for the
+///   offset. The abort is requested [#ABORT_DELAY_MS] later. A rebalance alone causes no abort,
+///   because the application's producer may still commit, and most applications stop if a commit
+///   fails.
+/// - A client that is not a group member: no abort is requested.
 ///
-/// A Kafka producer outlives its consumer, and most applications stop if their commit fails. So a
-/// rebalance alone never aborts a transaction. An abort request has no effect if the transaction
-/// coordinator has already logged the commit; either way, the next consumer resumes at the right
-/// offset.
+/// The transaction coordinator ignores the request if it has already logged a commit. With either
+/// outcome, the next consumer resumes at the correct offset.
 ///
 /// Not thread-safe: driven by its [GroupCoordinatorShard], which creates it on first use.
 final class GroupTransactions implements TransactionParticipant.Host<GroupTransactions.Write> {

@@ -9,9 +9,12 @@ import dev.weir.metadata.record.PartitionState;
 /// Tracks whether a group coordinator can be sure that its partition of `__consumer_offsets` has
 /// all committed records.
 ///
-/// A leader that has restarted may have lost records that an eligible leader replica (ELR) still
-/// has, so its log must first be confirmed (ADR 0046). It then stays confirmed even if the ISR
-/// shrinks, because another restart would also discard this object.
+/// A leader that has restarted may have lost records that an eligible leader replica (ELR, KIP-966)
+/// still has (ADR 0046). The leader's log counts as confirmed once no such replica can take over
+/// with more records, for example when a follower has joined the ISR.
+///
+/// The log stays confirmed even if the ISR shrinks later. Only another restart could lose records
+/// again, and a restart creates a new, unconfirmed instance of this class.
 ///
 /// Not thread-safe: driven by its [GroupCoordinatorShard].
 final class LogConfirmation {

@@ -13,17 +13,18 @@ import dev.weir.metadata.image.ClusterImage;
 import java.util.HashSet;
 import java.util.Optional;
 
-/// Dispatches a group member's request by its protocol: classic, or with server-side assignment.
-/// One group can have members of both protocols, so this class also enforces the rules for mixing
-/// them:
+/// Passes a group member's request to the handler for its protocol: the classic protocol, or
+/// server-side assignment (KIP-848). One group can have members of both protocols, so this class
+/// also enforces the rules for mixing them:
 ///
-/// - The protocols can be mixed only if the coordinator can assign the classic members' partitions
-///   in place of their group leader.
-/// - A member id or an instance id belongs to one member. A static member that joins replaces a
-///   member of the other protocol with the same instance id. The old member is then fenced
-///   (KIP-345). A member with an open stream is never replaced.
+/// - In a mixed group, the coordinator assigns all partitions. Mixing is refused if the coordinator
+///   cannot do so for the classic members, for example because they are not consumers.
+/// - Member ids and instance ids are unique across both protocols. If a static member (KIP-345)
+///   joins with an instance id that a member of the other protocol has, the old member is replaced
+///   and fenced. However, if the old member is still connected by a gRPC stream, the new member is
+///   rejected instead.
 ///
-/// Not thread-safe: a view of its [Group].
+/// Not thread-safe: it works directly on the state of its [Group].
 record MemberRequestDispatcher(
         String group,
         PersistentGroupState contents,

@@ -8,13 +8,14 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.stream.Stream;
 
-/// Holds a node's [GroupMemoryBudget] for each partition of `__consumer_offsets`, and reports their
-/// usage.
+/// Limits and reports the memory that consumer groups use on a node. It holds one
+/// [GroupMemoryBudget] for each partition of `__consumer_offsets`.
 ///
-/// The limits apply to each partition instead of the whole node. A node must load every partition
-/// that it comes to lead, and a client can direct all its groups to one partition by its choice of
-/// group ids. With a limit for each partition, a node can always hold all partitions of which it
-/// has a replica, no matter which node led a partition when its groups were created.
+/// A single limit for the node would not work. When a node becomes the leader of a partition, it
+/// must load all groups that the previous leader accepted, however much memory it already uses. A
+/// client can also put all its groups in one partition by its choice of group ids. Limiting each
+/// partition ensures that a node has enough memory even if it comes to lead every partition that it
+/// replicates.
 ///
 /// Thread-safe, but only a partition's coordinator thread may use its budget.
 public final class NodeGroupMemory {

@@ -12,8 +12,10 @@ import java.util.Optional;
 /// A group's committed offset for one partition, and the offsets that open transactions have sent
 /// for it. Immutable.
 ///
-/// **Invariant:** as in Kafka, the committed offset is the one that was sent last among those of
-/// plain commits and committed transactions. The order in which transactions end does not matter.
+/// **Invariant:** as in Kafka, the offset that was *sent* last wins, not counting the offsets of
+/// open or aborted transactions. For example, a transaction sends offset 5, a consumer then commits
+/// offset 8 outside any transaction, and finally the transaction commits. The committed offset
+/// remains 8.
 ///
 /// @param pending the offsets of open transactions, at most one for each producer, in the order in
 ///   which they were sent

@@ -11,13 +11,15 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Predicate;
 
-/// Limits the topics that a member's pattern matches to those that the member may describe
-/// (KAFKA-18813). Topics that a member subscribes to by name are authorized with its request.
+/// Ensures that a consumer group member's regex subscription matches only topics for which the
+/// member has the `DESCRIBE` permission (KAFKA-18813). Subscriptions by topic name are authorized
+/// elsewhere, when the request arrives.
 ///
-/// Permissions arrive with a member's requests and are not persisted, so after a failover a member
-/// is *unverified* until its next request. To keep the target assignment stable in the meantime,
-/// its pattern is assumed to match the topics that the group already consumes, but the member is
-/// not assigned any further partition.
+/// The coordinator learns a member's permissions from its requests and does not persist them. After
+/// a coordinator failover, they are unknown until the member's next request, and the member is
+/// called *unverified*. To keep the target assignment stable, an unverified member is assumed to
+/// have permission for the topics that the group already consumes. It receives no additional
+/// partitions until it is verified.
 final class PatternPermissions {
     private final MemberSessions sessions;
     private final Set<String> unverified = new TreeSet<>();

@@ -3,8 +3,9 @@ package dev.weir.broker.service.group.core;
 
 import dev.weir.replica.core.ProducerIdentity;
 
-/// An offset that a transaction has sent for one partition. It becomes the committed offset if the
-/// transaction commits, unless it is superseded, and is discarded if the transaction aborts.
+/// A consumer offset for one partition, sent in a transaction that has not ended yet. If the
+/// transaction commits, this becomes the group's committed offset, unless an offset that was sent
+/// later has already been committed. If the transaction aborts, it is discarded.
 ///
 /// @param offset the offset to commit; its `committedAtMs` is the time of the request that sent it
 /// @param memberId the member that consumed the records; empty if the request named none

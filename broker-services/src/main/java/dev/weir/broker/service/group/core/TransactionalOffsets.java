@@ -15,14 +15,15 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Predicate;
 
-/// Manages one group's pending offsets, which are offsets sent by transactions that are still open.
-/// It decides which members may add them and which requests must wait for them, and finds the
-/// pending offsets whose member has left. [GroupTransactions] learns whether the transactions
-/// commit.
+/// Manages one consumer group's *pending offsets*: offsets that were committed within a transaction
+/// that is still open. It checks whether a member may add pending offsets, and finds those added by
+/// members that have since left. It also decides which requests, such as a fetch of stable offsets,
+/// must wait until a transaction has ended.
 ///
-/// [PartitionOffsets] decides which of several offsets for a partition takes effect.
+/// [GroupTransactions] determines whether each transaction committed or aborted. If a partition has
+/// received several offsets, [PartitionOffsets] decides which one takes effect.
 ///
-/// Not thread-safe: a view of its [Group].
+/// Not thread-safe: it operates directly on the state of its [Group].
 record TransactionalOffsets(
         String group,
         PersistentGroupState contents,

@@ -6,7 +6,8 @@ import dev.weir.replica.core.ProducerIdentity;
 
 import java.util.List;
 
-/// A request to commit a group's offsets if a transaction commits.
+/// A request to commit a consumer group's offsets as part of a transaction, like Kafka's
+/// TxnOffsetCommit. The offsets take effect only if the transaction commits.
 ///
 /// @param producer the producer id and epoch of the transaction
 /// @param member the member that consumed the records; see [#member(String, long)]

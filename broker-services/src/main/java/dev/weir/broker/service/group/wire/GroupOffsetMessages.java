@@ -13,7 +13,8 @@ import dev.weir.replica.core.ProducerIdentity;
 import java.util.List;
 import java.util.Map;
 
-/// Converts the protobuf messages that fetch stable offsets and forward transactional commits.
+/// Converts consumer group offsets to and from protobuf, for two kinds of message: responses to
+/// offset fetches, and transactional offset commits that one node forwards to another.
 public final class GroupOffsetMessages {
 
     private GroupOffsetMessages() {}

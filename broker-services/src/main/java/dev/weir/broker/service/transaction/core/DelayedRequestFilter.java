@@ -4,15 +4,15 @@ package dev.weir.broker.service.transaction.core;
 /// Keeps a delayed request from ending or opening the wrong transaction, for clients without
 /// KIP-890 part 2.
 ///
-/// These clients use one epoch for all their transactions, so a request that was delayed on an
-/// abandoned connection looks like a current one. If a request arrives on a different connection
-/// than the client's previous request, it is therefore refused once with a retriable error. A
-/// client retries only a request that it is still waiting for, so a stale request is not sent
-/// again.
+/// These clients use one producer epoch for all their transactions. An old `EndTxn` that arrives
+/// late, on a connection that the client has abandoned, could therefore end the client's next
+/// transaction. To prevent this, a request is refused with a retriable error if it arrives on a
+/// different connection than the client's previous request. If the request is current, the client
+/// repeats it on the same connection, and it is accepted. A stale request is never repeated.
 ///
-/// Some clients do not retry that error. Their request is accepted if its connection is the newest
-/// on which this coordinator has seen the client, because a client normally abandons a connection
-/// for a newer one.
+/// Some clients do not retry after that error. For them, a request is also accepted if its
+/// connection is the newest on which this coordinator has seen the client, because the newest
+/// connection is unlikely to have been abandoned.
 ///
 /// Not thread-safe: used only on the coordinator thread.
 final class DelayedRequestFilter {

@@ -18,15 +18,16 @@ import java.util.TreeSet;
 import java.util.function.ToLongFunction;
 
 /// Tracks the *participants* of one transactional id: the partitions and group coordinators that
-/// must be told whether its transactions commit or abort.
+/// must be told the outcome (commit or abort) of its transactions.
 ///
-/// A participant registers before it accepts writes, and acknowledges each outcome. Registrations
-/// are durable. Acknowledgements are not, so a new coordinator sends the outcomes again.
+/// A participant registers with the transaction coordinator before it accepts the producer's
+/// writes, and later acknowledges each outcome. Only the registrations are stored durably, so after
+/// a failover the new coordinator sends the outcomes again.
 ///
-/// A producer that uses the [LegacyProtocol] may take over the id while a participant still needs
-/// earlier outcomes. That participant is then *retired*: it takes no part in the new producer's
-/// transactions unless the producer adds it, and it is removed once it has acknowledged the earlier
-/// outcomes.
+/// A new producer without KIP-890 part 2 ([LegacyProtocol]) may take over the id before a
+/// participant has acknowledged the previous producer's outcomes. That participant is then marked
+/// as *retired*: it stays in the set only until it has acknowledged them. It takes no part in the
+/// new producer's transactions unless that producer adds it again.
 ///
 /// Not thread-safe: used only on the coordinator thread.
 final class ParticipantSet {

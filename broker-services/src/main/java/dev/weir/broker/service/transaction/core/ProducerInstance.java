@@ -12,12 +12,14 @@ import java.util.UUID;
 /// @param firstIdentity the first producer id and epoch that the instance was given; all earlier
 ///   ones are fenced
 /// @param timeoutMs how long a transaction may stay open
-/// @param owner the incarnation of the node that holds the instance's stream; empty for a Kafka
-///   client. The open transaction is aborted when that incarnation ends
+/// @param owner for a gRPC client, the incarnation id (unique to each start of a node) of the node
+///   that serves the client's transaction stream. The open transaction is aborted when that node
+///   stops or restarts. Empty for a Kafka client
 /// @param client a description of the client, such as its id and host, for error messages
-/// @param startedMs when the instance took the id, in milliseconds since the Unix epoch
-/// @param resourceOwner the user or client that is charged for the memory of the transactional id
-///   and its participants
+/// @param startedMs when the instance took the transactional id, in milliseconds since the Unix
+///   epoch
+/// @param resourceOwner the user or client whose memory limit is charged for the state of the
+///   transactional id, including the list of partitions and groups in its transaction
 public record ProducerInstance(
         ProducerIdentity firstIdentity,
         int timeoutMs,

@@ -14,11 +14,12 @@ import java.util.Optional;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
-/// Divides the memory for one partition of `__transaction_state` (a [TransactionShard]) among the
-/// users and clients that have created its transactional ids.
+/// Limits the memory that the transaction coordinator uses for one partition of
+/// `__transaction_state` (a [TransactionShard]). Each transactional id is charged to the user or
+/// client that created it, and each of them may use only a part of the limit ([FairShare]).
 ///
-/// Each shard has its own [FairShare], because a client can choose ids that all belong to one
-/// shard. Not thread-safe: used only on the coordinator thread.
+/// The accounting is per partition, because a client could otherwise fill one partition by choosing
+/// ids that all map to it. Not thread-safe: used only on the coordinator thread.
 final class ShardMemory {
 
     /// At least the size of a new id with the longest name, client and owner.

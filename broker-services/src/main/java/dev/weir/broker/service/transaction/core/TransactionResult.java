@@ -3,8 +3,8 @@ package dev.weir.broker.service.transaction.core;
 
 import dev.weir.replica.core.ProducerIdentity;
 
-/// The result of a request to the transaction coordinator. [TransactionEvent] lists the results of
-/// each request.
+/// The result of a request to the transaction coordinator. The documentation of each request type
+/// in [TransactionEvent] says which results are possible.
 public sealed interface TransactionResult {
     /// The identity for the next transaction. Its epoch is 0 only if the id is new.
     record Initialized(ProducerIdentity identity) implements TransactionResult {}

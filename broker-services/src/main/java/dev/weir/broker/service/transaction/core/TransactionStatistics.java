@@ -14,8 +14,8 @@ import java.util.Optional;
 /// @param oldestOpenSinceMs when the oldest open transaction began, in milliseconds since the Unix
 ///   epoch; [Long#MAX_VALUE] if none is open
 /// @param usedBytes the estimated heap usage
-/// @param refusedOwner a user or client that has used up its share of a partition's memory, if
-///   there is one
+/// @param refusedOwner a user or client whose new transactional ids are refused because its
+///   existing ids use too much coordinator memory; empty if there is none
 public record TransactionStatistics(
         int idCount,
         int openCount,

@@ -14,27 +14,33 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.UUID;
 
-/// Handles the requests and messages for one transactional id. It checks each request's *identity*
-/// (producer id and epoch) and initializes new producers. It leaves the rest to the producer's
-/// [TransactionProtocol].
+/// The part of the transaction coordinator that handles one transactional id. It initializes
+/// producers, and checks that each request has the current *identity* (producer id and epoch). It
+/// then passes the request to one of two [TransactionProtocol]s. Clients with KIP-890 part 2 get a
+/// new epoch for each transaction, and older (*legacy*) clients keep their epoch.
 ///
-/// The table gives the next [Phase] for an event with the current identity. `+` means that the
-/// identity advances, and an empty cell means that the phase does not change. A *grant* permits a
-/// partition or group to accept the producer's writes. Every initialization aborts the open
-/// transaction, and leads to `UNUSED` with the next identity.
+/// The *participants* of a transaction are the partitions and groups that it writes to. Before a
+/// participant accepts the producer's writes, it asks the coordinator for permission, called a
+/// *grant*.
 ///
-/// | Phase | Add participants | Query for a grant | Commit or abort | Timeout |
+/// Initializing a producer aborts any open transaction, assigns a new identity, and sets the
+/// [Phase] to `UNUSED`. The table shows how other events with the current identity are handled. A
+/// phase name in a cell is the next phase; in all other cases, the phase stays the same.
+///
+/// | Phase | Add participants | Ask for a grant | Commit or abort | Timeout |
 /// |---|---|---|---|---|
-/// | `UNUSED` | `LEGACY_OPEN` | `EPOCH_PER_TRANSACTION` | + if the client accepts a new epoch | |
-/// | `EPOCH_PER_TRANSACTION` | | Granted | + | + |
+/// | `UNUSED` | `LEGACY_OPEN` | `EPOCH_PER_TRANSACTION` | New identity, unless legacy client | |
+/// | `EPOCH_PER_TRANSACTION` | | Granted | New identity | New identity |
 /// | `LEGACY_IDLE` | `LEGACY_OPEN` | Denied | Repeats the last response | |
-/// | `LEGACY_OPEN` | | Granted if added | `LEGACY_IDLE` | `LEGACY_ABORTED` |
+/// | `LEGACY_OPEN` | | Granted to added participants | `LEGACY_IDLE` | `LEGACY_ABORTED` |
 /// | `LEGACY_ABORTED` | Refused | Denied | `LEGACY_IDLE` after an abort | |
 ///
-/// A coordinator that has been replaced may have stale state. A response that relies on the state
-/// being unchanged is therefore sent only after a write to the log has been committed
-/// ([ShardContext#proveLeadership]). An object of this class usually lives for only one event, so
-/// [#pack] must save all its fields, including those of the objects that it owns.
+/// Another node may have become the coordinator without this node knowing. Before sending a
+/// response that relies on its state being current, this node therefore proves that it is still the
+/// leader by committing a write to the log ([ShardContext#proveLeadership]).
+///
+/// To save heap, this object is usually serialized after each event and recreated for the next.
+/// [#pack] must therefore save every field, including those of nested objects.
 ///
 /// Not thread-safe: used only on the coordinator thread.
 final class TransactionalIdCoordinator {

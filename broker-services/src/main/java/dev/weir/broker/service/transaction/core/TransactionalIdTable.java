@@ -17,14 +17,16 @@ import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.Function;
 
-/// Stores and indexes the transactional ids in one partition of `__transaction_state`, and accounts
-/// for their memory.
+/// Holds the in-memory state of the transactional ids in one partition of `__transaction_state`,
+/// and tracks how much memory they use.
 ///
-/// Applications such as Flink take a new id for each transaction, so most ids are idle. The state
-/// of an id takes about a kilobyte as Java objects. Between requests, the state is therefore kept
-/// as [PackedFields], and the ids of one client share that client's description. Packing loses
-/// nothing, so an id behaves the same in both forms, and using an idle id needs no check of the
-/// memory limit.
+/// Applications such as Flink use a new id for each transaction, so most ids are idle. As Java
+/// objects, the state of an id takes about a kilobyte. To save heap, the state is serialized into a
+/// compact byte array ([PackedFields]) between requests. The text that describes a client is stored
+/// once for all of that client's ids.
+///
+/// The serialization is lossless. A request for an idle id simply deserializes the state, without
+/// checking the memory limit.
 ///
 /// Not thread-safe: used only on the coordinator thread.
 final class TransactionalIdTable {

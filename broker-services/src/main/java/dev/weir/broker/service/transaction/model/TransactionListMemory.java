@@ -7,11 +7,12 @@ import dev.weir.broker.service.transaction.core.TransactionResult;
 import java.util.List;
 import java.util.function.LongPredicate;
 
-/// Reserves memory for a response that lists transactional ids, as each partial list arrives.
-/// Concurrent list requests therefore cannot exhaust the heap.
+/// Reserves memory for a response that lists transactional ids, so that concurrent list requests
+/// cannot exhaust the heap. The response is assembled from several partial lists, and memory is
+/// reserved for each as it arrives.
 ///
-/// @param tryReserve takes a serialized size in bytes and returns whether it fits; must be
-///   thread-safe and must not block
+/// @param tryReserve tries to reserve memory for the given serialized size in bytes, and returns
+///   whether it succeeded; must be thread-safe and must not block
 public record TransactionListMemory(LongPredicate tryReserve) {
 
     /// The approximate serialized size of an entry without its id and client.

@@ -14,10 +14,10 @@ import org.jspecify.annotations.Nullable;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
-/// Applies backpressure to a gRPC stream that writes in transactions. Its requests must fit the
-/// node's memory budget for produce requests, a limit for the stream, and the client's produce
-/// quota. The stream reads one request, calls [#admit], and waits for [#whenReady] before it reads
-/// the next.
+/// Applies backpressure to the gRPC stream of a transactional producer. Three limits apply: the
+/// node's memory budget for produce requests, a per-stream limit, and the client's produce quota.
+/// The stream reads one request, calls [#admit], and waits for [#whenReady] before it reads the
+/// next.
 ///
 /// Thread-safe. No callback runs while the lock is held.
 final class SessionLimiter implements AutoCloseable {

@@ -10,8 +10,9 @@ import org.jspecify.annotations.Nullable;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.LongConsumer;
 
-/// Tracks the record writes and consumer offsets of the transaction that a [TransactionSession]
-/// currently has open. Offsets are stored in order, and in parallel with the writes.
+/// Writes the records and consumer offsets of the transaction that a [TransactionSession] has open,
+/// and reports when all of them are stored. Offset commits are sent one at a time, in order of
+/// arrival. They do not wait for the record writes.
 ///
 /// Not thread-safe: confined to the executor of its [TransactionSession].
 final class SessionTransaction {

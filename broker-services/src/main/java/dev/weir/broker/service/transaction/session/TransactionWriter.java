@@ -25,13 +25,15 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.LongConsumer;
 
-/// Encodes and appends the records of one transaction, as a transactional producer would.
+/// Acts as a transactional producer inside the broker: encodes the records of one client
+/// transaction into batches, and appends them to their partitions.
 ///
 /// Each partition has one batch in flight, so a retry cannot reorder records. Records that arrive
 /// meanwhile are combined into the next batch, even if they came in separate write requests. After
 /// the first failure nothing more is sent.
 ///
-/// Thread-safe: the work runs in a [SerialExecutor] on the encoding threads.
+/// Thread-safe: a [SerialExecutor] runs the work one task at a time, on the thread pool that
+/// encodes batches.
 final class TransactionWriter {
 
     /// The uncompressed size up to which records are combined, unless the topic's limit is lower.

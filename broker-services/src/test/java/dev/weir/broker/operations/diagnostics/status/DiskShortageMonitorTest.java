@@ -13,7 +13,8 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 
-/// Tests which shortages [DiskShortageMonitor] reports.
+/// Tests when [DiskShortageMonitor] reports that a disk is running out of inodes, or that the
+/// metadata disk is full.
 class DiskShortageMonitorTest {
 
     private static final long GIB = 1L << 30;

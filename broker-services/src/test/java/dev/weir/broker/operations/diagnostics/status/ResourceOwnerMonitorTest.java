@@ -17,8 +17,8 @@ import org.junit.jupiter.api.Test;
 
 import java.util.Optional;
 
-/// Tests when the health report names a user or client that has used up its share of a memory
-/// limit.
+/// Tests the conditions under which the health report names a user or client for using all the
+/// memory that a single user or client is allowed.
 class ResourceOwnerMonitorTest {
 
     private static final ResourceOwner ALICE = ResourceOwner.user("alice");

@@ -15,7 +15,8 @@ import org.junit.jupiter.api.Test;
 
 import java.util.List;
 
-/// Tests the progress of reassignments and decommissions, and the conditions that they wait for.
+/// Tests the progress reports for partition reassignments and node decommissions, including the
+/// reasons that they give for a delay, such as a full disk.
 class ReassignmentReportTest {
     private final ClusterModel cluster = ClusterModel.ofNodes(4).topic("t", 10 * GB, "123 123");
     private final TopicIdPartition first = cluster.id("t", 0);

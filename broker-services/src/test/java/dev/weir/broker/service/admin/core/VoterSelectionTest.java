@@ -20,7 +20,8 @@ import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 
-/// Tests the voters that are proposed for a cluster with racks.
+/// Tests that [VoterSelection] proposes live nodes in different racks as the voters of the metadata
+/// quorum, and keeps the current voters where possible.
 class VoterSelectionTest {
 
     /// @param racks one letter for each node; upper case if the node is fenced, `-` for no rack

@@ -34,8 +34,8 @@ import java.util.PriorityQueue;
 import java.util.Queue;
 import java.util.TreeMap;
 
-/// A coordinator environment with a manual clock and one in-memory partition, whose appends stay in
-/// flight until the test ends them.
+/// A fake [CoordinatorEnvironment] with one in-memory partition and a clock that the test advances.
+/// An append to the partition stays in flight until the test commits or fails it.
 final class ManualEnvironment implements CoordinatorEnvironment {
 
     private record Task(long dueMs, long sequence, Runnable action) {}

@@ -26,9 +26,9 @@ import java.util.OptionalInt;
 import java.util.UUID;
 import java.util.function.LongFunction;
 
-/// Connects a transaction coordinator ([TransactionShard]) with the real transaction logic of
-/// partitions, through a queue of messages that a test can deliver, drop or replay. Logs commit at
-/// once.
+/// A test fixture that connects a transaction coordinator ([TransactionShard]) to the production
+/// code that handles transactions in partitions. Their messages pass through a queue, from which a
+/// test can deliver, drop or replay them. Every log append is committed immediately.
 final class TransactionProtocolFixture {
     static final String ID = "billing";
     static final int TIMEOUT_MS = 10_000;

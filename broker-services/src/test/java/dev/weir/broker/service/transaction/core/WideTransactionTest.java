@@ -10,8 +10,9 @@ import org.junit.jupiter.api.Test;
 import java.lang.management.ManagementFactory;
 import java.time.Duration;
 
-/// Tests transactions that span so many partitions that the coordinator does not scan them all
-/// after every message.
+/// Tests transactions that write to very many partitions. A commit must take CPU time that is
+/// linear in the number of partitions, and the coordinator must resend the outcome until every
+/// partition has acknowledged it.
 class WideTransactionTest {
 
     private final TransactionProtocolFixture cluster = new TransactionProtocolFixture(1L << 30);

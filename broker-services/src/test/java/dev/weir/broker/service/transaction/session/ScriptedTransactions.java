@@ -11,9 +11,12 @@ import dev.weir.broker.foundation.limits.QuotaEnforcer;
 
 import java.util.List;
 
-/// Creates real [ResultCommitter]s whose requests go to a [ScriptedBackend], so that the test
-/// decides whether each succeeds. Another thread sends the requests, so each method waits for its
-/// request to arrive before it responds.
+/// A test fixture for [ResultCommitter], which commits a consumer's output records and offsets in
+/// one transaction. It creates real committers that send their requests to a fake
+/// ([ScriptedBackend]), and has methods that make each request succeed or fail.
+///
+/// A committer sends its requests on another thread, so these methods first wait for the expected
+/// request to arrive.
 public final class ScriptedTransactions {
 
     private final ScriptedBackend backend = new ScriptedBackend();

@@ -50,11 +50,12 @@ import java.util.TreeSet;
 import java.util.UUID;
 import java.util.stream.Stream;
 
-/// Sends every gRPC method and every Kafka API as a user who may do everything except use one
-/// topic. Each request goes to the leader, to a follower, and to a Kafka gateway that has no
-/// replica.
+/// Tests that every gRPC method and every Kafka API enforces authorization. The requests come from
+/// a user who may do everything except use one topic. Each request is sent to three nodes: the
+/// partition's leader, a follower, and a node without a replica that relays Kafka requests to other
+/// nodes.
 ///
-/// For each row of [GrpcRows] and [KafkaRows]:
+/// [GrpcRows] and [KafkaRows] list the requests. For each request, the test checks the following:
 ///
 /// - No response contains the denied topic's name, id or records, except for the name or id in the
 ///   request.
@@ -65,7 +66,8 @@ import java.util.stream.Stream;
 /// As a control, requests are also sent for a permitted topic or by an administrator. This shows
 /// that they are not rejected for a reason other than authorization.
 ///
-/// The test also checks the [Requirements] of each API with ACLs, at the same three nodes.
+/// At the same three nodes, the test also uses ACLs to check that each API needs the permissions
+/// listed in [Requirements].
 class AuthorizationTableTest {
 
     private static final List<Integer> NODES = List.of(1, 2, 3);

@@ -11,15 +11,17 @@ import java.util.List;
 import java.util.Locale;
 import java.util.stream.Stream;
 
-/// The permissions that one kind of request needs.
+/// The permissions that one kind of request needs. Requirements are checked by the authorization
+/// tests and published in `docs/reference/permissions.md`.
 ///
-/// @param api the name of the gRPC method or Kafka API, as in [Row]
-/// @param variant distinguishes requests of the API that need different permissions; may be empty
-/// @param selector selects the [Row] with which this requirement is tested: the row's request must
-///   contain this text
-/// @param needs the required permissions, as lists of alternatives. A caller needs one permission
-///   from each list. A denial reports the first permission of the list.
-/// @param note further rules, for the reference page
+/// @param api the name of the gRPC method or Kafka API
+/// @param variant a label for this kind of request, if the API has several kinds that need
+///   different permissions; otherwise empty
+/// @param selector chooses which of the API's sample requests ([Row]) is used in the test: the
+///   request must contain this text
+/// @param needs the required permissions. A caller needs one from each inner list, so `[[A, B],
+///   [C]]` means (A or B) and C. A denial names the first permission of the unsatisfied list.
+/// @param note additional text for the documentation page
 record Requirement(
         String api, String variant, String selector, List<List<Permission>> needs, String note) {
 

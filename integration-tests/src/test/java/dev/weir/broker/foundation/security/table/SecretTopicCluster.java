@@ -65,13 +65,16 @@ import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
 
-/// Three nodes whose authorizers deny one user every topic whose name starts with `secret`, and
-/// record each caller that they see.
+/// A three-node cluster for testing authorization. One user is denied access to every topic whose
+/// name starts with `secret`. Each node also records the callers whose permissions it checks.
 ///
-/// Node 1 leads the topics and coordinates the groups. Node 2 is a follower. Node 3 has no replica
-/// of the topics and is a Kafka gateway. The secret topic has records, a configuration, a
-/// reassignment that cannot finish, and committed offsets. Members of both kinds of consumer group
-/// subscribe to it.
+/// Node 1 leads all partitions and coordinates the groups. Node 2 is a follower. Node 3 has no
+/// replica of the test topics and is a Kafka gateway: it relays the requests of Kafka clients to
+/// the other nodes.
+///
+/// The cluster starts with one secret topic, which has records, a configuration, committed offsets
+/// and a reassignment that cannot finish. Two groups subscribe to this topic, one with Kafka's
+/// classic protocol and one with the consumer protocol.
 final class SecretTopicCluster implements AutoCloseable {
 
     static final String OPEN = "open";

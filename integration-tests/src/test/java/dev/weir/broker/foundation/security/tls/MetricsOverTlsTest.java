@@ -33,8 +33,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 
-/// Tests the metrics listener of a node that has TLS, but whose client listener also accepts
-/// clients without credentials.
+/// Tests the metrics endpoint of a node that has TLS enabled but still accepts unauthenticated
+/// clients on its client port.
 @Tag("long")
 class MetricsOverTlsTest {
     private static final String PASSWORD = "scraper's password";

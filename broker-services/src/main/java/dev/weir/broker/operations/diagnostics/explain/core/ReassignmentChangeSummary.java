@@ -13,12 +13,12 @@ import java.util.Optional;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
 
-/// Summarizes the [ReplicasChanged] records of one metadata batch as a single sentence for the
-/// metadata history.
+/// Describes partition reassignments for the metadata history, the list of cluster changes that
+/// operators can read. The [ReplicasChanged] records of one metadata batch become one sentence.
 ///
-/// Balancing the cluster changes thousands of partitions in almost as many batches. The history
-/// therefore shows each request and the end of each topic's reassignment. Of the steps in between,
-/// it shows only the leader changes.
+/// Balancing a cluster can produce thousands of batches, which would flood the history. A batch is
+/// therefore described only if it starts or cancels a reassignment, finishes a topic's last
+/// reassignment, or changes a leader.
 final class ReassignmentChangeSummary {
 
     private record Change(

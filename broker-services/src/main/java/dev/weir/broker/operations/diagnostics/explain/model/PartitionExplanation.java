@@ -10,18 +10,20 @@ import dev.weir.replica.core.ReplicaProgress;
 import java.util.List;
 import java.util.Optional;
 
-/// The diagnosis of a partition or of one of its records.
+/// A diagnostic report for operators about a partition, or about the record at a requested offset
+/// of that partition.
 ///
 /// @param findings the conclusions of the diagnosis, most important first
 /// @param state the partition's metadata; it lacks the replicas' directories and the internal
 ///   epochs if the explanation was received from another node
 /// @param leaderAddress the leader's client address; empty if there is no leader
 /// @param log the leader's offsets and its view of the replicas; empty if the leader is unavailable
-/// @param content what the log contains at the record's offset; present only if the log has a
-///   record batch at that offset
+/// @param content what the log contains at the requested offset; empty unless a record batch is
+///   stored there
 /// @param nodeId the node that made the diagnosis
-/// @param metadataOffset the offset of that node's metadata
-/// @param uncleanElection the log ends of the replicas; present if the partition has no leader
+/// @param metadataOffset the offset up to which that node had applied the metadata log
+/// @param uncleanElection a preview of an unclean election, which shows where each replica's log
+///   ends; present if the partition has no leader
 public record PartitionExplanation(
         List<Finding> findings,
         int partition,

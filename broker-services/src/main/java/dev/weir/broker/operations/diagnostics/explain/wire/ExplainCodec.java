@@ -38,8 +38,9 @@ import java.util.OptionalLong;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 
-/// Asks another node for an explanation with the RPCs of `weir.v1.ExplainService`, and decodes its
-/// response. The calls fail as described for [PeerClient#call].
+/// Asks another node to diagnose a partition, a record or a consumer group. It builds the request
+/// for `weir.v1.ExplainService`, makes the call and decodes the response. For errors, see
+/// [PeerClient#call].
 public final class ExplainCodec {
     private ExplainCodec() {}
 

@@ -12,10 +12,11 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 
-/// Checks cluster health for reassignments that cannot finish until a node returns or an operator
-/// acts. Partitions with the same cause share one finding.
+/// The part of the cluster's health report that lists blocked reassignments. A reassignment is
+/// blocked if it cannot finish until a node returns or an operator acts.
 ///
 /// @param blocked the number of partitions whose reassignment is blocked
+/// @param findings the problems to report: one for each cause, however many partitions it affects
 record BlockedReassignmentFindings(int blocked, List<ClusterFinding> findings) {
 
     static BlockedReassignmentFindings of(ClusterFacts facts) {

@@ -12,8 +12,9 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Collectors;
 
-/// Derives the informational messages of the health report ([ClusterNotice]) about reassignments,
-/// decommissions, unlisted nodes and upgrades.
+/// Builds the informational messages ([ClusterNotice]) of the cluster's health report. They
+/// describe running reassignments, nodes that are being decommissioned, nodes that are missing from
+/// this node's configuration, and upgrades that can be finalized.
 final class ClusterNotices {
 
     private ClusterNotices() {}

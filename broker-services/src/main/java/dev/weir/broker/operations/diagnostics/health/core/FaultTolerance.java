@@ -11,11 +11,12 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Collectors;
 
-/// Whether the cluster would survive one more failure. It describes the present state, so replicas
-/// and voters that are unavailable now are not counted on. Immutable.
+/// Describes whether the metadata quorum and all partitions would stay available if one more node
+/// or rack failed. Replicas and voters that are unavailable now count as already failed. Immutable.
 ///
 /// @param rackLoss the effect of losing any one rack; empty unless every node has a rack
-/// @param commands the command lines that [LayoutAdvice] recommends
+/// @param commands the commands that an operator can run to improve the placement of voters and
+///   replicas, as recommended by [LayoutAdvice]
 public record FaultTolerance(Impact nodeLoss, Optional<Impact> rackLoss, List<String> commands) {
 
     /// The effect of losing any one node, or any one rack.

@@ -14,15 +14,17 @@ import dev.weir.metadata.image.BrokerState;
 import java.util.ArrayList;
 import java.util.List;
 
-/// Checks whether voters and replicas are placed so that the cluster tolerates the failure of a
-/// node or rack, and recommends commands that improve the placement. [TopicLayoutNotices] does this
-/// for topics. Unlike [FaultTolerance], this class evaluates the assignment and not what is
-/// available now.
+/// Checks whether quorum voters and replicas are placed so that the cluster tolerates the failure
+/// of a node or rack, and recommends commands that improve the placement. The checks of topics are
+/// delegated to [TopicLayoutNotices]. This class considers only the placement; [FaultTolerance]
+/// considers what is available now.
 ///
-/// Only a needlessly small quorum is reported as a health problem (a *finding*), because the
-/// restart of one node then stops the whole cluster, and one command always corrects the problem.
-/// Other weaknesses may be deliberate or may need more machines, so they are only informational
-/// *notices*. An instance serves one evaluation.
+/// Only one weakness is reported as a health problem ([ClusterFinding]): having just one or two
+/// voters although there are nodes for more. Restarting a voter then leaves the cluster without a
+/// controller, and a single command fixes the problem. Other weaknesses may be deliberate or may
+/// need more machines, so they are reported only as information ([ClusterNotice]).
+///
+/// Each health check creates a new instance.
 final class LayoutAdvice {
     /// With fewer racks, one of them has at least half of the voters.
     private static final int MIN_TOLERANT_RACKS = 3;

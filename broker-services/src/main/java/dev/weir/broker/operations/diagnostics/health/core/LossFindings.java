@@ -12,11 +12,12 @@ import dev.weir.metadata.image.ClusterImage;
 import java.util.ArrayList;
 import java.util.List;
 
-/// Reports a health problem for events that may have lost records, such as unclean elections, until
-/// an operator acknowledges them. One finding covers all affected partitions.
+/// The part of the cluster health check that reports possible data loss, for example after an
+/// unclean election. It reports a single problem for all affected partitions, until an operator
+/// runs `weir cluster acknowledge-loss`.
 ///
-/// These findings do not hold up a rolling restart, because stopping a node does not make a past
-/// loss worse.
+/// Possible data loss does not block a rolling restart, because stopping a node does not make a
+/// past loss worse.
 final class LossFindings {
 
     private static final String PREVIEW_COMMAND = "weir cluster acknowledge-loss --dry-run";

@@ -19,10 +19,13 @@ import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
-/// Adds a notice to the health report for topics that would not survive the loss of a node or a
-/// rack, although a safe placement is possible on the cluster's nodes. Only topics that the caller
-/// may describe are reported. Reassignments in progress count as complete. Takes one pass over the
-/// partitions. An instance serves one evaluation.
+/// Creates the health report's notices about topics that would not survive the loss of a node or a
+/// rack, although the cluster has the nodes to make them safe. An example is a topic with a single
+/// replica in a cluster of three nodes.
+///
+/// Only topics that the caller is authorized to describe are reported. A partition that is being
+/// reassigned is judged by its target replicas. Each report uses a new instance, which visits every
+/// partition once.
 final class TopicLayoutNotices {
     private static final int RECOMMENDED_REPLICATION_FACTOR = 3;
 

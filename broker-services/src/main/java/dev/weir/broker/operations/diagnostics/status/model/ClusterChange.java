@@ -6,7 +6,8 @@ import dev.weir.metadata.record.MetadataChangeAuthor;
 
 import java.util.Optional;
 
-/// One entry of the metadata history.
+/// One entry in the history of changes to the cluster metadata: what changed, when, and who changed
+/// it, if known.
 public record ClusterChange(
         long offset,
         long timeMs,

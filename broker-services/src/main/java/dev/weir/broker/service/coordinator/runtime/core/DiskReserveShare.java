@@ -7,26 +7,28 @@ import dev.weir.log.DiskHeadroom;
 import java.util.HashMap;
 import java.util.Map;
 
-/// Keeps one client from using up the space that a nearly full disk has left for a coordinator's
-/// topic, such as `__consumer_offsets` (ADR 0047). All partitions of the topic that depend on that
-/// disk, whether it is the leader's or a follower's, use the same instance.
+/// Decides which writes to a coordinator's topic, such as `__consumer_offsets`, are allowed when a
+/// disk is nearly full, so that one client cannot use up the remaining space (ADR 0047). One
+/// instance serves all of the topic's partitions that are limited by the same disk, which may be
+/// the leader's or a follower's.
 ///
-/// Writes are counted by *owner*: the user, or without authentication the IP address. As with
-/// [dev.weir.common.limits.FairShare], an owner may use only a fraction of the free space, so the
-/// owner that writes the most is refused first. An owner's *usage* is what it has written recently.
-/// For a request that adds state, usage also includes the state that the owner has added before,
-/// because compaction cannot free that.
+/// Writes are counted per *owner*: the authenticated user, or else the client's IP address. An
+/// owner's *usage* is the number of bytes that it has written recently. Some requests, such as
+/// those that add a key, take space that compaction cannot free. For such a request, the usage also
+/// includes the space that the owner has taken in this way before.
 ///
-/// Leaders may fill a disk further than followers may. A request is admitted in either of two
-/// cases:
+/// As a disk fills, follower replicas must stop appending before leader replicas do, so leaders
+/// have more space left. A request is allowed if it passes either of two tests, which refuse the
+/// heaviest writers first:
 ///
-/// - The request takes at most 1/2 of the *spare* space, and its owner's usage is at most 1/8 of
-///   that space. Spare space is what a follower could still append, less a margin and all owners'
-///   recent writes.
-/// - The owner is *light*: the request and the owner's usage together take at most 8 KiB, or at
-///   most 1/256 of what a leader can still append after a margin is subtracted.
+/// - The normal test uses the *spare* space: the space left for followers, minus a safety margin
+///   and all owners' recent writes. The request must be at most 1/2 of the spare space, and the
+///   owner's usage at most 1/8.
+/// - The test for *light* owners, which write little, uses the space left for leaders, minus a
+///   safety margin. The request plus the owner's usage must be at most 1/256 of that space or 8
+///   KiB, whichever is larger.
 ///
-/// Not thread-safe: the runtime locks the instance while a shard that uses it runs.
+/// Not thread-safe: the coordinator runtime locks the instance while a coordinator uses it.
 public final class DiskReserveShare {
 
     private static final int REQUEST_DIVISOR = 2;

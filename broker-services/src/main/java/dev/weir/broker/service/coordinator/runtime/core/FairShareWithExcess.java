@@ -9,15 +9,20 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
 
-/// Divides a coordinator's memory among owners (users or clients) like a [FairShare], but tolerates
-/// owners that already hold more than their share.
+/// Divides a coordinator's memory among *owners* (users or clients). Like [FairShare], it allows
+/// each owner only a part of the memory limit, its *share*. In addition, it keeps an owner that is
+/// already above its share from locking out the others.
 ///
-/// A coordinator loads all state of its partition, even if a node with a larger heap or an earlier
-/// version has admitted it. One owner can then hold more than the whole limit, which would leave
-/// nothing for anybody. The amount beyond an owner's share is its *excess*. The excess does not
-/// reduce what other owners may use, and memory that the owner releases is deducted from its excess
-/// first. Although [ResourceOwner#SYSTEM] may use the whole limit, anything that it holds beyond an
-/// ordinary user's share also counts as excess.
+/// That situation arises because a coordinator must load all state in its partition, even state
+/// that was written by a node with a larger heap or an older version. One owner may then hold more
+/// than the entire limit.
+///
+/// The amount above an owner's share is its *excess*. The excess counts when that owner asks for
+/// more memory, but is ignored when other owners do. Memory that the owner releases reduces its
+/// excess first.
+///
+/// The cluster itself ([ResourceOwner#SYSTEM]) may use the entire limit, but its excess is
+/// calculated as for an ordinary user.
 ///
 /// Amounts are in bytes. Not thread-safe.
 public final class FairShareWithExcess {

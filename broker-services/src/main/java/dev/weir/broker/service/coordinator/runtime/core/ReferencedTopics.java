@@ -8,9 +8,12 @@ import java.util.HashSet;
 import java.util.Set;
 import java.util.UUID;
 
-/// Tracks the topics that the state in one coordinator partition has referred to since it was
-/// loaded. After a metadata change, the coordinator needs to revisit its idle groups or
-/// transactional ids only if one of these topics was deleted.
+/// Lets a coordinator check cheaply whether a metadata change has deleted a topic that its groups
+/// or transactions use. Only then must it scan its idle groups or transactional ids.
+///
+/// An instance belongs to one partition of the coordinator's internal topic, such as
+/// `__consumer_offsets`. It collects the ids of all topics that the groups or transactions stored
+/// there have used since the partition was loaded.
 ///
 /// Not thread-safe.
 public final class ReferencedTopics {

@@ -10,21 +10,21 @@ import java.util.List;
 import java.util.OptionalInt;
 import java.util.stream.Stream;
 
-/// Computes how much memory the state of one shard, which is one partition of a coordinator's
-/// internal topic, may use (ADR 0050).
+/// Computes the memory limit of a *shard*: the state that a coordinator keeps for one partition of
+/// its internal topic, such as `__consumer_offsets` (ADR 0050). Immutable.
 ///
-/// In the worst case, a node leads every partition of which it has a replica. The coordinator's
-/// memory is therefore divided by the highest number of such replicas on any node, and the limit
-/// grows as the topic is spread over more nodes.
+/// After failovers, a node may lead every partition that it replicates, and all those shards must
+/// fit into its memory. The coordinator's memory is therefore divided by the largest number of the
+/// topic's replicas on any one node. Spreading the topic over more nodes raises the limit.
 ///
-/// A node with a smaller heap must be able to load what the leader has admitted, so the limit is
-/// scaled to the smallest heap among the nodes with a replica of the topic. Each node reports how
-/// many replicas it can host, and that number serves as the measure of its heap. Immutable.
+/// A node with a smaller heap than the leader's must also be able to take over the shard. The limit
+/// is therefore scaled down to the smallest heap among the nodes that replicate the topic. To
+/// compare heaps, this class uses each node's reported maximum number of replicas, which depends on
+/// its heap size.
 ///
-/// @param baseBytes the memory that each shard may use if this node must hold all shards; at least
-///   1
-/// @param assumedBytes the cap on a shard's limit while the heap size of any node with a replica is
-///   unknown; at most `baseBytes`
+/// @param baseBytes the limit of each shard if this node had to hold all shards; at least 1
+/// @param assumedBytes an upper bound on the limit, which applies until the heaps of all nodes that
+///   replicate the topic are known; at most `baseBytes`
 public record ShardMemoryLimit(long baseBytes, long assumedBytes) {
 
     /// Creates a limit that assumes this node's heap for the nodes that have not reported theirs.

@@ -8,15 +8,17 @@ import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.function.Predicate;
 
-/// The subscription and partitions of a classic member, for computing its assignment. Partitions
-/// are given as indexes by topic name.
+/// The input for computing the assignment of one group member that uses Kafka's classic protocol
+/// (`JoinGroup` and `SyncGroup`). The maps hold partition numbers by topic name.
 ///
-/// @param mayDescribe tests whether the member may describe a topic
-/// @param assigned the partitions of its latest assignment
-/// @param reported the partitions that it reported as owned when it last joined. A cooperative
-///   consumer (KIP-429) may read them until it joins without them; an eager one reports none
-/// @param isVerified whether the member's permissions are known. They are unknown if it joined at
-///   an earlier coordinator, and `mayDescribe` then accepts only the topics of its assignment
+/// @param mayDescribe tests whether the member has the `DESCRIBE` permission on a topic
+/// @param assigned the partitions of the member's latest assignment
+/// @param reported the partitions that the member reported as owned when it last joined. A
+///   cooperative consumer (KIP-429) may keep reading them until it rejoins and no longer reports
+///   them. An eager consumer reports none
+/// @param isVerified whether the member's permissions are known. They are unknown if the
+///   coordinator has changed since the member joined. `mayDescribe` then accepts only the topics
+///   that are already assigned to the member
 public record ClassicConsumer(
         ClassicMember member,
         Predicate<String> mayDescribe,

@@ -9,14 +9,17 @@ import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.function.BiPredicate;
 
-/// The partitions that a classic consumer has owned without interruption since before its latest
-/// assignment, each with the generation that assigned it. Immutable.
+/// Records which partitions a member of a classic consumer group has kept across rebalances, and
+/// since which generation. The coordinator uses this to decide whether to accept a transactional
+/// offset commit that carries an old generation. Immutable.
 ///
-/// A cooperative consumer (KIP-429) keeps processing its partitions during a rebalance, so it may
-/// commit transactional offsets with a generation that has just ended. That is safe for the
-/// partitions that it has retained. A partition counts as retained only if the member reported it
-/// as owned when it rejoined. An eager consumer reports none: it resumes at the committed offsets,
-/// and would repeat the records of such a transaction.
+/// A cooperative consumer (KIP-429) keeps processing during a rebalance, so its commit may carry a
+/// generation that has just ended. The commit is safe if the member has owned the partitions ever
+/// since that generation.
+///
+/// A partition counts as kept only if the member reported it as owned when it rejoined. An eager
+/// consumer reports no partitions, so its late commit is rejected. This is necessary because it
+/// restarts at the committed offsets after a rebalance, and so processes the same records again.
 final class RetainedPartitions {
     static final RetainedPartitions NONE = new RetainedPartitions(Map.of());
 

@@ -28,7 +28,8 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.UUID;
 
-/// Tests the history entries for reassignments and decommissions of a topic with two partitions.
+/// Tests how partition reassignments and node decommissions are described in the human-readable
+/// history of metadata changes. The tests use one topic with two partitions.
 class ReassignmentHistoryTest {
 
     private static final UUID TOPIC = PartitionScenario.TOPIC;

@@ -14,8 +14,8 @@ import org.junit.jupiter.api.Test;
 import java.util.List;
 import java.util.OptionalInt;
 
-/// Tests that hiding topics and groups from a caller changes the text of the cluster's health, but
-/// never its verdict.
+/// Tests the cluster health report for a caller who may not see some topics or groups. The report
+/// must omit their names, but show the same overall status as for any other caller.
 class HealthVisibilityTest {
     private static final Visibility NO_TOPICS = new Visibility(_ -> false, _ -> true);
     private static final Visibility NO_GROUPS = new Visibility(_ -> true, _ -> false);

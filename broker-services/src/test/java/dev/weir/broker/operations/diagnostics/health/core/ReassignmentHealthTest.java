@@ -18,8 +18,9 @@ import java.util.List;
 import java.util.OptionalInt;
 import java.util.UUID;
 
-/// Tests health, notices and [SafeToStopResult] during reassignments, decommissions and upgrades,
-/// in a cluster with three voters and the observer node 4.
+/// Tests the cluster's health report, and the check whether a node can be stopped safely
+/// ([SafeToStopResult]), during reassignments, decommissions and upgrades. The cluster has three
+/// quorum voters and one observer, node 4.
 class ReassignmentHealthTest {
 
     private final ClusterFactsBuilder cluster = new ClusterFactsBuilder();

@@ -7,7 +7,8 @@ import org.junit.jupiter.api.Test;
 
 import java.util.List;
 
-/// Tests what [StopRisk] reports for a cluster of three voters with one partition.
+/// Tests [StopRisk], which reports what would become unavailable if a second node failed while one
+/// node is stopped. The test cluster has three voters and one partition.
 class StopRiskTest {
     private final ClusterFactsBuilder cluster = new ClusterFactsBuilder();
 

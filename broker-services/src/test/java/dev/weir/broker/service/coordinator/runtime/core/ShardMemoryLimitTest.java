@@ -15,8 +15,9 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.UUID;
 
-/// Tests that the memory limit for each partition of a coordinator's topic lets a node load all
-/// partitions of which it has a replica.
+/// Tests the memory limit for the state in one partition of a coordinator's internal topic, such as
+/// `__consumer_offsets`. The limit must be low enough that a node can load the state of all
+/// partitions that it replicates, in case it becomes their leader.
 class ShardMemoryLimitTest {
     @ParameterizedTest
     @CsvSource({
