@@ -43,6 +43,10 @@ final class CallReceiveBuffer {
     /// connection.
     private static final long MIN_BYTES_PER_MS = 1;
 
+    /// The unread bytes that the charge for an open call includes. A small request that waits for a
+    /// busy event loop thus needs no further memory, which its owner's fetches may have taken.
+    private static final int MAX_UNCHARGED_BYTES = 1 << 10;
+
     private final Channel channel;
     private final GrpcHttp2ConnectionHandler http2;
     private final Http2Stream stream;
@@ -242,7 +246,8 @@ final class CallReceiveBuffer {
 
     private long restBytes() {
         long messageBytes = message == null ? 0 : message.chargedBytes;
-        return Math.max(0, bufferedBytes() + waitingBytes - messageBytes - reservedBytes());
+        long bytes = bufferedBytes() + waitingBytes - messageBytes - reservedBytes();
+        return bytes <= MAX_UNCHARGED_BYTES ? 0 : bytes;
     }
 
     private boolean chargeRest() {

@@ -31,9 +31,6 @@ import java.util.Queue;
 public final class RequestSchedulingInterceptor implements ServerInterceptor {
     private static final Logger LOG = LoggerFactory.getLogger(RequestSchedulingInterceptor.class);
 
-    /// The charge for an open call covers a waiting message of this size.
-    private static final int MAX_UNCHARGED_BYTES = 1 << 10;
-
     @Override
     public <Q, A> ServerCall.Listener<Q> interceptCall(
             ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
@@ -75,7 +72,7 @@ public final class RequestSchedulingInterceptor implements ServerInterceptor {
             }
             delayed.add(Context.current().wrap(delivery));
             int sizeBytes = message instanceof MessageLite parsed ? parsed.getSerializedSize() : 0;
-            if (buffer == null || sizeBytes <= MAX_UNCHARGED_BYTES || buffer.tryKeep(sizeBytes)) {
+            if (buffer == null || buffer.tryKeep(sizeBytes)) {
                 return;
             }
             // A message that exceeds the window has already waited for memory, so there are few.

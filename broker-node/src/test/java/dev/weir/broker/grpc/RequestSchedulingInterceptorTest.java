@@ -33,6 +33,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 import java.io.IOException;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -50,6 +51,7 @@ class RequestSchedulingInterceptorTest {
     private static final int SHARE_BYTES = 4_000_000;
 
     private final MemoryBudget buffers = new MemoryBudget(5_000_000);
+    private final MemoryBudget messages = new MemoryBudget(5_000_000);
     private final RecordingService service = new RecordingService();
 
     /// No time slice starts until this is completed.
@@ -122,7 +124,7 @@ class RequestSchedulingInterceptorTest {
         var ample = new MemoryBudget(1 << 30);
         listener =
                 TestGrpcListener.start(
-                        service, new GrpcReceiveBudgets(buffers, ample, ample, ample));
+                        service, new GrpcReceiveBudgets(buffers, ample, messages, ample));
         channel = listener.channel();
     }
 
@@ -142,7 +144,8 @@ class RequestSchedulingInterceptorTest {
         call.halfClose();
         awaitArrival();
         assertThat(service.events).isEmpty();
-        assertThat(buffers.usedBytes()).isEqualTo(large.getSerializedSize());
+        assertThat(buffers.usedBytes())
+                .isEqualTo(large.getSerializedSize() + 2L * message(1, 10).getSerializedSize());
         resume();
 
         assertThat(service.events).containsExactly("1", "2", "3", "half-close");
@@ -160,6 +163,25 @@ class RequestSchedulingInterceptorTest {
 
         assertThat(service.events).containsExactly("1");
         assertThat(buffers.usedBytes()).isZero();
+    }
+
+    @Test
+    void smallRequestsWaitForABusyLoopAlthoughTheirOwnerHasNoMemory() {
+        buffers.forOwner(OWNER).charge(buffers.limitBytes());
+        messages.forOwner(OWNER).charge(messages.limitBytes());
+        var stream = openStreamOnBusyLoop(1, CallOptions.DEFAULT);
+
+        var unary =
+                ProduceServiceGrpc.newFutureStub(channel)
+                        .append(AppendRequest.getDefaultInstance());
+        stream.sendMessage(message(1, 10));
+        stream.sendMessage(message(2, 10));
+        awaitArrival();
+        resumed.complete(null);
+
+        assertThat(unary).succeedsWithin(Duration.ofSeconds(30));
+        await("both messages").until(() -> service.events.size() == 2 || trailers.isDone());
+        assertThat(service.events).containsExactly("1", "2");
     }
 
     @Test
