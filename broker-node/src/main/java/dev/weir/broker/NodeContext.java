@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 
 /// The configuration of a node, and the registries that all phases of its startup share.
 ///
-/// The components are thread-safe, except for `shutdown`.
+/// Every field except `shutdown` is thread-safe.
 ///
 /// @param halt called on a fatal error after which the node must not continue
 /// @param tls the node's certificates; null without `tls.dir`

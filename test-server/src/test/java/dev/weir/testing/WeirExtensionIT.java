@@ -17,7 +17,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/// Tests a configured server through the JUnit extension.
+/// Tests that the JUnit extension starts a server with the requested settings and topics, and stops
+/// it after the tests that use it.
 @Timeout(180)
 class WeirExtensionIT {
 

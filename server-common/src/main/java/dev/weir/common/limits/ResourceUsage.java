@@ -4,13 +4,13 @@ package dev.weir.common.limits;
 import java.util.List;
 import java.util.function.Function;
 
-/// A snapshot of how much the users and clients hold of one of a node's limited resources, such as
-/// a memory budget.
+/// A snapshot of the use of one limited resource of a node, such as a memory budget. It has the
+/// total and the largest users.
 ///
 /// @param resource the name that operators see, such as `consumer-groups`
 /// @param owners the users and client addresses that hold the most, in descending order
 /// @param clientIds the client ids of unauthenticated clients that hold the most, in descending
-///   order
+///   order. Their amounts are also part of those of their addresses in `owners`.
 public record ResourceUsage(
         String resource,
         long usedBytes,

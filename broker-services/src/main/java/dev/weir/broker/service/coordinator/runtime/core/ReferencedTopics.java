@@ -9,7 +9,8 @@ import java.util.Set;
 import java.util.UUID;
 
 /// Lets a coordinator check cheaply whether a metadata change has deleted a topic that its groups
-/// or transactions use. Only then must it scan its idle groups or transactional ids.
+/// or transactions use. If it has, the coordinator must visit every group or transactional id to
+/// remove its references to that topic. Otherwise it can skip that scan.
 ///
 /// An instance belongs to one partition of the coordinator's internal topic, such as
 /// `__consumer_offsets`. It collects the ids of all topics that the groups or transactions stored
