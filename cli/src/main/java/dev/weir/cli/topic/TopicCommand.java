@@ -1,12 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.cli.topic;
 
-import static dev.weir.cli.reassignment.ReassignmentText.ids;
+import static dev.weir.cli.cluster.reassignment.ReassignmentText.ids;
 
 import dev.weir.api.v1.AlterTopicResponse;
 import dev.weir.api.v1.PartitionDescription;
 import dev.weir.api.v1.ReplicaUsage;
 import dev.weir.api.v1.TopicDescription;
+import dev.weir.cli.cluster.reassignment.ReassignmentRunner;
+import dev.weir.cli.cluster.reassignment.WaitOptions;
 import dev.weir.cli.command.ClientCommand;
 import dev.weir.cli.command.CommandFailedException;
 import dev.weir.cli.command.ConfirmationOptions;
@@ -14,8 +16,6 @@ import dev.weir.cli.command.Subcommand;
 import dev.weir.cli.config.ConfigChangeConfirmer;
 import dev.weir.cli.config.ConfigFormatter;
 import dev.weir.cli.output.JsonBuilder;
-import dev.weir.cli.reassignment.ReassignmentRunner;
-import dev.weir.cli.reassignment.WaitOptions;
 import dev.weir.client.Admin;
 import dev.weir.client.AdminResults;
 import dev.weir.client.ClientException;

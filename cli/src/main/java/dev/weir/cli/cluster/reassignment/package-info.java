@@ -2,6 +2,6 @@
 /// The subcommands of `weir cluster` that move replicas: `reassign`, `reassignments`, `balance` and
 /// `decommission`.
 @NullMarked
-package dev.weir.cli.reassignment;
+package dev.weir.cli.cluster.reassignment;
 
 import org.jspecify.annotations.NullMarked;

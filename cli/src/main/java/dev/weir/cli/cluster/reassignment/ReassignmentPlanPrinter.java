@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package dev.weir.cli.reassignment;
+package dev.weir.cli.cluster.reassignment;
 
 import dev.weir.api.v1.PlannedDiskUsage;
 import dev.weir.api.v1.ReassignmentPlan;
