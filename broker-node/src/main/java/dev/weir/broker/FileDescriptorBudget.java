@@ -3,7 +3,7 @@ package dev.weir.broker;
 
 import com.sun.management.UnixOperatingSystemMXBean;
 
-import dev.weir.broker.foundation.limits.HeapScale;
+import dev.weir.broker.foundation.limits.memory.HeapScale;
 
 import java.lang.management.ManagementFactory;
 

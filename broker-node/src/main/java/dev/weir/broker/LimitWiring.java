@@ -3,9 +3,9 @@ package dev.weir.broker;
 
 import dev.weir.broker.foundation.config.BrokerConfig;
 import dev.weir.broker.foundation.limits.ResourceUsageRegistry;
-import dev.weir.broker.foundation.limits.SegmentMemory;
-import dev.weir.broker.foundation.limits.TopicMemory;
 import dev.weir.broker.foundation.limits.connection.ConnectionAdmission;
+import dev.weir.broker.foundation.limits.memory.SegmentMemory;
+import dev.weir.broker.foundation.limits.memory.TopicMemory;
 import dev.weir.common.limits.LimitUsage;
 import dev.weir.metadata.config.GroupConfigPolicy;
 import dev.weir.metadata.image.ClusterImage;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker;
 
-import dev.weir.broker.foundation.limits.HeapScale;
+import dev.weir.broker.foundation.limits.memory.HeapScale;
 import dev.weir.log.LogDirectoryConfig;
 
 import java.io.IOException;

@@ -5,7 +5,7 @@ import dev.weir.broker.ShutdownSequence.Component;
 import dev.weir.broker.cluster.lifecycle.DataRollbackDetector;
 import dev.weir.broker.cluster.lifecycle.StallMonitor;
 import dev.weir.broker.cluster.peertls.PeerSecurity;
-import dev.weir.broker.foundation.limits.RequestScheduler;
+import dev.weir.broker.foundation.limits.request.RequestScheduler;
 import dev.weir.broker.foundation.metadata.DirectoryOriginCheck;
 import dev.weir.broker.foundation.metadata.MetadataSource;
 import dev.weir.broker.foundation.net.EventLoops;

@@ -2,9 +2,9 @@
 package dev.weir.broker;
 
 import dev.weir.broker.cluster.lifecycle.GcMonitor;
-import dev.weir.broker.foundation.limits.FetchMemoryLimiter;
-import dev.weir.broker.foundation.limits.MemoryBudget;
 import dev.weir.broker.foundation.limits.NodeReadiness;
+import dev.weir.broker.foundation.limits.memory.FetchMemoryLimiter;
+import dev.weir.broker.foundation.limits.memory.MemoryBudget;
 import dev.weir.broker.foundation.logging.Logging;
 import dev.weir.broker.foundation.metadata.AppliedOffsetTracker;
 import dev.weir.broker.foundation.metadata.MetadataSource;

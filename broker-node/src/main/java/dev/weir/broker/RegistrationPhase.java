@@ -6,7 +6,7 @@ import dev.weir.broker.cluster.lifecycle.BrokerLifecycleManager;
 import dev.weir.broker.cluster.lifecycle.core.BrokerLifecycle;
 import dev.weir.broker.cluster.lifecycle.core.LifecycleSettings;
 import dev.weir.broker.foundation.config.BrokerConfigKey;
-import dev.weir.broker.foundation.limits.TopicMemory;
+import dev.weir.broker.foundation.limits.memory.TopicMemory;
 import dev.weir.broker.foundation.metadata.MetadataSource;
 import dev.weir.broker.foundation.metadata.ReplicaAssignmentApplier;
 import dev.weir.broker.foundation.metadata.ReplicaLimitReporter;

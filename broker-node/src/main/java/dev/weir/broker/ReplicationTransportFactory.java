@@ -6,7 +6,7 @@ import dev.weir.broker.cluster.replication.LocalReplicaInbox;
 import dev.weir.broker.cluster.replication.NodeIdentity;
 import dev.weir.broker.cluster.replication.ReplicationTransport;
 import dev.weir.broker.foundation.config.BrokerConfig;
-import dev.weir.broker.foundation.limits.MemoryBudget;
+import dev.weir.broker.foundation.limits.memory.MemoryBudget;
 import dev.weir.broker.foundation.metrics.NodeMetrics;
 import dev.weir.broker.foundation.net.NodeChannels;
 import dev.weir.metadata.image.BrokerState;

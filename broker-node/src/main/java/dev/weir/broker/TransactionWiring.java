@@ -3,7 +3,7 @@ package dev.weir.broker;
 
 import dev.weir.broker.cluster.routing.LeaderRouter;
 import dev.weir.broker.foundation.config.BrokerConfigKey;
-import dev.weir.broker.foundation.limits.RequestResources;
+import dev.weir.broker.foundation.limits.request.RequestResources;
 import dev.weir.broker.foundation.net.PeerClient;
 import dev.weir.broker.grpc.UnaryCallExecutor;
 import dev.weir.broker.grpc.admin.TransactionCoordinatorGrpcHandler;

@@ -4,11 +4,11 @@ package dev.weir.broker;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.broker.MemoryLimits.Share;
-import dev.weir.broker.foundation.limits.MemoryBudget;
-import dev.weir.broker.foundation.limits.MemoryBudget.Admission;
 import dev.weir.broker.foundation.limits.ResourceUsageRegistry;
-import dev.weir.broker.foundation.limits.TopicMemory;
 import dev.weir.broker.foundation.limits.connection.ConnectionAdmission;
+import dev.weir.broker.foundation.limits.memory.MemoryBudget;
+import dev.weir.broker.foundation.limits.memory.MemoryBudget.Admission;
+import dev.weir.broker.foundation.limits.memory.TopicMemory;
 import dev.weir.broker.service.group.GroupCoordinator;
 import dev.weir.common.limits.ResourceOwner;
 import dev.weir.replica.core.ReplicationLane;

@@ -3,10 +3,10 @@ package dev.weir.broker.grpc;
 
 import dev.weir.broker.foundation.error.ApiError;
 import dev.weir.broker.foundation.error.ErrorReason;
-import dev.weir.broker.foundation.limits.ArrivalMonitor;
-import dev.weir.broker.foundation.limits.MemoryBudget;
 import dev.weir.broker.foundation.limits.OverloadErrors;
-import dev.weir.broker.foundation.limits.ReceiveBufferAccount;
+import dev.weir.broker.foundation.limits.memory.MemoryBudget;
+import dev.weir.broker.foundation.limits.memory.ReceiveBufferAccount;
+import dev.weir.broker.foundation.limits.request.ArrivalMonitor;
 
 import io.grpc.netty.GrpcHttp2ConnectionHandler;
 import io.netty.buffer.ByteBuf;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.grpc;
 
-import dev.weir.broker.foundation.limits.MemoryBudget;
+import dev.weir.broker.foundation.limits.memory.MemoryBudget;
 import dev.weir.common.limits.ResourceOwner;
 
 /// The memory budgets that limit open gRPC calls, and the request bytes that have arrived but have

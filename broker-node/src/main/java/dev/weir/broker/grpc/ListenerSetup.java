@@ -2,11 +2,11 @@
 package dev.weir.broker.grpc;
 
 import dev.weir.broker.foundation.config.Listener;
-import dev.weir.broker.foundation.limits.MemoryBudget;
-import dev.weir.broker.foundation.limits.QuotaEnforcer;
 import dev.weir.broker.foundation.limits.connection.ConnectionAdmission;
 import dev.weir.broker.foundation.limits.connection.ConnectionSlot;
 import dev.weir.broker.foundation.limits.connection.ReadSizeLimiter;
+import dev.weir.broker.foundation.limits.memory.MemoryBudget;
+import dev.weir.broker.foundation.limits.quota.QuotaEnforcer;
 import dev.weir.broker.foundation.metrics.ConnectionRefusals;
 import dev.weir.broker.foundation.metrics.RefusalCause;
 import dev.weir.broker.foundation.net.ClientConnectionRegistry;

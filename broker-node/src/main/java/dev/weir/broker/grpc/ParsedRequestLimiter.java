@@ -11,9 +11,9 @@ import com.google.protobuf.WireFormat;
 import dev.weir.api.v1.AppendRequest;
 import dev.weir.broker.foundation.error.ApiError;
 import dev.weir.broker.foundation.error.ErrorReason;
-import dev.weir.broker.foundation.limits.MemoryBudget;
 import dev.weir.broker.foundation.limits.OverloadErrors;
-import dev.weir.broker.foundation.limits.ParsedRequestLimits;
+import dev.weir.broker.foundation.limits.memory.MemoryBudget;
+import dev.weir.broker.foundation.limits.request.ParsedRequestLimits;
 import dev.weir.broker.foundation.net.ApiErrorMapper;
 import dev.weir.client.net.SingleCopyMarshaller;
 

@@ -2,7 +2,7 @@
 package dev.weir.broker.grpc;
 
 import dev.weir.broker.foundation.error.ApiError;
-import dev.weir.broker.foundation.limits.MemoryBudget;
+import dev.weir.broker.foundation.limits.memory.MemoryBudget;
 import dev.weir.broker.foundation.net.ProtocolDetector;
 
 import io.grpc.Context;

@@ -4,7 +4,7 @@ package dev.weir.broker.grpc;
 import com.google.protobuf.MessageLite;
 
 import dev.weir.broker.foundation.limits.OverloadErrors;
-import dev.weir.broker.foundation.limits.RequestScheduler;
+import dev.weir.broker.foundation.limits.request.RequestScheduler;
 import dev.weir.broker.foundation.security.RequestContext;
 
 import io.grpc.Context;

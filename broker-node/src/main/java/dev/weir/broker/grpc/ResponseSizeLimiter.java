@@ -7,7 +7,7 @@ import dev.weir.api.v1.FetchServiceGrpc;
 import dev.weir.api.v1.GroupServiceGrpc;
 import dev.weir.api.v1.ProduceServiceGrpc;
 import dev.weir.broker.foundation.limits.OverloadErrors;
-import dev.weir.broker.foundation.limits.ResponseMemoryLimiter;
+import dev.weir.broker.foundation.limits.memory.ResponseMemoryLimiter;
 import dev.weir.broker.foundation.net.ApiErrorMapper;
 import dev.weir.broker.foundation.net.ProtocolDetector;
 import dev.weir.broker.foundation.security.RequestContext;

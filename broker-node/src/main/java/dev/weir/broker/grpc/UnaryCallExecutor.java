@@ -2,7 +2,7 @@
 package dev.weir.broker.grpc;
 
 import dev.weir.broker.foundation.error.Failures;
-import dev.weir.broker.foundation.limits.RequestResources;
+import dev.weir.broker.foundation.limits.request.RequestResources;
 import dev.weir.broker.foundation.net.ApiErrorMapper;
 import dev.weir.broker.foundation.security.RequestContext;
 

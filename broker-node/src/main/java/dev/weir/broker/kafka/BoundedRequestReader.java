@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka;
 
-import dev.weir.broker.foundation.limits.ParsedRequestLimits;
+import dev.weir.broker.foundation.limits.request.ParsedRequestLimits;
 
 import org.apache.kafka.common.protocol.ByteBufferAccessor;
 

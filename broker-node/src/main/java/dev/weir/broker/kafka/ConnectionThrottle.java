@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka;
 
-import dev.weir.broker.foundation.limits.QuotaEnforcer;
-import dev.weir.broker.foundation.limits.Throttle;
+import dev.weir.broker.foundation.limits.quota.QuotaEnforcer;
+import dev.weir.broker.foundation.limits.quota.Throttle;
 import dev.weir.broker.foundation.security.Principal;
 import dev.weir.broker.foundation.security.RequestContext;
 import dev.weir.broker.kafka.protocol.KafkaApi;

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka;
 
-import dev.weir.broker.foundation.limits.FetchMemoryLimiter;
-import dev.weir.broker.foundation.limits.ParsedRequestLimits;
+import dev.weir.broker.foundation.limits.memory.FetchMemoryLimiter;
+import dev.weir.broker.foundation.limits.request.ParsedRequestLimits;
 import dev.weir.broker.foundation.security.RequestContext;
 import dev.weir.broker.kafka.protocol.KafkaApi;
 import dev.weir.broker.kafka.protocol.KafkaFrameCodec;

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka;
 
-import dev.weir.broker.foundation.limits.ArrivalMonitor;
-import dev.weir.broker.foundation.limits.MemoryBudget;
 import dev.weir.broker.foundation.limits.NodeReadiness;
 import dev.weir.broker.foundation.limits.OpenStreamRegistry;
-import dev.weir.broker.foundation.limits.RequestScheduler;
 import dev.weir.broker.foundation.limits.connection.ConnectionSlot;
 import dev.weir.broker.foundation.limits.connection.ReceiveBufferLimiter;
+import dev.weir.broker.foundation.limits.memory.MemoryBudget;
+import dev.weir.broker.foundation.limits.request.ArrivalMonitor;
+import dev.weir.broker.foundation.limits.request.RequestScheduler;
 import dev.weir.broker.foundation.net.ClientConnectionRegistry;
 import dev.weir.broker.foundation.security.RequestContext;
 import dev.weir.common.limits.ResourceOwner;

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka;
 
-import dev.weir.broker.foundation.limits.ListenerMemoryBudgets;
-import dev.weir.broker.foundation.limits.MemoryBudget;
 import dev.weir.broker.foundation.limits.NodeReadiness;
-import dev.weir.broker.foundation.limits.QuotaEnforcer;
+import dev.weir.broker.foundation.limits.memory.ListenerMemoryBudgets;
+import dev.weir.broker.foundation.limits.memory.MemoryBudget;
+import dev.weir.broker.foundation.limits.quota.QuotaEnforcer;
 import dev.weir.broker.foundation.metrics.NodeMetrics;
 import dev.weir.broker.foundation.security.authn.AuthenticationService;
 import dev.weir.broker.kafka.protocol.KafkaApi;

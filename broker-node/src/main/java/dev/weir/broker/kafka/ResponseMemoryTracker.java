@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka;
 
-import dev.weir.broker.foundation.limits.ResponseMemoryLimiter;
+import dev.weir.broker.foundation.limits.memory.ResponseMemoryLimiter;
 import dev.weir.broker.kafka.protocol.KafkaApi;
 
 import org.apache.kafka.common.protocol.ApiMessage;

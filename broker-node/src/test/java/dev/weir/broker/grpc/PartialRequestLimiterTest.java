@@ -16,7 +16,7 @@ import dev.weir.api.v1.ProduceRequest;
 import dev.weir.api.v1.ProduceResponse;
 import dev.weir.api.v1.ProduceServiceGrpc;
 import dev.weir.api.v1.RecordSet;
-import dev.weir.broker.foundation.limits.MemoryBudget;
+import dev.weir.broker.foundation.limits.memory.MemoryBudget;
 import dev.weir.common.limits.FairShare;
 import dev.weir.common.limits.ResourceOwner;
 import dev.weir.testkit.TcpProxy;

@@ -12,8 +12,8 @@ import dev.weir.api.v1.AppendResponse;
 import dev.weir.api.v1.ProduceRequest;
 import dev.weir.api.v1.ProduceResponse;
 import dev.weir.api.v1.ProduceServiceGrpc;
-import dev.weir.broker.foundation.limits.MemoryBudget;
-import dev.weir.broker.foundation.limits.RequestScheduler;
+import dev.weir.broker.foundation.limits.memory.MemoryBudget;
+import dev.weir.broker.foundation.limits.request.RequestScheduler;
 import dev.weir.broker.foundation.net.ApiErrorMapper;
 import dev.weir.common.limits.ResourceOwner;
 

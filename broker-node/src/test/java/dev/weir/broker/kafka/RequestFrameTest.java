@@ -3,8 +3,8 @@ package dev.weir.broker.kafka;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.weir.broker.foundation.limits.ArrivalMonitor;
-import dev.weir.broker.foundation.limits.MemoryBudget;
+import dev.weir.broker.foundation.limits.memory.MemoryBudget;
+import dev.weir.broker.foundation.limits.request.ArrivalMonitor;
 import dev.weir.common.limits.ResourceOwner;
 
 import io.netty.buffer.Unpooled;

@@ -15,7 +15,7 @@ import dev.weir.broker.cluster.routing.model.PartitionCount;
 import dev.weir.broker.cluster.routing.model.ReadStartPosition;
 import dev.weir.broker.foundation.error.ApiError;
 import dev.weir.broker.foundation.error.ErrorReason;
-import dev.weir.broker.foundation.limits.FetchMemoryLimiter;
+import dev.weir.broker.foundation.limits.memory.FetchMemoryLimiter;
 import dev.weir.broker.foundation.net.ApiErrorMapper;
 import dev.weir.broker.foundation.security.RequestedTopic;
 import dev.weir.broker.foundation.security.TestCallers;

@@ -3,7 +3,7 @@ package dev.weir.broker.work;
 
 import com.google.protobuf.Descriptors;
 
-import dev.weir.broker.foundation.limits.MemoryBudget;
+import dev.weir.broker.foundation.limits.memory.MemoryBudget;
 import dev.weir.broker.grpc.GrpcReceiveBudgets;
 import dev.weir.broker.grpc.ParsedRequestLimiter;
 import dev.weir.record.BatchValidationResult;

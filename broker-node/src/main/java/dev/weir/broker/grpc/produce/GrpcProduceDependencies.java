@@ -3,9 +3,9 @@ package dev.weir.broker.grpc.produce;
 
 import dev.weir.broker.cluster.routing.PartitionCountNotifier;
 import dev.weir.broker.foundation.limits.ApiLimits;
-import dev.weir.broker.foundation.limits.MemoryBudget;
 import dev.weir.broker.foundation.limits.OpenStreamRegistry;
-import dev.weir.broker.foundation.limits.RequestResources;
+import dev.weir.broker.foundation.limits.memory.MemoryBudget;
+import dev.weir.broker.foundation.limits.request.RequestResources;
 import dev.weir.broker.foundation.metrics.RequestMeters;
 import dev.weir.broker.foundation.security.RequestContext;
 import dev.weir.broker.service.produce.ProduceSession;

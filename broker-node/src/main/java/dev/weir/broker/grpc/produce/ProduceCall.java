@@ -4,7 +4,7 @@ package dev.weir.broker.grpc.produce;
 import dev.weir.api.v1.Receipt;
 import dev.weir.api.v1.RecordPosition;
 import dev.weir.broker.foundation.error.ApiError;
-import dev.weir.broker.foundation.limits.MemoryBudget;
+import dev.weir.broker.foundation.limits.memory.MemoryBudget;
 import dev.weir.broker.foundation.metrics.RequestMeters;
 import dev.weir.broker.foundation.security.ResolvedTopic;
 import dev.weir.broker.service.produce.ProduceBatchListener;

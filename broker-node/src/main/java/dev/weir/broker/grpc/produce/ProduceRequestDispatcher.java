@@ -5,7 +5,7 @@ import dev.weir.api.v1.ProduceRequest;
 import dev.weir.broker.foundation.error.ApiError;
 import dev.weir.broker.foundation.error.ApiException;
 import dev.weir.broker.foundation.error.Failures;
-import dev.weir.broker.foundation.limits.ParsedRequestLimits;
+import dev.weir.broker.foundation.limits.request.ParsedRequestLimits;
 import dev.weir.broker.foundation.net.TopicRefs;
 import dev.weir.broker.foundation.net.WritableBytes;
 import dev.weir.broker.foundation.security.ResolvedTopic;

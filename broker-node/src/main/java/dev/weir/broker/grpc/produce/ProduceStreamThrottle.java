@@ -4,7 +4,7 @@ package dev.weir.broker.grpc.produce;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 
 import dev.weir.broker.foundation.error.ApiError;
-import dev.weir.broker.foundation.limits.Throttle;
+import dev.weir.broker.foundation.limits.quota.Throttle;
 import dev.weir.time.Scheduler;
 
 import org.jspecify.annotations.Nullable;

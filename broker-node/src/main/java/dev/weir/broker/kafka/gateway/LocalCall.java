@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka.gateway;
 
-import dev.weir.broker.foundation.limits.FetchMemoryLimiter;
+import dev.weir.broker.foundation.limits.memory.FetchMemoryLimiter;
 import dev.weir.broker.foundation.security.RequestContext;
 import dev.weir.broker.kafka.KafkaCall;
 import dev.weir.broker.kafka.gateway.Relay.Reply;

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka.records;
 
-import dev.weir.broker.foundation.limits.HeapScale;
-import dev.weir.broker.foundation.limits.MemoryBudget;
+import dev.weir.broker.foundation.limits.memory.HeapScale;
+import dev.weir.broker.foundation.limits.memory.MemoryBudget;
 import dev.weir.broker.foundation.metrics.RequestMeters;
 import dev.weir.broker.kafka.KafkaApiHandler;
 import dev.weir.broker.kafka.KafkaCall;

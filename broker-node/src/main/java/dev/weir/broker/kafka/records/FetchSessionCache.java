@@ -3,7 +3,7 @@ package dev.weir.broker.kafka.records;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 
-import dev.weir.broker.foundation.limits.MemoryBudget;
+import dev.weir.broker.foundation.limits.memory.MemoryBudget;
 import dev.weir.broker.foundation.security.Principal;
 import dev.weir.broker.foundation.security.RequestContext;
 import dev.weir.common.limits.FairShare;

@@ -3,7 +3,7 @@ package dev.weir.broker.kafka.records;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.weir.broker.foundation.limits.MemoryBudget;
+import dev.weir.broker.foundation.limits.memory.MemoryBudget;
 import dev.weir.broker.foundation.security.Principal;
 import dev.weir.broker.foundation.security.RequestContext;
 import dev.weir.time.Clock;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.cluster.replication;
 
-import dev.weir.broker.foundation.limits.HeapScale;
+import dev.weir.broker.foundation.limits.memory.HeapScale;
 import dev.weir.broker.foundation.metrics.ReplicationLinkMeters;
 import dev.weir.mailbox.OutputCork;
 import dev.weir.replica.core.ReplicaMessage;

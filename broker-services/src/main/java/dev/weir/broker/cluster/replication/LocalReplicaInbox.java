@@ -3,7 +3,7 @@ package dev.weir.broker.cluster.replication;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 
-import dev.weir.broker.foundation.limits.HeapScale;
+import dev.weir.broker.foundation.limits.memory.HeapScale;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.mailbox.OutputCork;
 import dev.weir.mailbox.TurnBatch;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.cluster.replication;
 
-import dev.weir.broker.foundation.limits.MemoryBudget;
+import dev.weir.broker.foundation.limits.memory.MemoryBudget;
 import dev.weir.broker.foundation.metrics.ReplicationLinkMeters;
 import dev.weir.broker.foundation.net.NodeChannels;
 import dev.weir.common.TopicIdPartition;

@@ -3,6 +3,8 @@ package dev.weir.broker.foundation.limits;
 
 import dev.weir.broker.foundation.error.ApiError;
 import dev.weir.broker.foundation.error.ErrorReason;
+import dev.weir.broker.foundation.limits.memory.MemoryBudget;
+import dev.weir.broker.foundation.limits.memory.ResponseMemoryLimiter;
 
 /// Builds the `NODE_OVERLOADED` errors for valid requests that the node has no capacity for. Each
 /// error names the limit that was reached.

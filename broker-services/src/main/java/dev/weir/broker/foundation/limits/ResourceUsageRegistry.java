@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.foundation.limits;
 
+import dev.weir.broker.foundation.limits.memory.MemoryBudget;
 import dev.weir.common.limits.FairShare;
 import dev.weir.common.limits.LimitUsage;
 import dev.weir.common.limits.ResourceUsage;

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// Admission control and backpressure for a node: memory budgets for requests, fetches and
-/// responses, limits on sizes and timeouts, the node's readiness, and its open streams.
+/// Admission control and backpressure for a node: limits on sizes and timeouts, the node's
+/// readiness, and its open streams. The subpackages enforce memory budgets, client quotas, and the
+/// limits for each request and connection.
 ///
 /// New work above a limit waits or is rejected with an error that names the limit. Work that was
-/// already admitted continues. Memory is charged to its owner, and the largest owner is delayed or
-/// rejected first.
+/// already admitted continues.
 @NullMarked
 package dev.weir.broker.foundation.limits;
 

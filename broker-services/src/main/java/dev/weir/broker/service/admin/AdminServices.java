@@ -4,7 +4,7 @@ package dev.weir.broker.service.admin;
 import dev.weir.broker.cluster.routing.OffsetLookupService;
 import dev.weir.broker.foundation.config.Listener;
 import dev.weir.broker.foundation.limits.ApiLimits;
-import dev.weir.broker.foundation.limits.QuotaEnforcer;
+import dev.weir.broker.foundation.limits.quota.QuotaEnforcer;
 import dev.weir.broker.foundation.metadata.AppliedOffsetTracker;
 import dev.weir.broker.foundation.metadata.MetadataSource;
 import dev.weir.broker.foundation.security.AccessControl;

@@ -4,7 +4,7 @@ package dev.weir.broker.service.admin;
 import dev.weir.broker.foundation.error.ApiException;
 import dev.weir.broker.foundation.error.TopicErrors;
 import dev.weir.broker.foundation.limits.ApiLimits;
-import dev.weir.broker.foundation.limits.QuotaEnforcer;
+import dev.weir.broker.foundation.limits.quota.QuotaEnforcer;
 import dev.weir.broker.foundation.metadata.MetadataSource;
 import dev.weir.broker.foundation.metadata.TopicMetadata;
 import dev.weir.broker.foundation.security.AccessControl;

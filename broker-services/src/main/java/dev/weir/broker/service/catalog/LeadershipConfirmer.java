@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.service.catalog;
 
-import dev.weir.broker.foundation.limits.HeapScale;
+import dev.weir.broker.foundation.limits.memory.HeapScale;
 import dev.weir.broker.foundation.metadata.MetadataSource;
 import dev.weir.broker.foundation.security.RequestContext;
 import dev.weir.broker.service.catalog.LeadershipQueries.Verdict;

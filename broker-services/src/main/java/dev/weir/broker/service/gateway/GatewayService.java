@@ -6,7 +6,7 @@ import static dev.weir.broker.service.group.GroupCoordinator.OFFSETS_TOPIC;
 import dev.weir.broker.cluster.routing.LeaderRouter;
 import dev.weir.broker.cluster.routing.core.Leadership;
 import dev.weir.broker.cluster.routing.model.RouteTarget;
-import dev.weir.broker.foundation.limits.RequestResources;
+import dev.weir.broker.foundation.limits.request.RequestResources;
 import dev.weir.broker.foundation.metrics.RequestMeters;
 import dev.weir.broker.foundation.net.ContextHeader;
 import dev.weir.broker.foundation.net.PeerEncryption;

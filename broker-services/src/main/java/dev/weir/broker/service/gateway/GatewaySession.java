@@ -5,7 +5,7 @@ import dev.weir.broker.cluster.routing.LeaderRequest;
 import dev.weir.broker.cluster.routing.LeaderRequest.Retry;
 import dev.weir.broker.cluster.routing.LeaderRouter;
 import dev.weir.broker.cluster.routing.model.RouteTarget;
-import dev.weir.broker.foundation.limits.FetchMemoryLimiter;
+import dev.weir.broker.foundation.limits.memory.FetchMemoryLimiter;
 import dev.weir.broker.foundation.net.PeerUnavailableException;
 import dev.weir.broker.foundation.security.RequestContext;
 

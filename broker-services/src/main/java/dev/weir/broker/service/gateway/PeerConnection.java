@@ -2,7 +2,7 @@
 package dev.weir.broker.service.gateway;
 
 import dev.weir.broker.foundation.error.InternalErrors;
-import dev.weir.broker.foundation.limits.FetchMemoryLimiter;
+import dev.weir.broker.foundation.limits.memory.FetchMemoryLimiter;
 import dev.weir.broker.foundation.net.NonBlockingResolverGroup;
 import dev.weir.broker.foundation.net.PeerUnavailableException;
 import dev.weir.broker.service.gateway.GatewaySession.Exchange;

@@ -3,7 +3,7 @@ package dev.weir.broker.service.produce;
 
 import dev.weir.broker.cluster.routing.LeaderRouter;
 import dev.weir.broker.cluster.routing.RequestPartitionResolver;
-import dev.weir.broker.foundation.limits.RequestResources;
+import dev.weir.broker.foundation.limits.request.RequestResources;
 import dev.weir.broker.foundation.metrics.RequestMeters;
 import dev.weir.broker.foundation.security.RequestContext;
 import dev.weir.broker.foundation.security.ResolvedTopic;

@@ -1,6 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.foundation.limits;
 
+import dev.weir.broker.foundation.limits.memory.FetchMemoryLimiter;
+import dev.weir.broker.foundation.limits.memory.ListenerMemoryBudgets;
+import dev.weir.broker.foundation.limits.memory.MemoryBudget;
+import dev.weir.broker.foundation.limits.memory.ResponseMemoryLimiter;
+import dev.weir.broker.foundation.limits.quota.QuotaEnforcer;
+import dev.weir.broker.foundation.limits.request.RequestResources;
 import dev.weir.broker.foundation.metrics.RequestMeters;
 import dev.weir.time.Clock;
 

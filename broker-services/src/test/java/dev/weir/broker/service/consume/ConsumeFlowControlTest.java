@@ -9,7 +9,8 @@ import static dev.weir.broker.service.consume.InMemoryConsumeBackend.batch;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.weir.broker.foundation.limits.TestLimits;
+import dev.weir.broker.foundation.limits.memory.TestLeases;
+import dev.weir.broker.foundation.limits.quota.TestQuotas;
 import dev.weir.broker.foundation.security.TestCallers;
 import dev.weir.common.security.QuotaKey;
 
@@ -56,7 +57,7 @@ class ConsumeFlowControlTest {
 
     @Test
     void stopsDeliveringButStillCommitsWhenEncodedSizeExceedsQuota() {
-        TestLimits.setQuota(
+        TestQuotas.setQuota(
                 fixture.resources,
                 QuotaKey.CONSUMER_BYTE_RATE,
                 1.5 * ConsumeFixture.DELIVERY_BYTES);
@@ -115,7 +116,7 @@ class ConsumeFlowControlTest {
         var stream = fixture.start(options().maxRecords(1).maxDeliveries(1), P0);
         try (var other = fixture.largeBatches.lease(TestCallers.ANONYMOUS.owner())) {
             other.await(500_000, () -> {});
-            TestLimits.revokeLeases(fixture.largeBatches);
+            TestLeases.revokeLeases(fixture.largeBatches);
             fixture.awaitIdle();
             assertThat(other.isWaiting()).isFalse();
             assertThat(backend.positions()).containsEntry(P0, 1L);

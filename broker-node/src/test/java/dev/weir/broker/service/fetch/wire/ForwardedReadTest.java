@@ -17,7 +17,7 @@ import dev.weir.api.v1.StartPosition;
 import dev.weir.api.v1.StoredRecord;
 import dev.weir.api.v1.TopicRef;
 import dev.weir.broker.EmptyPartitionRegistry;
-import dev.weir.broker.foundation.limits.FetchMemoryLimiter;
+import dev.weir.broker.foundation.limits.memory.FetchMemoryLimiter;
 import dev.weir.broker.foundation.net.TopicRefs;
 import dev.weir.broker.foundation.security.RequestContext;
 import dev.weir.broker.foundation.security.TestCallers;

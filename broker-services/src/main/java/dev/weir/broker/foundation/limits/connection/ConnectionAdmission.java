@@ -3,7 +3,7 @@ package dev.weir.broker.foundation.limits.connection;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 
-import dev.weir.broker.foundation.limits.MemoryBudget;
+import dev.weir.broker.foundation.limits.memory.MemoryBudget;
 import dev.weir.broker.foundation.metrics.ConnectionRefusals;
 import dev.weir.broker.foundation.metrics.NodeMetrics;
 import dev.weir.broker.foundation.metrics.RefusalCause;

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.foundation.limits.connection;
 
-import dev.weir.broker.foundation.limits.MemoryBudget;
-import dev.weir.broker.foundation.limits.ReceiveBufferAccount;
+import dev.weir.broker.foundation.limits.memory.MemoryBudget;
+import dev.weir.broker.foundation.limits.memory.ReceiveBufferAccount;
 import dev.weir.broker.foundation.security.tls.TlsAcceptor;
 
 import io.netty.channel.Channel;

@@ -2,7 +2,7 @@
 package dev.weir.broker.operations.diagnostics.status;
 
 import dev.weir.broker.foundation.limits.ResourceUsageRegistry;
-import dev.weir.broker.foundation.limits.TopicMemory;
+import dev.weir.broker.foundation.limits.memory.TopicMemory;
 import dev.weir.broker.foundation.problem.core.HealthCode;
 import dev.weir.broker.foundation.problem.core.NodeProblem;
 import dev.weir.broker.foundation.problem.core.Severity;

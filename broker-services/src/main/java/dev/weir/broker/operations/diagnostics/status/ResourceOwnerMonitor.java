@@ -2,8 +2,8 @@
 package dev.weir.broker.operations.diagnostics.status;
 
 import dev.weir.broker.foundation.error.MessageSanitizer;
-import dev.weir.broker.foundation.limits.MemoryBudget;
 import dev.weir.broker.foundation.limits.ResourceUsageRegistry;
+import dev.weir.broker.foundation.limits.memory.MemoryBudget;
 import dev.weir.broker.foundation.problem.core.HealthCode;
 import dev.weir.broker.foundation.problem.core.NodeProblem;
 import dev.weir.broker.foundation.problem.core.Severity;

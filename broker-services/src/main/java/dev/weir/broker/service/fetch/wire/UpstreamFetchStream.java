@@ -10,7 +10,7 @@ import dev.weir.broker.cluster.routing.model.ReadStartPosition;
 import dev.weir.broker.cluster.routing.wire.IsolationLevelProtos;
 import dev.weir.broker.cluster.routing.wire.StartPositionProtos;
 import dev.weir.broker.foundation.error.ApiError;
-import dev.weir.broker.foundation.limits.FetchMemoryLimiter;
+import dev.weir.broker.foundation.limits.memory.FetchMemoryLimiter;
 import dev.weir.broker.foundation.net.ApiErrorMapper;
 import dev.weir.broker.foundation.net.PeerClient;
 import dev.weir.broker.foundation.net.TopicRefs;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.service.transaction.session;
 
-import dev.weir.broker.foundation.limits.ParsedRequestLimits;
+import dev.weir.broker.foundation.limits.request.ParsedRequestLimits;
 import dev.weir.record.RecordHeader;
 
 import org.jspecify.annotations.Nullable;

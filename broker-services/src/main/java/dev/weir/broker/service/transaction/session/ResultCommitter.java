@@ -5,7 +5,7 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 
 import dev.weir.broker.foundation.error.ApiError;
 import dev.weir.broker.foundation.error.ApiException;
-import dev.weir.broker.foundation.limits.ParsedRequestLimits;
+import dev.weir.broker.foundation.limits.request.ParsedRequestLimits;
 import dev.weir.replica.core.ProducerIdentity;
 import dev.weir.time.Clock;
 

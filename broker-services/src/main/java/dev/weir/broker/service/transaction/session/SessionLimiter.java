@@ -4,9 +4,9 @@ package dev.weir.broker.service.transaction.session;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 
 import dev.weir.broker.foundation.error.ApiError;
-import dev.weir.broker.foundation.limits.MemoryBudget;
 import dev.weir.broker.foundation.limits.OverloadErrors;
-import dev.weir.broker.foundation.limits.Throttle;
+import dev.weir.broker.foundation.limits.memory.MemoryBudget;
+import dev.weir.broker.foundation.limits.quota.Throttle;
 import dev.weir.broker.foundation.metrics.RequestMeters;
 
 import org.jspecify.annotations.Nullable;

@@ -2,7 +2,7 @@
 package dev.weir.broker.service.transaction.session;
 
 import dev.weir.broker.foundation.error.ApiError;
-import dev.weir.broker.foundation.limits.ParsedRequestLimits;
+import dev.weir.broker.foundation.limits.request.ParsedRequestLimits;
 import dev.weir.broker.foundation.security.RequestedTopic;
 import dev.weir.broker.service.group.model.OffsetToSet;
 import dev.weir.broker.service.transaction.model.TransactionErrors;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.service.transaction.session;
 
-import dev.weir.broker.foundation.limits.RequestResources;
+import dev.weir.broker.foundation.limits.request.RequestResources;
 import dev.weir.broker.foundation.metrics.RequestMeters;
 import dev.weir.broker.foundation.security.AccessControl;
 import dev.weir.broker.foundation.security.RequestContext;

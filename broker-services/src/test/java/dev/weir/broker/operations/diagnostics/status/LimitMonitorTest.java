@@ -3,8 +3,8 @@ package dev.weir.broker.operations.diagnostics.status;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.weir.broker.foundation.limits.MemoryBudget;
 import dev.weir.broker.foundation.limits.ResourceUsageRegistry;
+import dev.weir.broker.foundation.limits.memory.MemoryBudget;
 import dev.weir.common.limits.FairShare;
 import dev.weir.common.limits.LimitUsage;
 import dev.weir.common.limits.ResourceOwner;

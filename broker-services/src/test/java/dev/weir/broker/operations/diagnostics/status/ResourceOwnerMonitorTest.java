@@ -5,8 +5,8 @@ import static dev.weir.broker.operations.diagnostics.status.ResourceOwnerMonitor
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.weir.broker.foundation.limits.MemoryBudget;
 import dev.weir.broker.foundation.limits.ResourceUsageRegistry;
+import dev.weir.broker.foundation.limits.memory.MemoryBudget;
 import dev.weir.broker.foundation.problem.core.NodeProblem;
 import dev.weir.broker.foundation.problem.core.Severity;
 import dev.weir.common.limits.FairShare;

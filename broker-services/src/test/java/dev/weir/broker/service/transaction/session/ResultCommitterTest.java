@@ -8,7 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.broker.foundation.error.ApiError;
 import dev.weir.broker.foundation.error.ErrorReason;
-import dev.weir.broker.foundation.limits.QuotaEnforcer;
+import dev.weir.broker.foundation.limits.quota.QuotaEnforcer;
 
 import org.junit.jupiter.api.Test;
 

@@ -6,8 +6,8 @@ import static dev.weir.testkit.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.broker.foundation.error.ErrorReason;
-import dev.weir.broker.foundation.limits.MemoryBudget;
-import dev.weir.broker.foundation.limits.QuotaEnforcer;
+import dev.weir.broker.foundation.limits.memory.MemoryBudget;
+import dev.weir.broker.foundation.limits.quota.QuotaEnforcer;
 
 import java.util.List;
 

@@ -11,7 +11,7 @@ import dev.weir.broker.foundation.error.ApiError;
 import dev.weir.broker.foundation.error.ErrorReason;
 import dev.weir.broker.foundation.error.StreamErrors;
 import dev.weir.broker.foundation.limits.ApiLimits;
-import dev.weir.broker.foundation.limits.QuotaEnforcer;
+import dev.weir.broker.foundation.limits.quota.QuotaEnforcer;
 import dev.weir.replica.core.ProducerIdentity;
 
 import org.junit.jupiter.api.Test;

@@ -1,0 +1,127 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.foundation.limits.memory;
+
+import dev.weir.common.limits.FairShare;
+import dev.weir.common.limits.ResourceOwner;
+
+import java.util.HashMap;
+import java.util.Map;
+
+/// Counts the bytes that each owner (a user or client) holds under one memory limit.
+///
+/// [FairShare] determines how much an owner may hold (its *share*), based on how much memory is
+/// still free. A very large request can take an owner beyond its share. Such bytes, called
+/// *excess*, are counted separately and left out when shares are computed. Otherwise one large
+/// request would shrink the shares of all other owners and delay their requests.
+///
+/// Not thread-safe.
+final class MemoryLedger {
+
+    private final FairShare shares;
+    private final Map<ResourceOwner, Long> excess = new HashMap<>();
+    private long excessBytes;
+
+    /// The part of each address's share that its clients without an id hold.
+    private final Map<ResourceOwner, Long> withoutClientId = new HashMap<>();
+
+    MemoryLedger(long limitBytes) {
+        this.shares = new FairShare(limitBytes);
+    }
+
+    /// Returns whether the owner's share has space for the bytes.
+    boolean admits(ResourceOwner owner, long bytes) {
+        return shares.admits(owner, bytes);
+    }
+
+    /// Returns the bytes that the owner's whole user or address holds within its share.
+    long sharedBy(ResourceOwner owner) {
+        return shares.usedBy(owner.withoutClientId());
+    }
+
+    /// Counts bytes that the owner's share [admits][#admits].
+    void addToShare(ResourceOwner owner, long bytes) {
+        shares.add(owner, bytes);
+        if (bytes != 0 && isAddressWithoutClientId(owner)) {
+            withoutClientId.merge(
+                    owner, bytes, (before, more) -> before + more == 0 ? null : before + more);
+        }
+    }
+
+    private static boolean isAddressWithoutClientId(ResourceOwner owner) {
+        return owner.kind() == ResourceOwner.Kind.ADDRESS && owner.clientId().isEmpty();
+    }
+
+    void addToExcess(ResourceOwner owner, long bytes) {
+        if (bytes > 0) {
+            excess.merge(owner, bytes, Long::sum);
+            excessBytes += bytes;
+        }
+    }
+
+    /// Counts bytes in the owner's share if they fit, and otherwise as its excess. What the node
+    /// itself holds is never excess, because it must slow down all owners.
+    void add(ResourceOwner owner, long bytes) {
+        if (owner.kind() == ResourceOwner.Kind.SYSTEM || admits(owner, bytes)) {
+            addToShare(owner, bytes);
+        } else {
+            addToExcess(owner, bytes);
+        }
+    }
+
+    /// Removes bytes, first from the owner's excess.
+    ///
+    /// @throws IllegalStateException if the owner holds less
+    void subtract(ResourceOwner owner, long bytes) {
+        long ownExcess = excessOf(owner);
+        long fromExcess = Math.min(bytes, ownExcess);
+        addToShare(owner, fromExcess - bytes);
+        if (fromExcess > 0) {
+            excessBytes -= fromExcess;
+            if (fromExcess == ownExcess) {
+                excess.remove(owner);
+            } else {
+                excess.put(owner, ownExcess - fromExcess);
+            }
+        }
+    }
+
+    long excessOf(ResourceOwner owner) {
+        return excessBytes == 0 ? 0 : excess.getOrDefault(owner, 0L);
+    }
+
+    /// Returns the bytes of all owners within their shares.
+    long sharedBytes() {
+        return shares.used();
+    }
+
+    /// Returns the excess of all owners.
+    long excessBytes() {
+        return excessBytes;
+    }
+
+    long usedBytes() {
+        return shares.used() + excessBytes;
+    }
+
+    /// Returns the bytes that the owner itself holds. Those of an address exclude its client ids,
+    /// which have their own queues and would never release everything at once.
+    long usedBy(ResourceOwner owner) {
+        long sharedBytes =
+                isAddressWithoutClientId(owner)
+                        ? withoutClientId.getOrDefault(owner, 0L)
+                        : shares.usedBy(owner);
+        return sharedBytes + excessOf(owner);
+    }
+
+    /// Returns the bytes of all owners, including their excess, in a new object.
+    FairShare totals() {
+        var totals = new FairShare(shares.limit());
+        shares.largestClientIds(Integer.MAX_VALUE)
+                .forEach(client -> totals.add(client.owner(), client.amount()));
+        for (var holding : shares.largestOwners(Integer.MAX_VALUE)) {
+            totals.add(holding.owner(), holding.amount() - totals.usedBy(holding.owner()));
+        }
+        excess.forEach(totals::add);
+        return totals;
+    }
+}
