@@ -2,7 +2,7 @@
 package dev.weir.broker;
 
 import dev.weir.broker.foundation.security.RequestContext;
-import dev.weir.broker.service.admin.VoterChangeService;
+import dev.weir.broker.service.admin.voters.VoterChangeService;
 
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;

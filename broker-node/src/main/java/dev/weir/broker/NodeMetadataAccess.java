@@ -17,7 +17,7 @@ import dev.weir.broker.foundation.net.NodeChannels;
 import dev.weir.broker.foundation.problem.core.HealthCode;
 import dev.weir.broker.foundation.problem.core.NodeProblem;
 import dev.weir.broker.foundation.problem.core.Severity;
-import dev.weir.broker.service.admin.VoterChangeService;
+import dev.weir.broker.service.admin.voters.VoterChangeService;
 import dev.weir.common.Endpoint;
 import dev.weir.common.timeline.TimelinePosition;
 import dev.weir.metadata.HaltCallback;

@@ -11,7 +11,7 @@ import dev.weir.broker.foundation.config.ConfigException;
 import dev.weir.broker.foundation.metadata.QuorumRole;
 import dev.weir.broker.foundation.metadata.QuorumRoleAdmin;
 import dev.weir.broker.foundation.problem.core.NodeProblem;
-import dev.weir.broker.service.admin.VoterChangeService;
+import dev.weir.broker.service.admin.voters.VoterChangeService;
 import dev.weir.common.Endpoint;
 import dev.weir.common.config.ConfigKeys;
 import dev.weir.common.timeline.TimelinePosition;

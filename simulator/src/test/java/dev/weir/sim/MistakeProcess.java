@@ -10,7 +10,7 @@ import dev.weir.broker.foundation.metadata.DirectoryOriginCheck;
 import dev.weir.broker.foundation.metadata.ReplicaAssignmentApplier;
 import dev.weir.broker.foundation.problem.NodeProblemRegistry;
 import dev.weir.broker.foundation.problem.core.NodeProblem;
-import dev.weir.broker.service.admin.RetentionWarningMonitor;
+import dev.weir.broker.service.admin.retention.RetentionWarningMonitor;
 import dev.weir.common.Endpoint;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.common.feature.FeatureLevels;

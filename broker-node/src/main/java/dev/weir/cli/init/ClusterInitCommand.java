@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.cli.init;
 
-import dev.weir.broker.service.admin.core.RackMap;
+import dev.weir.broker.service.admin.voters.core.RackMap;
 import dev.weir.cli.cert.ClusterDirectory;
 import dev.weir.cli.cert.ClusterManifest;
 import dev.weir.cli.cert.NodeHost;

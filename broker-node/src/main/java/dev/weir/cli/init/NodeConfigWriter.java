@@ -5,7 +5,7 @@ import dev.weir.address.VoterConfig;
 import dev.weir.broker.NodeDirectories;
 import dev.weir.broker.foundation.config.BrokerConfig;
 import dev.weir.broker.foundation.config.Listener;
-import dev.weir.broker.service.admin.core.RackMap;
+import dev.weir.broker.service.admin.voters.core.RackMap;
 import dev.weir.cli.cert.ClusterDirectory;
 import dev.weir.cli.cert.NodeHost;
 import dev.weir.file.PrivateDirectories;

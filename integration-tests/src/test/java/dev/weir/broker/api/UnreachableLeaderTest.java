@@ -29,7 +29,7 @@ import dev.weir.broker.grpc.UnaryCallExecutor;
 import dev.weir.broker.grpc.admin.ExplainGrpcHandler;
 import dev.weir.broker.operations.diagnostics.explain.ExplainService;
 import dev.weir.broker.service.admin.EffectiveConfigs;
-import dev.weir.broker.service.admin.ElectionPreviewService;
+import dev.weir.broker.service.admin.loss.ElectionPreviewService;
 import dev.weir.broker.service.coordinator.runtime.CoordinatorThreads;
 import dev.weir.broker.service.coordinator.runtime.ShardLoadLimiter;
 import dev.weir.broker.service.group.GroupCoordinator;

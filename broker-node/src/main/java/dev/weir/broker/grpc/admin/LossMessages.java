@@ -10,9 +10,9 @@ import dev.weir.api.v1.PartitionLoss;
 import dev.weir.broker.foundation.net.TopicRefs;
 import dev.weir.broker.foundation.security.RequestedPartition;
 import dev.weir.broker.foundation.security.RequestedTopic;
-import dev.weir.broker.service.admin.LossService;
-import dev.weir.broker.service.admin.core.UnacknowledgedLosses;
-import dev.weir.broker.service.admin.core.UncleanElectionPreview;
+import dev.weir.broker.service.admin.loss.LossService;
+import dev.weir.broker.service.admin.loss.core.UnacknowledgedLosses;
+import dev.weir.broker.service.admin.loss.core.UncleanElectionPreview;
 import dev.weir.broker.service.admin.wire.ElectionPreviewCodec;
 
 import java.util.List;

@@ -34,11 +34,11 @@ import dev.weir.api.v1.WhoAmIRequest;
 import dev.weir.api.v1.WhoAmIResponse;
 import dev.weir.broker.foundation.security.RequestContext;
 import dev.weir.broker.grpc.UnaryCallExecutor;
-import dev.weir.broker.service.admin.AclService;
 import dev.weir.broker.service.admin.AdminServices;
-import dev.weir.broker.service.admin.QuotaService;
-import dev.weir.broker.service.admin.UserBlockService;
-import dev.weir.broker.service.admin.UserService;
+import dev.weir.broker.service.admin.access.AclService;
+import dev.weir.broker.service.admin.access.QuotaService;
+import dev.weir.broker.service.admin.access.UserBlockService;
+import dev.weir.broker.service.admin.access.UserService;
 import dev.weir.common.config.Secret;
 
 import io.grpc.Context;

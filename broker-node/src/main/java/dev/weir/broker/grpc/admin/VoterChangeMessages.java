@@ -5,8 +5,8 @@ import dev.weir.api.v1.AlterVotersRequest;
 import dev.weir.api.v1.VoterChange;
 import dev.weir.broker.foundation.error.ApiError;
 import dev.weir.broker.foundation.error.ApiException;
-import dev.weir.broker.service.admin.VoterChangeResult;
-import dev.weir.broker.service.admin.VoterChangeService;
+import dev.weir.broker.service.admin.voters.VoterChangeResult;
+import dev.weir.broker.service.admin.voters.VoterChangeService;
 
 /// Converts the messages of the `AlterVoters` and `ReplaceVoter` RPCs.
 final class VoterChangeMessages {

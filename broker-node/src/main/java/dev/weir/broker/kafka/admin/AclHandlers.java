@@ -4,7 +4,7 @@ package dev.weir.broker.kafka.admin;
 import dev.weir.broker.kafka.KafkaCall;
 import dev.weir.broker.kafka.KafkaHandlerRegistry;
 import dev.weir.broker.kafka.protocol.KafkaApi;
-import dev.weir.broker.service.admin.AclService;
+import dev.weir.broker.service.admin.access.AclService;
 import dev.weir.common.security.Acl;
 
 import org.apache.kafka.common.message.CreateAclsRequestData;

@@ -6,7 +6,7 @@ import dev.weir.broker.foundation.error.MessageSanitizer;
 import dev.weir.broker.kafka.KafkaCall;
 import dev.weir.broker.kafka.KafkaHandlerRegistry;
 import dev.weir.broker.kafka.protocol.KafkaApi;
-import dev.weir.broker.service.admin.QuotaService;
+import dev.weir.broker.service.admin.access.QuotaService;
 import dev.weir.common.security.QuotaChange;
 import dev.weir.common.security.QuotaEntity;
 import dev.weir.common.security.QuotaKey;

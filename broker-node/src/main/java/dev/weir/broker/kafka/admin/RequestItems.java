@@ -2,7 +2,7 @@
 package dev.weir.broker.kafka.admin;
 
 import dev.weir.broker.foundation.error.ApiException;
-import dev.weir.broker.service.admin.ItemOutcomes;
+import dev.weir.broker.service.admin.access.ItemOutcomes;
 
 import java.util.ArrayList;
 import java.util.List;

@@ -6,7 +6,7 @@ import dev.weir.broker.foundation.error.ErrorReason;
 import dev.weir.broker.kafka.KafkaCall;
 import dev.weir.broker.kafka.KafkaHandlerRegistry;
 import dev.weir.broker.kafka.protocol.KafkaApi;
-import dev.weir.broker.service.admin.UserService;
+import dev.weir.broker.service.admin.access.UserService;
 import dev.weir.common.security.ScramAlgorithm;
 import dev.weir.common.security.ScramVerifier;
 import dev.weir.common.security.UserChange;

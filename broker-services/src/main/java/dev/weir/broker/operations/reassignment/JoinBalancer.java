@@ -8,7 +8,7 @@ import dev.weir.broker.operations.reassignment.core.JoinBalancePolicy;
 import dev.weir.broker.operations.reassignment.core.JoinBalancePolicy.Decision;
 import dev.weir.broker.operations.reassignment.core.PlacementPlan;
 import dev.weir.broker.operations.reassignment.core.ReassignmentPlanner;
-import dev.weir.broker.service.admin.CommandSubmitter;
+import dev.weir.broker.service.admin.command.CommandSubmitter;
 import dev.weir.common.text.DisplayText;
 import dev.weir.metadata.controller.core.ControllerCommand.MembershipChange;
 import dev.weir.metadata.image.ClusterImage;

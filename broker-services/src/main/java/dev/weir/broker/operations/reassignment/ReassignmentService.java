@@ -16,7 +16,7 @@ import dev.weir.broker.operations.reassignment.core.NodeUsage;
 import dev.weir.broker.operations.reassignment.core.PlacementPlan;
 import dev.weir.broker.operations.reassignment.core.ReassignmentPlanner;
 import dev.weir.broker.operations.reassignment.core.ReassignmentReport;
-import dev.weir.broker.service.admin.CommandSubmitter;
+import dev.weir.broker.service.admin.command.CommandSubmitter;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.common.validation.TopicNameValidator;
 import dev.weir.metadata.config.CatchUpThrottleConfig;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.operations.reassignment;
 
-import dev.weir.broker.service.admin.CommandSubmitter;
+import dev.weir.broker.service.admin.command.CommandSubmitter;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.controller.core.CommandResult;
 import dev.weir.metadata.controller.core.ControllerCommand.AlterReassignments;

@@ -9,6 +9,14 @@ import dev.weir.broker.foundation.metadata.AppliedOffsetTracker;
 import dev.weir.broker.foundation.metadata.MetadataSource;
 import dev.weir.broker.foundation.security.AccessControl;
 import dev.weir.broker.foundation.security.CertificateUserMapper;
+import dev.weir.broker.service.admin.access.AclService;
+import dev.weir.broker.service.admin.access.QuotaService;
+import dev.weir.broker.service.admin.access.SecurityCommandSubmitter;
+import dev.weir.broker.service.admin.access.UserBlockService;
+import dev.weir.broker.service.admin.access.UserService;
+import dev.weir.broker.service.admin.command.CommandSubmitter;
+import dev.weir.broker.service.admin.loss.LossService;
+import dev.weir.broker.service.admin.voters.VoterChangeService;
 
 /// Bundles the administrative services that the protocol adapters share.
 ///

@@ -10,6 +10,8 @@ import dev.weir.broker.foundation.security.AccessControl;
 import dev.weir.broker.foundation.security.Authorizer.Operation;
 import dev.weir.broker.foundation.security.RequestContext;
 import dev.weir.broker.foundation.security.RequestedPartition;
+import dev.weir.broker.service.admin.command.CommandSubmitter;
+import dev.weir.broker.service.admin.command.CommittedCommandResult;
 import dev.weir.common.Endpoint;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.controller.core.CommandResult.Done;

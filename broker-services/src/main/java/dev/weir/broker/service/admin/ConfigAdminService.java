@@ -10,6 +10,8 @@ import dev.weir.broker.foundation.security.Authorizer.Operation;
 import dev.weir.broker.foundation.security.Authorizer.Resource;
 import dev.weir.broker.foundation.security.RequestContext;
 import dev.weir.broker.foundation.security.RequestedTopic;
+import dev.weir.broker.service.admin.command.CommandSubmitter;
+import dev.weir.broker.service.admin.command.CommittedCommandResult;
 import dev.weir.common.config.ConfigKeys;
 import dev.weir.common.config.ConfigScope;
 import dev.weir.common.validation.GroupIdValidator;
@@ -108,7 +110,7 @@ public final class ConfigAdminService {
     }
 
     /// Authorizes a change of `keys`.
-    ConfigScope resolveScope(Scope scope, Set<String> keys, RequestContext caller) {
+    public ConfigScope resolveScope(Scope scope, Set<String> keys, RequestContext caller) {
         boolean isOperation =
                 (scope instanceof Scope.Cluster || scope instanceof Scope.Broker)
                         && !keys.isEmpty()
@@ -149,7 +151,8 @@ public final class ConfigAdminService {
         };
     }
 
-    static void requireBroker(ClusterImage image, int nodeId) {
+    /// Throws an [ApiException] unless `nodeId` is a registered broker.
+    public static void requireBroker(ClusterImage image, int nodeId) {
         if (image.brokers().broker(nodeId).isEmpty()) {
             throw new ApiException(
                     ApiError.of(

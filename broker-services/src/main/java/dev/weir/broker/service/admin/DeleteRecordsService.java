@@ -14,6 +14,7 @@ import dev.weir.broker.foundation.security.Authorizer.Operation;
 import dev.weir.broker.foundation.security.RequestContext;
 import dev.weir.broker.foundation.security.RequestedPartition;
 import dev.weir.broker.foundation.security.ResolvedTopic;
+import dev.weir.broker.service.admin.command.CommandSubmitter;
 import dev.weir.common.DeletionBoundary;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.controller.core.CommandResult;

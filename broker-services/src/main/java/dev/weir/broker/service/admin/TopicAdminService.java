@@ -11,6 +11,8 @@ import dev.weir.broker.foundation.security.AccessControl;
 import dev.weir.broker.foundation.security.Authorizer.Operation;
 import dev.weir.broker.foundation.security.RequestContext;
 import dev.weir.broker.foundation.security.RequestedTopic;
+import dev.weir.broker.service.admin.command.CommandSubmitter;
+import dev.weir.broker.service.admin.command.CommittedCommandResult;
 import dev.weir.common.feature.FeatureLevels;
 import dev.weir.common.limits.ResourceOwner;
 import dev.weir.common.validation.TopicNameValidator;
@@ -205,7 +207,7 @@ public final class TopicAdminService {
 
     /// Returns the topic if the caller may make the change. The configuration needs
     /// `ALTER_CONFIGS`, and everything else `ALTER`.
-    TopicImage authorize(RequestedTopic key, AlterRequest request, RequestContext caller) {
+    public TopicImage authorize(RequestedTopic key, AlterRequest request, RequestContext caller) {
         var operation = request.configs.isEmpty() ? Operation.ALTER : Operation.ALTER_CONFIGS;
         var topic = access.resolveTopic(metadata.image(), key, caller, operation);
         if (request.partitions.isPresent() || !request.replicaAssignment.isEmpty()) {

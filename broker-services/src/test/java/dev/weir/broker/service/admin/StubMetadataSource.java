@@ -26,7 +26,7 @@ public abstract class StubMetadataSource implements MetadataSource, ControllerGa
         this.image = image;
     }
 
-    void setImage(ClusterImage image) {
+    protected void setImage(ClusterImage image) {
         this.image = image;
     }
 

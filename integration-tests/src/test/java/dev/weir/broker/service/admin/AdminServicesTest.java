@@ -18,6 +18,7 @@ import dev.weir.broker.foundation.security.Authorizer.Resource;
 import dev.weir.broker.foundation.security.RequestedTopic;
 import dev.weir.broker.foundation.security.TestCallers;
 import dev.weir.broker.service.admin.ConfigAdminService.Scope;
+import dev.weir.broker.service.admin.command.CommandSubmitter;
 import dev.weir.metadata.controller.core.CommandOutcome;
 import dev.weir.metadata.controller.core.CommandResult;
 import dev.weir.metadata.controller.core.ControllerCommand;

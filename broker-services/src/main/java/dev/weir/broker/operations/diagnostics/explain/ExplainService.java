@@ -29,7 +29,7 @@ import dev.weir.broker.operations.diagnostics.explain.model.PartitionExplanation
 import dev.weir.broker.operations.diagnostics.explain.model.PartitionExplanation.LeaderLog;
 import dev.weir.broker.operations.diagnostics.explain.wire.ExplainCodec;
 import dev.weir.broker.service.admin.EffectiveConfigs;
-import dev.weir.broker.service.admin.ElectionPreviewService;
+import dev.weir.broker.service.admin.loss.ElectionPreviewService;
 import dev.weir.broker.service.coordinator.runtime.CoordinatorTopic;
 import dev.weir.broker.service.coordinator.runtime.core.CoordinatorTimestamp;
 import dev.weir.broker.service.group.GroupRouter;

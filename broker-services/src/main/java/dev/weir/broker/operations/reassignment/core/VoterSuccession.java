@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.operations.reassignment.core;
 
-import dev.weir.broker.service.admin.core.RackMap;
+import dev.weir.broker.service.admin.voters.core.RackMap;
 import dev.weir.metadata.image.BrokerState;
 import dev.weir.metadata.image.BrokersImage;
 

@@ -10,7 +10,7 @@ import dev.weir.api.v1.ReplicaLogState;
 import dev.weir.broker.foundation.net.PeerClient;
 import dev.weir.broker.foundation.net.TopicRefs;
 import dev.weir.broker.foundation.security.RequestContext;
-import dev.weir.broker.service.admin.core.UncleanElectionPreview;
+import dev.weir.broker.service.admin.loss.core.UncleanElectionPreview;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.log.epoch.LeaderEpochHistory;
 import dev.weir.replica.core.LogTail;

@@ -2,7 +2,7 @@
 package dev.weir.broker.operations.diagnostics.explain.model;
 
 import dev.weir.broker.operations.diagnostics.explain.core.Finding;
-import dev.weir.broker.service.admin.core.UncleanElectionPreview;
+import dev.weir.broker.service.admin.loss.core.UncleanElectionPreview;
 import dev.weir.metadata.record.PartitionState;
 import dev.weir.replica.core.OffsetInspection;
 import dev.weir.replica.core.ReplicaProgress;

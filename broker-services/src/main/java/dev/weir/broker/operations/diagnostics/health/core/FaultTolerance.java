@@ -2,7 +2,7 @@
 package dev.weir.broker.operations.diagnostics.health.core;
 
 import dev.weir.broker.operations.diagnostics.status.core.NodeDiagnostics.Voter;
-import dev.weir.broker.service.admin.core.RackMap;
+import dev.weir.broker.service.admin.voters.core.RackMap;
 import dev.weir.metadata.image.BrokerState;
 
 import java.util.HashMap;

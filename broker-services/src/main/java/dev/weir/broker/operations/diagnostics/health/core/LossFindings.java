@@ -5,7 +5,7 @@ import dev.weir.broker.foundation.problem.core.HealthCode;
 import dev.weir.broker.foundation.security.core.Visibility;
 import dev.weir.broker.operations.diagnostics.explain.core.PartitionLossFinding;
 import dev.weir.broker.operations.diagnostics.health.core.ClusterFinding.Subject;
-import dev.weir.broker.service.admin.core.UnacknowledgedLosses;
+import dev.weir.broker.service.admin.loss.core.UnacknowledgedLosses;
 import dev.weir.common.text.DisplayText;
 import dev.weir.metadata.image.ClusterImage;
 

@@ -2,7 +2,7 @@
 package dev.weir.broker.operations.diagnostics.health.core;
 
 import dev.weir.broker.operations.diagnostics.health.core.ClusterNotice.Code;
-import dev.weir.broker.service.admin.core.RackMap;
+import dev.weir.broker.service.admin.voters.core.RackMap;
 import dev.weir.common.feature.FeatureLevels;
 import dev.weir.common.text.DisplayText;
 import dev.weir.common.validation.TopicNameValidator;
