@@ -9,6 +9,8 @@ import dev.weir.broker.foundation.limits.memory.HeapScale;
 import dev.weir.broker.foundation.net.NodeChannels;
 import dev.weir.broker.foundation.security.authn.AuthenticationService;
 import dev.weir.broker.grpc.GrpcServer;
+import dev.weir.broker.memory.MappingLimit;
+import dev.weir.broker.memory.MemoryLimits;
 import dev.weir.broker.service.group.core.GroupCoordinatorSettings;
 import dev.weir.common.config.ConfigKeys;
 import dev.weir.common.feature.FeatureLevels;

@@ -6,6 +6,8 @@ import dev.weir.broker.foundation.limits.ResourceUsageRegistry;
 import dev.weir.broker.foundation.limits.connection.ConnectionAdmission;
 import dev.weir.broker.foundation.limits.memory.SegmentMemory;
 import dev.weir.broker.foundation.limits.memory.TopicMemory;
+import dev.weir.broker.memory.MappingLimit;
+import dev.weir.broker.memory.MemoryLimits;
 import dev.weir.common.limits.LimitUsage;
 import dev.weir.metadata.config.GroupConfigPolicy;
 import dev.weir.metadata.image.ClusterImage;

@@ -12,6 +12,8 @@ import dev.weir.broker.foundation.metrics.NodeMetrics;
 import dev.weir.broker.foundation.problem.NodeProblemRegistry;
 import dev.weir.broker.foundation.security.tls.CertificateMonitor;
 import dev.weir.broker.foundation.security.tls.NodeTls;
+import dev.weir.broker.memory.MemoryLimits;
+import dev.weir.broker.memory.NodeBudgets;
 import dev.weir.broker.service.audit.AuditRecorder;
 import dev.weir.metadata.HaltCallback;
 
@@ -40,7 +42,7 @@ record NodeContext(
         NodeProblemRegistry problems,
         ResourceUsageRegistry resourceUsage,
         GcMonitor gc,
-        ServiceWiring.Budgets budgets,
+        NodeBudgets budgets,
         ShutdownSequence shutdown) {
 
     /// Loads the certificates and divides the memory into budgets.

@@ -10,6 +10,7 @@ import dev.weir.broker.foundation.metadata.AppliedOffsetTracker;
 import dev.weir.broker.foundation.metadata.MetadataSource;
 import dev.weir.broker.foundation.metrics.NodeMetric;
 import dev.weir.broker.foundation.metrics.NodeMetrics;
+import dev.weir.broker.memory.NodeBudgets;
 import dev.weir.broker.operations.diagnostics.status.LimitMonitor;
 import dev.weir.broker.service.group.core.NodeGroupMemory;
 import dev.weir.common.limits.LimitUsage;
@@ -127,7 +128,7 @@ final class NodeGauges {
         return scrubbers.stream().mapToLong(value).sum();
     }
 
-    static void registerBudgets(NodeMetrics metrics, ServiceWiring.Budgets budgets) {
+    static void registerBudgets(NodeMetrics metrics, NodeBudgets budgets) {
         metrics.gauge(NodeMetric.PRODUCE_BUDGET_USED, budgets.clients().produce()::usedBytes);
         metrics.gauge(NodeMetric.FORWARDED_BUDGET_USED, budgets.nodes().produce()::usedBytes);
         metrics.gauge(

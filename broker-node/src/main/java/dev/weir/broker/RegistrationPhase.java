@@ -11,6 +11,7 @@ import dev.weir.broker.foundation.metadata.MetadataSource;
 import dev.weir.broker.foundation.metadata.ReplicaAssignmentApplier;
 import dev.weir.broker.foundation.metadata.ReplicaLimitReporter;
 import dev.weir.broker.foundation.metadata.TopicDefaultsReporter;
+import dev.weir.broker.memory.MemoryLimits;
 import dev.weir.broker.service.admin.retention.RetentionWarningMonitor;
 import dev.weir.metadata.controller.core.ControllerCommand;
 import dev.weir.metadata.image.ClusterImage;

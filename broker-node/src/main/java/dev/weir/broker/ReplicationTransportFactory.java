@@ -9,6 +9,7 @@ import dev.weir.broker.foundation.config.BrokerConfig;
 import dev.weir.broker.foundation.limits.memory.MemoryBudget;
 import dev.weir.broker.foundation.metrics.NodeMetrics;
 import dev.weir.broker.foundation.net.NodeChannels;
+import dev.weir.broker.memory.MemoryLimits;
 import dev.weir.metadata.image.BrokerState;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.timing.PauseDetector;

@@ -8,6 +8,7 @@ import dev.weir.broker.foundation.metadata.ProducerIdAllocator;
 import dev.weir.broker.foundation.metrics.NodeMetric;
 import dev.weir.broker.foundation.net.PeerChannels;
 import dev.weir.broker.foundation.security.Authorizer;
+import dev.weir.broker.memory.MemoryLimits;
 import dev.weir.broker.service.admin.retention.CompactionProblem;
 import dev.weir.broker.service.admin.retention.RetentionWarningMonitor;
 import dev.weir.broker.service.catalog.ServerIdentity;

@@ -12,9 +12,6 @@ import dev.weir.broker.foundation.config.BrokerConfigKey;
 import dev.weir.broker.foundation.limits.ApiLimits;
 import dev.weir.broker.foundation.limits.NodeReadiness;
 import dev.weir.broker.foundation.limits.OpenStreamRegistry;
-import dev.weir.broker.foundation.limits.memory.FetchMemoryLimiter;
-import dev.weir.broker.foundation.limits.memory.ListenerMemoryBudgets;
-import dev.weir.broker.foundation.limits.memory.MemoryBudget;
 import dev.weir.broker.foundation.limits.quota.QuotaEnforcer;
 import dev.weir.broker.foundation.limits.request.RequestResources;
 import dev.weir.broker.foundation.metadata.MetadataSource;
@@ -28,7 +25,6 @@ import dev.weir.broker.foundation.net.PeerClient;
 import dev.weir.broker.foundation.security.AccessControl;
 import dev.weir.broker.foundation.security.RequestContext;
 import dev.weir.broker.grpc.ConnectionIdentifier;
-import dev.weir.broker.grpc.GrpcReceiveBudgets;
 import dev.weir.broker.grpc.GrpcServer;
 import dev.weir.broker.grpc.InProcessGrpcServer;
 import dev.weir.broker.grpc.RequestQuotaInterceptor;
@@ -52,6 +48,8 @@ import dev.weir.broker.grpc.status.ClusterStatusGrpcHandler;
 import dev.weir.broker.grpc.transaction.TransactionGrpcHandler;
 import dev.weir.broker.kafka.KafkaAdapter;
 import dev.weir.broker.kafka.KafkaListenerContext;
+import dev.weir.broker.memory.MemoryLimits;
+import dev.weir.broker.memory.NodeBudgets;
 import dev.weir.broker.operations.diagnostics.explain.ExplainService;
 import dev.weir.broker.operations.diagnostics.status.ClusterStatusService;
 import dev.weir.broker.operations.diagnostics.status.ConnectionListService;
@@ -112,9 +110,6 @@ import java.util.List;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
-import java.util.function.IntConsumer;
-import java.util.function.ToLongFunction;
-import java.util.stream.Stream;
 
 /// Creates a node's services and their gRPC and Kafka handlers, and owns the thread pools and
 /// timers that they share.
@@ -135,7 +130,7 @@ public final class ServiceWiring implements AutoCloseable {
     private final ThreadPoolExecutor workers;
     private final ThreadPoolExecutor admin;
     private final ThreadPoolExecutor watchers;
-    private final Budgets budgets;
+    private final NodeBudgets budgets;
     private final List<ImageSubscription> subscriptions = new ArrayList<>();
     private final List<ServerServiceDefinition> services = new ArrayList<>();
     private final List<ServerServiceDefinition> internalServices = new ArrayList<>();
@@ -195,43 +190,11 @@ public final class ServiceWiring implements AutoCloseable {
         }
     }
 
-    /// The memory budgets of both listeners. Forwarded requests have their own budgets, so that two
-    /// nodes that forward to each other cannot deadlock.
-    ///
-    /// @param clients the budgets of the client listener
-    /// @param nodes the budgets of the internal listener
-    /// @param consume the heap limit for large batches that `Consume` streams have read ahead
-    /// @param consumeStreams for the read-ahead credit of `Consume` streams
-    /// @param subscriptions for the subscriptions of all fetch streams
-    /// @param fetchSessions for Kafka's fetch sessions
-    /// @param slowRequests for Kafka Produce requests that arrive slowly
-    /// @param received for connections, and for the bytes that they have received and not processed
-    /// @param onReplicaCount takes the memory of that many partition replicas out of the budgets
-    public record Budgets(
-            ListenerMemoryBudgets clients,
-            ListenerMemoryBudgets nodes,
-            FetchMemoryLimiter consume,
-            MemoryBudget consumeStreams,
-            MemoryBudget subscriptions,
-            MemoryBudget fetchSessions,
-            MemoryBudget slowRequests,
-            GrpcReceiveBudgets received,
-            IntConsumer onReplicaCount) {
-
-        long sumOfFetchMemory(ToLongFunction<FetchMemoryLimiter> value) {
-            return Stream.of(clients.fetch(), nodes.fetch(), consume).mapToLong(value).sum();
-        }
-
-        ListenerMemoryBudgets of(GrpcServer.PeerType peers) {
-            return peers == GrpcServer.PeerType.NODES ? nodes : clients;
-        }
-    }
-
     /// Creates the services.
     ///
     /// @param limits the limits for each request or stream
     /// @param budgets the memory limits for all requests together
-    ServiceWiring(ApiLimits limits, Budgets budgets, Dependencies dependencies) {
+    ServiceWiring(ApiLimits limits, NodeBudgets budgets, Dependencies dependencies) {
         this.budgets = budgets;
         metrics = dependencies.metrics();
         workers =
@@ -645,7 +608,7 @@ public final class ServiceWiring implements AutoCloseable {
         return metadataReads;
     }
 
-    public Budgets budgets() {
+    public NodeBudgets budgets() {
         return budgets;
     }
 

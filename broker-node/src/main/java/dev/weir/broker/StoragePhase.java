@@ -5,6 +5,7 @@ import dev.weir.broker.ShutdownSequence.Component;
 import dev.weir.broker.cluster.lifecycle.ControllerRequestRelay;
 import dev.weir.broker.cluster.replication.DeferredReplicaLinks;
 import dev.weir.broker.foundation.limits.memory.MemoryBudget;
+import dev.weir.broker.memory.MemoryLimits;
 import dev.weir.log.producer.ProducerStateBudget;
 import dev.weir.metadata.timing.PauseDetector;
 import dev.weir.replica.CatchUpThrottles;

@@ -7,6 +7,7 @@ import dev.weir.broker.foundation.limits.request.RequestResources;
 import dev.weir.broker.foundation.net.PeerClient;
 import dev.weir.broker.grpc.UnaryCallExecutor;
 import dev.weir.broker.grpc.admin.TransactionCoordinatorGrpcHandler;
+import dev.weir.broker.memory.MemoryLimits;
 import dev.weir.broker.service.coordinator.runtime.CoordinatorRouter;
 import dev.weir.broker.service.group.GroupCoordinator;
 import dev.weir.broker.service.transaction.LocalTransactionService;

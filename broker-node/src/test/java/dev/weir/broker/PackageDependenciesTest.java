@@ -84,6 +84,8 @@ class PackageDependenciesTest {
                             + " security GRPC",
                     "health: admin explain group metadata problem security status",
                     "reassignment: admin error explain metadata net security status GRPC",
+                    // Parts of the node that only the root package uses.
+                    "broker.memory: config coordinator group grpc limits net",
                     // Protocol adapters.
                     "grpc: connection admin audit catalog config consume coordinator error explain"
                             + " fetch group health limits metadata metrics net problem produce"
@@ -164,7 +166,9 @@ class PackageDependenciesTest {
     private static String rowOf(JavaClass each) {
         var path = pathOf(each);
         if (layerOf(each) < 0) {
-            return path.getFirst();
+            // The longer name distinguishes `broker.memory` from `limits.memory`.
+            var qualified = "broker." + path.getFirst();
+            return ALLOWED_DEPENDENCIES.containsKey(qualified) ? qualified : path.getFirst();
         }
         if (each.getSimpleName().equals("package-info")) {
             return "";

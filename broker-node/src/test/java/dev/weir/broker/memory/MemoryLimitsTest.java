@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
-package dev.weir.broker;
+package dev.weir.broker.memory;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.weir.broker.MemoryLimits.Share;
 import dev.weir.broker.foundation.limits.ResourceUsageRegistry;
 import dev.weir.broker.foundation.limits.connection.ConnectionAdmission;
 import dev.weir.broker.foundation.limits.memory.MemoryBudget;
 import dev.weir.broker.foundation.limits.memory.MemoryBudget.Admission;
 import dev.weir.broker.foundation.limits.memory.TopicMemory;
+import dev.weir.broker.memory.MemoryLimits.Share;
 import dev.weir.broker.service.group.GroupCoordinator;
 import dev.weir.common.limits.ResourceOwner;
 import dev.weir.replica.core.ReplicationLane;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package dev.weir.broker;
+package dev.weir.broker.memory;
 
 import dev.weir.broker.foundation.limits.memory.HeapScale;
 import dev.weir.log.LogDirectoryConfig;
@@ -12,13 +12,13 @@ import java.nio.file.Path;
 ///
 /// The JVM crashes when the process reaches `vm.max_map_count`, so segments get at most half of
 /// that limit. Further segments are read with ordinary file I/O. Stateless.
-final class MappingLimit {
+public final class MappingLimit {
 
     private static final long KERNEL_DEFAULT = 65_530;
 
     private MappingLimit() {}
 
-    static int ofThisProcess() {
+    public static int ofThisProcess() {
         return of(Path.of("/proc/sys/vm/max_map_count"), Runtime.getRuntime().maxMemory());
     }
 

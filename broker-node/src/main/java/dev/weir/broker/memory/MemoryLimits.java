@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package dev.weir.broker;
+package dev.weir.broker.memory;
 
 import com.sun.management.OperatingSystemMXBean;
 
@@ -39,7 +39,7 @@ import java.util.function.LongSupplier;
 /// into thirds: produce requests from clients, those that other nodes forward, and batches
 /// replicated from leaders. A [MemoryBudget] may hold twice its limit when its queue is full, so
 /// the unit is half of a third.
-record MemoryLimits(long heapBytes, long unitBytes) {
+public record MemoryLimits(long heapBytes, long unitBytes) {
 
     private static final int GROUP_PARTITIONS = GroupCoordinator.OFFSETS_TOPIC.partitionCount();
     private static final int GROUP_PARTITION_DIVISOR = 160;
@@ -90,36 +90,37 @@ record MemoryLimits(long heapBytes, long unitBytes) {
         return new MemoryLimits(heapBytes, heapBytes / 100 * percent / 3 / 2);
     }
 
-    static MemoryLimits of(BrokerConfig config) {
+    /// Derives the limits from this JVM's maximum heap size and the node's configuration.
+    public static MemoryLimits of(BrokerConfig config) {
         return of(
                 Runtime.getRuntime().maxMemory(),
                 config.get(BrokerConfigKey.IN_FLIGHT_MEMORY_PERCENT));
     }
 
     /// Creates the limits for consumer groups, which let one node coordinate them all.
-    static NodeGroupMemory forGroups() {
+    public static NodeGroupMemory forGroups() {
         return new NodeGroupMemory(GROUP_PARTITIONS, shardLimit(GROUP_PARTITION_DIVISOR));
     }
 
     /// Returns the most that a node loads of groups and transactional ids together. This exceeds
     /// their shares only for state that a larger cluster or a larger heap has admitted.
-    static long loadedShardBytes() {
+    public static long loadedShardBytes() {
         return Runtime.getRuntime().maxMemory() / 2;
     }
 
     /// Creates the limit for the producer state of all replicas: a sixteenth of the heap.
-    static ProducerStateBudget forProducerState() {
+    public static ProducerStateBudget forProducerState() {
         return new ProducerStateBudget(Runtime.getRuntime().maxMemory() / PRODUCER_STATE_DIVISOR);
     }
 
     /// Returns the limit for log segments. Their indexes get the same amount again. Both are part
     /// of [Share#NODE].
-    static long segmentBytes() {
+    public static long segmentBytes() {
         return Runtime.getRuntime().maxMemory() / SEGMENTS_DIVISOR;
     }
 
     /// Returns the native memory that compaction may use for keys while it runs.
-    static long offsetMapBytes() {
+    public static long offsetMapBytes() {
         return offsetMapBytes(
                 Runtime.getRuntime().maxMemory(),
                 () ->
@@ -141,7 +142,7 @@ record MemoryLimits(long heapBytes, long unitBytes) {
 
     /// Returns the limit for the transactional ids of one partition of `__transaction_state`. All
     /// partitions together may use an eighth of the heap, so that one node can coordinate them all.
-    static ShardMemoryLimit forTransactionShard() {
+    public static ShardMemoryLimit forTransactionShard() {
         return shardLimit(TRANSACTIONS_DIVISOR * TransactionalProducerIds.SHARD_COUNT);
     }
 
@@ -154,23 +155,23 @@ record MemoryLimits(long heapBytes, long unitBytes) {
     }
 
     /// Returns the number of partition replicas that a node may host.
-    int maxReplicas() {
+    public int maxReplicas() {
         return TopicMemory.maxReplicas(maxReplicaBytes());
     }
 
     /// Returns the size of the largest request that the node buffers for a client.
-    int maxRequestBytes() {
+    public int maxRequestBytes() {
         return (int) Math.min(NodeChannels.MAX_MESSAGE_BYTES, heapBytes / LARGEST_REQUEST_DIVISOR);
     }
 
     /// Returns the default of `max.connections`. Each connection must also fit its owner's share of
     /// the heap's parent budget.
-    int defaultMaxConnections() {
+    public int defaultMaxConnections() {
         return Math.clamp(heapBytes / HEAP_BYTES_PER_CONNECTION, MIN_CONNECTIONS, MAX_CONNECTIONS);
     }
 
     /// Returns the limit for batches from leaders, per replication lane.
-    long laneBytes() {
+    public long laneBytes() {
         return unitBytes / ReplicationLane.values().length;
     }
 
@@ -218,7 +219,7 @@ record MemoryLimits(long heapBytes, long unitBytes) {
 
     /// Returns about how much heap connections may use beside `replicas` partition replicas. They
     /// have low priority, and so get four fifths of a share of the parent.
-    long connectionBytes(int replicas) {
+    public long connectionBytes(int replicas) {
         return (parentBytes(heapShares()) - replicaBytes(replicas)) / 5 * 4;
     }
 
@@ -255,13 +256,13 @@ record MemoryLimits(long heapBytes, long unitBytes) {
     /// Creates the budgets for requests, responses, subscriptions and sessions, and registers them.
     ///
     /// @param maxMessageBytes the size of the largest gRPC request, which must fit
-    ServiceWiring.Budgets createBudgets(int maxMessageBytes, ResourceUsageRegistry registry) {
+    public NodeBudgets createBudgets(int maxMessageBytes, ResourceUsageRegistry registry) {
         var heap = new BudgetTree("in-flight-heap", parentBytes(heapShares()), registry);
         var direct = new BudgetTree("in-flight-buffers", parentBytes(directShares()), registry);
         // A response never waits for memory, so the listeners cannot deadlock by sharing it.
         var responses =
                 new ResponseMemoryLimiter(heap.add("responses", responseBytes()), Clock.SYSTEM);
-        return new ServiceWiring.Budgets(
+        return new NodeBudgets(
                 new ListenerMemoryBudgets(
                         heap.add("produce-requests", unitBytes),
                         heap.add("other-requests", unitBytes),

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package dev.weir.broker;
+package dev.weir.broker.memory;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
