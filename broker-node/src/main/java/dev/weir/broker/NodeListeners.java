@@ -26,6 +26,8 @@ import dev.weir.broker.grpc.GrpcServer;
 import dev.weir.broker.grpc.ListenerSetup;
 import dev.weir.broker.grpc.ParsedRequestLimiter;
 import dev.weir.broker.grpc.ResponseSizeLimiter;
+import dev.weir.broker.monitoring.MetricsEndpoint;
+import dev.weir.broker.monitoring.MetricsGate;
 
 import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;

@@ -86,6 +86,7 @@ class PackageDependenciesTest {
                     "reassignment: admin error explain metadata net security status GRPC",
                     // Parts of the node that only the root package uses.
                     "broker.memory: config coordinator group grpc limits net",
+                    "monitoring: console error limits metrics security",
                     // Protocol adapters.
                     "grpc: connection admin audit catalog config consume coordinator error explain"
                             + " fetch group health limits metadata metrics net problem produce"

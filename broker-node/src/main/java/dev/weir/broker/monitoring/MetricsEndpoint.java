@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package dev.weir.broker;
+package dev.weir.broker.monitoring;
 
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpHandler;
@@ -17,7 +17,7 @@ import java.util.concurrent.Semaphore;
 /// /health/NAME` does the same for each [NodeProbes.Probe].
 ///
 /// Thread-safe. At most two scrapes are rendered at a time, and further ones block.
-final class MetricsEndpoint implements HttpHandler {
+public final class MetricsEndpoint implements HttpHandler {
 
     private static final int MAX_CONCURRENT_SCRAPES = 2;
 
@@ -31,16 +31,16 @@ final class MetricsEndpoint implements HttpHandler {
     /// The response to a request that may not read the metrics.
     ///
     /// @param status the HTTP status code
-    record Refusal(int status, String message) {}
+    public record Refusal(int status, String message) {}
 
     /// Decides who may read `/metrics`.
     @FunctionalInterface
-    interface Gate {
+    public interface Gate {
         /// Returns the refusal, or empty to serve the request. May block and set response headers.
         Optional<Refusal> check(HttpExchange exchange);
     }
 
-    MetricsEndpoint(NodeMetrics metrics, NodeProbes probes, Gate gate) {
+    public MetricsEndpoint(NodeMetrics metrics, NodeProbes probes, Gate gate) {
         this.metrics = metrics;
         this.probes = probes;
         this.gate = gate;

@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-package dev.weir.broker;
+package dev.weir.broker.monitoring;
 
 import com.sun.net.httpserver.HttpExchange;
 
-import dev.weir.broker.MetricsEndpoint.Refusal;
 import dev.weir.broker.console.HttpListener;
 import dev.weir.broker.console.OriginValidator;
 import dev.weir.broker.foundation.error.ApiException;
@@ -16,6 +15,7 @@ import dev.weir.broker.foundation.security.authn.ClientInfo;
 import dev.weir.broker.foundation.security.authn.ConnectionAuthenticator;
 import dev.weir.broker.foundation.security.authn.LoginFailure;
 import dev.weir.broker.foundation.security.authn.LoginResult;
+import dev.weir.broker.monitoring.MetricsEndpoint.Refusal;
 
 import java.util.Optional;
 
@@ -24,7 +24,7 @@ import javax.net.ssl.SSLSession;
 /// Decides who may read the HTTP endpoint `/metrics`. Over TLS, the caller must authenticate and
 /// have the `DESCRIBE` permission on the cluster. Plaintext connections need no credentials.
 /// Thread-safe.
-record MetricsGate(
+public record MetricsGate(
         OriginValidator origins, AuthenticationService authentication, AccessControl access)
         implements MetricsEndpoint.Gate {
     private static final String PROTOCOL = "metrics";
