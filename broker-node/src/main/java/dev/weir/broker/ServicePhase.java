@@ -18,8 +18,8 @@ import dev.weir.broker.service.group.GroupCoordinator;
 
 import java.time.Duration;
 
-/// The startup phase that creates the coordinators and the services. A new service is added to
-/// [ServiceWiring], and needs no change here.
+/// The phase of a node's startup that creates the group and transaction coordinators and the
+/// services that handle requests. To add a service, change [ServiceWiring] rather than this class.
 ///
 /// @param retention the monitor that raises retention warnings; [RegistrationPhase] passes it each
 ///   metadata image

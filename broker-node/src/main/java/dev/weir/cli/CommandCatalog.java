@@ -39,10 +39,10 @@ import java.util.function.Supplier;
 
 /// Lists and creates the top-level commands of `weir`, grouped as `weir --help` shows them.
 ///
-/// Commands that talk to a running cluster, such as `weir cluster`, do not depend on the server's
-/// code. A few of their subcommands, such as `weir cluster init`, do need it. A parent command
-/// cannot refer to such a subcommand directly, so this class passes a factory to the parent's
-/// constructor.
+/// Client commands such as `weir cluster` live in a module that does not depend on the server's
+/// code. They therefore cannot refer to the few subcommands that need the server's code, such as
+/// `weir cluster init`. This class can refer to both, so it passes a factory for each such
+/// subcommand to the parent command's constructor.
 final class CommandCatalog {
 
     private record Section(String heading, List<Entry> entries) {}

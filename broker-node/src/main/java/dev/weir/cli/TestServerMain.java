@@ -33,17 +33,18 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
 
-/// The entry point of the process that the `test-server` module starts. Unlike `weir dev`, it
-/// formats and runs a node in one JVM, which avoids starting a second JVM.
+/// Runs a disposable node for an application's tests, in a child process that the `test-server`
+/// library starts. Unlike `weir dev`, it formats the data directory and runs the node in the same
+/// JVM. It communicates with the parent process as follows:
 ///
 /// - The only argument is a temporary directory. Its file `request.properties` has the keys
-///   `setting/KEY`, `topic/NAME` (the partition count) and `config/NAME/KEY`. This process locks
-///   that file while it runs.
+///   `setting/KEY` (a node setting), `topic/NAME` (the partition count of a topic to create) and
+///   `config/NAME/KEY` (a setting of that topic). This process locks that file while it runs.
 /// - Standard output receives `ready ADDRESS` once the topics exist. After a failure, standard
 ///   error receives `error: REASON`.
 /// - When standard input ends, this process deletes the directory and exits. The operating system
-///   closes that pipe no matter how the parent process ends. Each line of standard input is the id
-///   of another process to kill when the input ends.
+///   closes that pipe no matter how the parent process ends. To have other processes killed at that
+///   point too, the parent writes their ids to the pipe, one per line.
 public final class TestServerMain {
 
     private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(1);

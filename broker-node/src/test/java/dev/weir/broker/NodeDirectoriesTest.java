@@ -18,7 +18,8 @@ import java.nio.file.Path;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 
-/// Tests concurrent attempts to format the directories of one node.
+/// Tests that concurrent attempts to format one node's storage directories, as `kafka-storage
+/// format` would, all end up with the same ids.
 @Timeout(60)
 class NodeDirectoriesTest {
     private static final UUID CLUSTER_ID = new UUID(1, 2);

@@ -13,8 +13,8 @@ import java.nio.channels.ClosedChannelException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 
-/// Tests which failures of a voter's Raft server make the node continue as an observer, and which
-/// halt it.
+/// Tests how a voter of the metadata quorum reacts when its Raft server fails on a full disk.
+/// Depending on the error, the node either halts, or keeps running as a non-voting observer.
 class VoterSuspensionTest {
 
     @Test

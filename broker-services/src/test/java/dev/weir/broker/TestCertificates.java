@@ -15,9 +15,10 @@ import java.time.Instant;
 import java.util.UUID;
 import java.util.function.UnaryOperator;
 
-/// A certificate authority for tests. It creates its certificates when the test runs, so they never
-/// expire in the repository. Each method writes a directory for `tls.dir` or for a client profile,
-/// replacing any files in it, and returns the directory.
+/// A certificate authority for tests. It creates its certificates at run time, because certificates
+/// checked into the repository would eventually expire. Each method writes the TLS files of a node
+/// (`tls.dir`) or of a client to a directory, replaces any existing files, and returns the
+/// directory.
 public final class TestCertificates {
     private final X509Bundle authority;
 

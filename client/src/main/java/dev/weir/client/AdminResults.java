@@ -19,9 +19,10 @@ import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.stream.Collectors;
 
-/// Derives common values from the protobuf messages that [Admin] returns.
+/// Helper methods for reading the protobuf messages that [Admin] returns, for example to get a
+/// partition's leader or replication factor.
 ///
-/// Every field is also available from its message. However, the getter of an absent `optional`
+/// Callers can also use the generated protobuf getters. However, the getter of an absent `optional`
 /// field returns 0, which is a valid offset. The methods here return an empty value instead.
 public final class AdminResults {
 

@@ -3,10 +3,12 @@ package dev.weir.client;
 
 import java.util.Map;
 
-/// One open transaction, which [Transactions#run] passes to a [TransactionBody]. It is valid only
-/// until the body returns.
+/// An open transaction, through which an application sends records and commits consumer offsets
+/// atomically. [Transactions#run] passes it to the application's callback ([TransactionBody]), and
+/// it is valid only until that callback returns.
 ///
-/// `send` is thread-safe. The body must wait for the threads to which it passes the transaction.
+/// `send` is thread-safe. If the callback lets other threads use the transaction, it must wait for
+/// them to finish before it returns.
 public interface Transaction {
 
     /// Adds a record to the transaction and sends it asynchronously. If it cannot be stored, the

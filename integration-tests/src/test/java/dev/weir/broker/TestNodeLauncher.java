@@ -8,9 +8,9 @@ import dev.weir.log.checkpoint.BootId;
 import dev.weir.log.disk.Disk;
 import dev.weir.metadata.HaltCallback;
 
-/// Starts and stops individual nodes with a disk implementation and an operating system boot id
-/// that the test supplies. Tests that simulate a node's machine in this way use it instead of
-/// [TestCluster].
+/// Starts and stops individual nodes for tests that simulate the machine on which a node runs. The
+/// test supplies the disk implementation and the operating system's boot id, by which a node
+/// detects a reboot. Such tests use this class instead of [TestCluster].
 public final class TestNodeLauncher {
 
     private TestNodeLauncher() {}

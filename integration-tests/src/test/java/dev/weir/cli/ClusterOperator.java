@@ -22,7 +22,8 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /// Administers a [TestCluster] as an operator would: edits the configuration files of its nodes,
-/// and runs `weir` commands. Closing the cluster fails if a node has tried to halt its process.
+/// and runs `weir` commands. If a node hits a fatal error that would halt a real server, the test
+/// fails when it closes the cluster.
 public final class ClusterOperator {
 
     private static final Pattern FINDING_CODE = Pattern.compile("(?m)^  ([A-Z_]+): ");

@@ -13,7 +13,8 @@ import org.junit.jupiter.api.io.TempDir;
 import java.nio.file.Path;
 import java.util.List;
 
-/// Tests "Shrink below three nodes" in docs/guides/scaling.md.
+/// Tests that consumer groups and transactions keep working when a cluster shrinks from three nodes
+/// to one. It follows the procedure "Shrink below three nodes" in docs/guides/scaling.md.
 @Tag("long")
 class ClusterShrinkTest {
 

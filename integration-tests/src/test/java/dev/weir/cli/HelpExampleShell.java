@@ -23,10 +23,12 @@ import java.util.Optional;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/// Runs examples from `--help` in a directory that stands for the user's machine.
+/// Runs the example commands from the CLI's `--help` output, so that a test can check that they
+/// work. A test directory serves as the user's home directory.
 ///
-/// An example runs in Bash with the built binary if it uses the shell's syntax, reads standard
-/// input, starts processes or never ends. The others run in this JVM, which is many times faster.
+/// An example runs in Bash with the built `weir` binary if it uses shell syntax, reads standard
+/// input, starts processes or runs until stopped. All other examples run in this JVM, which is much
+/// faster.
 final class HelpExampleShell {
 
     /// The standard input of a command.

@@ -8,7 +8,8 @@ import org.junit.jupiter.api.Test;
 
 import java.util.UUID;
 
-/// Checks the examples in `--help` without a cluster. [HelpExamplesIT] runs them.
+/// Tests that every example command in the CLI's `--help` output has valid arguments and is printed
+/// on one line. The commands are not executed here; [HelpExamplesIT] runs them against a cluster.
 class HelpExamplesTest {
 
     @Test

@@ -37,9 +37,11 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.IntStream;
 
-/// Tests that the logs of a partition's replicas are compared before a leader is chosen, after a
-/// power loss of three nodes that has damaged some of their disks. Node 1 is the only voter, so
-/// that it can restart before the other nodes.
+/// Tests that no record is lost when all three nodes lose power and some replicas come back with
+/// damaged logs. The controller must compare the replicas' logs before it chooses a leader.
+///
+/// Node 1 is the only voter of the metadata quorum, so that the controller can run while the other
+/// nodes are still down.
 @Tag("long")
 class IncompleteReplicasTest {
 

@@ -21,7 +21,8 @@ import java.util.function.IntFunction;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/// Writes and reads topics with Kafka's Java client, which shares no code with `weir backup`.
+/// Writes and reads topics for the tests of `weir backup`. It uses Kafka's Java client, so that the
+/// results are checked by code that is independent of the command under test.
 public final class KafkaTopicFixture {
     private KafkaTopicFixture() {}
 

@@ -22,8 +22,9 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 
-/// Tests that the records removed from a log by an unclean election are kept, reported and
-/// recoverable. All commands go through node 3, which has no replica.
+/// Tests the quarantine, where a replica saves the committed records that it must truncate after an
+/// unclean election. The records must be reported to the operator and be recoverable. All CLI
+/// commands connect to node 3, which has no replica of the partition.
 @Tag("long")
 class QuarantineTest {
 

@@ -32,8 +32,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 
-/// Tests `weir quarantine restore` and `weir log restore` with records that are close to the size
-/// limits. A record is identified by the size of its value. Each test uses its own topics.
+/// Tests how `weir quarantine restore` and `weir log restore`, which write recovered records to a
+/// topic, handle records near the maximum record size. The tests tell records apart by the sizes of
+/// their values. Each test uses its own topics.
 @Tag("long")
 class RecordRestoreTest {
 

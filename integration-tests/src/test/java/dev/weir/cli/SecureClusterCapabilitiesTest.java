@@ -47,8 +47,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
-/// Tests each major capability once, end to end, on three secure nodes that were set up with `weir
-/// cluster init`. Longer tests cover the details of each capability.
+/// Runs a short end-to-end test of each major feature, such as ACLs, quotas, transactions,
+/// reassignment and backup. The cluster has three nodes with TLS, and is set up with `weir cluster
+/// init`. Other tests cover each feature in detail.
 @Timeout(120)
 class SecureClusterCapabilitiesTest {
     private static final String USER = "alice";

@@ -57,8 +57,11 @@ import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLSocket;
 import javax.net.ssl.TrustManager;
 
-/// Tests a secure cluster that has no ACL at all: three voters and one other broker, set up with
-/// `weir cluster init`. Kafka clients reach it only through node 1, which acts as their gateway.
+/// Tests that replication, failover, consumer groups, transactions and certificate renewal work in
+/// a cluster with TLS and authorization, without any ACLs being set up for it.
+///
+/// `weir cluster init` creates four brokers, three of which vote in the metadata quorum. Kafka
+/// clients connect only to node 1, which forwards their requests to the other nodes.
 @Tag("long")
 class SecureClusterTest {
     @TempDir private static Path directory;

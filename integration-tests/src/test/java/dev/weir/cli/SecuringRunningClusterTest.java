@@ -14,7 +14,9 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.IntConsumer;
 
-/// Follows `docs/guides/securing-a-running-cluster.md` while gRPC and Kafka producers write.
+/// Tests that security can be enabled on a running cluster without losing or duplicating records.
+/// The test performs the rolling restarts in `docs/guides/securing-a-running-cluster.md` while gRPC
+/// and Kafka producers write.
 @Tag("long")
 class SecuringRunningClusterTest {
     @TempDir private Path directory;

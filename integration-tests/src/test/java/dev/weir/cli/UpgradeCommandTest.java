@@ -45,8 +45,9 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.function.UnaryOperator;
 
-/// Tests `weir cluster upgrade` against a node whose metadata snapshot is rewritten to look as if
-/// another version had created it.
+/// Tests `weir cluster upgrade`, which finalizes an upgrade by raising the cluster's feature level
+/// (like Kafka's `metadata.version`). To imitate a cluster that another Weir version created, the
+/// tests edit the node's metadata snapshot.
 @Tag("long")
 class UpgradeCommandTest {
     private static final int MAX_LEVEL = FeatureLevels.MAX_WEIR_VERSION_LEVEL;

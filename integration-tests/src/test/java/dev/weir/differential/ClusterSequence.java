@@ -15,9 +15,10 @@ import java.util.List;
 import java.util.concurrent.Phaser;
 import java.util.function.Function;
 
-/// Sends the requests of a [RequestSequence] to the right node of both a Kafka and a Weir cluster,
-/// and repeats them after the errors that every client retries. Closing the sequence deletes its
-/// topics. Not thread-safe.
+/// Sends the same test requests (a [RequestSequence]) to a Kafka cluster and a Weir cluster, in
+/// order to compare the responses. Like a real client, it routes each request to the responsible
+/// node, such as the group coordinator, and retries after retriable errors. Closing it deletes the
+/// topics that the sequence used. Not thread-safe.
 final class ClusterSequence implements AutoCloseable {
 
     static final List<Integer> NODES = List.of(1, 2, 3);

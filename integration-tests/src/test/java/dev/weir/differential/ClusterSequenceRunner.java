@@ -17,11 +17,12 @@ import java.util.concurrent.Phaser;
 import java.util.function.Consumer;
 
 /// Runs generated request sequences against a Kafka and a Weir cluster to compare their responses.
-/// The sequences run concurrently, in rounds.
+/// The sequences run concurrently, in groups called rounds.
 ///
-/// A sequence can ask for the coordinators to move to other nodes, but each coordinator serves many
-/// sequences. The move therefore happens only when every unfinished sequence of the round has asked
-/// for it. This way, the random seed alone determines at which request a sequence sees the move.
+/// One possible step of a sequence is to move the coordinators to other nodes. All sequences share
+/// the coordinators, so an immediate move would interrupt the other sequences at unpredictable
+/// points. To keep runs reproducible, the move waits until every unfinished sequence of the round
+/// has reached such a step.
 final class ClusterSequenceRunner {
 
     private static final int ROUND_SEQUENCES = 40;

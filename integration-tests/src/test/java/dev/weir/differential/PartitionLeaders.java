@@ -16,8 +16,10 @@ import java.util.Collections;
 import java.util.HashMap;
 import java.util.function.Predicate;
 
-/// Moves the leaders of a topic in the Kafka or the Weir cluster of the differential test, and
-/// waits for the change. The responses to the requests that move the leaders are not compared.
+/// Moves the leadership of each partition of a topic to another replica, and waits until every node
+/// knows the new leaders. This is a setup step of the differential test, which sends the same
+/// requests to Kafka and Weir and compares the responses. This class's own requests are not part of
+/// the comparison.
 final class PartitionLeaders {
 
     private PartitionLeaders() {}

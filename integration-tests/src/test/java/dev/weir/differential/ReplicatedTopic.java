@@ -21,9 +21,10 @@ import java.util.Collections;
 import java.util.List;
 import java.util.stream.Stream;
 
-/// A topic whose replicas are on the same nodes in the Kafka and the Weir cluster that the
-/// differential test compares. Each partition has a leader, a follower, and a node without a
-/// replica. Not thread-safe.
+/// A topic for the tests that send the same requests to a Kafka cluster and a Weir cluster and
+/// compare the responses. The topic has the same replica assignment in both clusters. For each
+/// partition, one of the three nodes is the leader, one is a follower, and one has no replica. Not
+/// thread-safe.
 final class ReplicatedTopic {
 
     static final int PARTITIONS = 2;

@@ -10,11 +10,13 @@ import org.junit.jupiter.api.io.TempDir;
 import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
 
-/// Tests exactly-once processing under `kill -9` of nodes and workers. Each test takes about six
-/// minutes. [StreamsBankIT] runs the same test with Kafka Streams.
+/// Tests exactly-once processing with a banking application. Its worker processes must apply each
+/// money transfer once, although nodes and workers are killed with `kill -9`. [StreamsBankIT] tests
+/// the same with Kafka Streams.
 ///
-/// Each test runs in a separate CI shard. If the tests shared two cores, their nodes would restart
-/// slowly and be killed only a quarter as often.
+/// Each test takes about six minutes and runs in a separate CI job. If the tests shared one
+/// two-core machine, nodes would restart so slowly that a run would include only a quarter as many
+/// kills.
 @Timeout(value = 20, unit = TimeUnit.MINUTES)
 class BankIT {
     @TempDir(cleanup = CleanupMode.ON_SUCCESS)

@@ -20,9 +20,10 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 
-/// Builds the example of `docs/guides/clients.md` as a shaded jar, and repeats the build with the
-/// library versions of older BOMs. Also builds the project that generates gRPC stubs in
-/// `docs/reference/protocol.md`.
+/// Tests that applications can package and use the Java client as documented. It builds the example
+/// in `docs/guides/clients.md` as a shaded jar, and also tries it with older dependencies, such as
+/// Spring Boot's version of protobuf. It also compiles the sample project in
+/// `docs/reference/protocol.md`, which generates gRPC stubs.
 @Tag("artifacts")
 @Order(1)
 @ResourceLock("local Maven repository")

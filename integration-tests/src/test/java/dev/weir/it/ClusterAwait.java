@@ -6,7 +6,8 @@ import dev.weir.testkit.Await;
 
 import org.awaitility.core.ConditionFactory;
 
-/// Waits for conditions on a cluster of processes.
+/// Lets a test poll a cluster until a condition holds. A failed client request counts as "not yet",
+/// because the cluster may not respond while it recovers.
 public final class ClusterAwait {
 
     private ClusterAwait() {}

@@ -9,7 +9,9 @@ import java.util.zip.ZipEntry;
 import java.util.zip.ZipInputStream;
 import java.util.zip.ZipOutputStream;
 
-/// A ZIP file with the data directory of a single node, written at one feature level.
+/// Packs and unpacks a ZIP file with a node's data directory, for testing that Weir can read the
+/// data of earlier versions. There is one file for each feature level (the counterpart of Kafka's
+/// `metadata.version`).
 record DataDirectoryArchive(Path directory, int featureLevel) {
 
     Path file() {

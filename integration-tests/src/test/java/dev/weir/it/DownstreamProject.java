@@ -10,7 +10,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Pattern;
 
-/// A Maven project outside this build that can depend on the client.
+/// A test fixture that runs Maven on a separate project, which can depend on Weir's client library
+/// as a user's application would.
 final class DownstreamProject implements AutoCloseable {
 
     private static final Path ROOT = Path.of("..");

@@ -29,8 +29,9 @@ import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Collectors;
 
-/// A user that takes as much of a resource as the nodes allow, and then keeps asking for more at a
-/// steady rate. [StateLoads] and [TrafficLoads] define its requests.
+/// Acts as an abusive user in integration tests. It takes as much of a broker resource as the nodes
+/// allow, and then keeps asking for more at a steady rate. [StateLoads] and [TrafficLoads] define
+/// its requests.
 ///
 /// Only the test's thread may call the methods of this class.
 final class GreedyTenant implements AutoCloseable {

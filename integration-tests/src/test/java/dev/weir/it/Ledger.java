@@ -22,8 +22,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/// The committed debits and credits that the workers of [BankHarness] have written, as one reader
-/// or one replica sees them.
+/// Collects the committed debits and credits of the bank transfer test ([BankHarness]), so that the
+/// test can check that each transfer was applied exactly once. An instance holds either the records
+/// that one reader received or those found in a replica's files.
 ///
 /// Thread-safe.
 final class Ledger {

@@ -16,7 +16,8 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/// Tests that the checks of [ClientMatrixIT] detect wrong results.
+/// Tests the checks of the client compatibility test, [ClientMatrixIT]. They must fail if a log has
+/// the wrong records, or if a client gets a worse result with Weir than with Kafka.
 class MatrixChecksTest {
 
     @ParameterizedTest

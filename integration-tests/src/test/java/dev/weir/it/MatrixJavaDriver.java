@@ -19,9 +19,10 @@ import java.util.StringJoiner;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executors;
 
-/// The Java client of [ClientMatrixIT], which runs with several versions of Kafka's library. Its
-/// arguments are the group protocol and the bootstrap servers. [MatrixDriver] describes the
-/// commands.
+/// A program through which the client compatibility test, [ClientMatrixIT], controls Kafka's Java
+/// client. The test runs it with several versions of that library. Its arguments are the group
+/// protocol and the bootstrap servers. It reads commands from standard input, as described in
+/// [MatrixDriver].
 final class MatrixJavaDriver {
     private final String groupProtocol;
     private final String bootstrap;

@@ -10,8 +10,9 @@ import org.apache.kafka.common.serialization.StringSerializer;
 
 import java.util.Map;
 
-/// Writes one record in a transaction, prints [#OPEN], and waits to be killed. Arguments: bootstrap
-/// servers, topic, and `grpc` or `kafka`.
+/// A program that tests run to imitate a client that crashes during a transaction. It writes one
+/// record in a transaction, prints [#OPEN], and waits to be killed. Its arguments are the bootstrap
+/// servers, the topic, and the protocol (`grpc` or `kafka`).
 public final class OpenTransactionHolder {
     static final String OPEN = "the transaction is open";
     static final int KAFKA_TIMEOUT_MS = 3_000;

@@ -10,8 +10,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 
-/// Kafka producers that each keep one small record in flight to each of many partitions. That costs
-/// the partitions' leader much more CPU time than it costs the producers.
+/// Puts a broker under heavy CPU load for a test, by flooding it with small writes. It runs many
+/// Kafka producers, each of which keeps one small record in flight per partition. This workload
+/// costs the broker much more CPU time than it costs the producers.
 final class ProduceFlood implements AutoCloseable {
     private static final int PRODUCERS = 48;
 

@@ -26,8 +26,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 
-/// Reassigns a partition under load, on four nodes. `-Dreassignment.kills=N` sets the number of
-/// nodes that are killed.
+/// Tests that reassignments of a partition under load transfer its leadership, and complete even if
+/// a node is killed. Runs on four nodes. `-Dreassignment.kills=N` sets how many times a node is
+/// killed.
 @Tag("long")
 class ReassignmentIT {
 

@@ -20,9 +20,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Properties;
 
-/// Runs a cluster of one `weir server` process with TLS, authentication and ACLs, and creates its
-/// clients. Each instance has new ports and certificates, so it can start on a data directory that
-/// was written elsewhere.
+/// Runs a single-node test cluster as a `weir server` process with TLS, authentication and ACLs,
+/// and creates clients for it. Each instance picks free ports and generates its own certificates. A
+/// test can therefore start it on an existing data directory without the configuration of the node
+/// that wrote the data.
 ///
 /// Not thread-safe.
 final class SecureNodeProcess implements AutoCloseable {

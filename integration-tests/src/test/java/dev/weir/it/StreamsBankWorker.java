@@ -12,9 +12,10 @@ import org.apache.kafka.streams.state.Stores;
 import java.util.Map;
 import java.util.Properties;
 
-/// A worker of [BankHarness] that uses Kafka Streams with `exactly_once_v2`. It keeps each
-/// account's balance in a state store, which a restarted worker restores from the changelog. An
-/// error that ends a stream thread ends the process, and so fails the test.
+/// A Kafka Streams application that processes money transfers with `exactly_once_v2`. [BankHarness]
+/// runs it as a separate process to test exactly-once processing. Account balances are kept in a
+/// state store, which is restored from the changelog after a restart. An uncaught exception in a
+/// stream thread halts the process, and so fails the test.
 public final class StreamsBankWorker {
     private StreamsBankWorker() {}
 

@@ -9,8 +9,11 @@ import java.util.Map;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 
-/// The Java client program that [TransactionalUpgradeIT] starts. That test's comment describes the
-/// arguments and the output. The program runs with several versions of Kafka's library.
+/// A Kafka producer program that commits transactions in a loop while [TransactionalUpgradeIT]
+/// upgrades the cluster. It runs with several versions of Kafka's Java client.
+///
+/// The arguments are the bootstrap addresses and a topic. The program prints the number of each
+/// committed transaction, and stops when its standard input is closed.
 final class TransactionLoop {
     private TransactionLoop() {}
 

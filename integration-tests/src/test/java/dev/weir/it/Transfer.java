@@ -4,8 +4,9 @@ package dev.weir.it;
 import java.util.Map;
 import java.util.Random;
 
-/// A transfer between two accounts: the input of the bank tests. A worker turns each one into a
-/// debit and a credit in the ledger, which must appear together and exactly once.
+/// A money transfer between two accounts, the input of the tests that check exactly-once processing
+/// with a banking application. For each transfer, the application writes a debit and a credit to
+/// the `ledger` topic. The two records must appear together and exactly once.
 record Transfer(int id, int from, int to, int amount) {
     static final String INPUT_TOPIC = "transfers";
     static final String LEDGER_TOPIC = "ledger";

@@ -17,9 +17,10 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.Predicate;
 
-/// Wraps the real file system so that a test can copy a directory as a crash would leave it.
-/// Changes wait while the copy is made, and the copy can omit the segment bytes that have not been
-/// flushed. For speed, a flush only marks bytes as flushed and does not call `fsync`. Thread-safe.
+/// Wraps the real file system so that a test can copy a directory in the state in which a crash
+/// would leave it. Writes are blocked during the copy. To simulate a power failure, the copy can
+/// omit the unflushed bytes of log segments. For speed, a flush only marks bytes as flushed and
+/// does not call `fsync`. Thread-safe.
 final class CrashableDisk extends ForwardingDisk {
     private static final long FLUSHED = Long.MAX_VALUE;
 

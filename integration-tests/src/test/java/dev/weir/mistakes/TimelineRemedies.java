@@ -5,9 +5,12 @@ import java.nio.file.Files;
 import java.util.List;
 import java.util.function.Consumer;
 
-/// Repairs a test cluster whose metadata was restored from an older copy or created again. It
-/// follows the runbook's section "The metadata does not continue a node's timeline", acting as an
-/// operator who no longer has the voters' latest volumes. Not thread-safe.
+/// Simulates an operator who repairs a test cluster after its metadata was restored from an older
+/// copy or recreated from scratch. The operator is assumed to have no up-to-date copy of the quorum
+/// voters' disks.
+///
+/// The steps come from the runbook section "The metadata does not continue a node's timeline". A
+/// *timeline* is a history of metadata changes. Not thread-safe.
 final class TimelineRemedies {
     private static final List<String> ROLLED_BACK =
             List.of("the cluster metadata was rolled back", "the voter has not reached metadata");

@@ -17,10 +17,13 @@ import java.util.Optional;
 /// Rebuilds a log's producer state at an offset, from the newest usable snapshot and the batches
 /// after it.
 ///
-/// The replay verifies each batch's CRC, because state that was derived from a corrupt batch would
-/// stay wrong even after the batch is repaired. In a log without transactions, it skips this check
-/// and reads only the header if that header is plausible: it either has no producer id, or has the
-/// next sequence number expected from its producer.
+/// The replay normally verifies each batch's CRC, because state that was derived from a corrupt
+/// batch would stay wrong even after the batch is repaired. As an optimization, it reads only the
+/// batch's header and skips the CRC if both of these conditions hold:
+///
+/// - The log has no transactions.
+/// - The header is plausible: it either has no producer id, or has the next sequence number
+///   expected from its producer.
 ///
 /// Not thread-safe. Blocks on disk I/O.
 final class ProducerStateReplay {

@@ -10,7 +10,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 import java.nio.file.Path;
 
-/// Tests reads of a mapped segment whose pages the kernel has evicted.
+/// Tests reads of a memory-mapped log segment whose data is no longer in the page cache. Such a
+/// read waits for the disk, so only a thread that is allowed to block may perform it.
 class ColdReadTest {
 
     private final SimulatedDisk disk = new SimulatedDisk();

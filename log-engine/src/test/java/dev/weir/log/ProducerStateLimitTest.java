@@ -37,7 +37,8 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.Executors;
 import java.util.stream.Stream;
 
-/// Tests the node's limit for producer state on real logs: as leader, as follower and in recovery.
+/// Tests which producers are refused or evicted when a node reaches its memory limit for producer
+/// state. The tests use real logs, and cover leader appends, follower appends and log recovery.
 class ProducerStateLimitTest {
 
     /// Enough for about 1,000 producers.

@@ -10,8 +10,9 @@ import org.junit.jupiter.api.Test;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 
-/// Tests reads of an active segment that cross from its *settled* data into newer appends. Settled
-/// data was flushed earlier and may have left the page cache, so reads verify its checksums.
+/// Tests that a read of the active segment does not stop early at the boundary between older,
+/// flushed (*settled*) data and recent appends. The two parts are read differently: settled data
+/// may have left the page cache, so its checksums are verified.
 class SettledBoundaryReadTest {
 
     @Test

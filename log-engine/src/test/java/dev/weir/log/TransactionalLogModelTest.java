@@ -16,9 +16,10 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.SplittableRandom;
 
-/// Applies random operations to a leader and two followers, and compares what their readers see
-/// with a list of everything that was written. The replicas compact and delete at different times,
-/// and the followers copy from any replica.
+/// Tests that readers of a log with transactions see exactly the committed records. It applies
+/// random operations to a leader and two followers, and checks each replica against an in-memory
+/// list of all writes. The replicas compact and delete records at different times, and a follower
+/// may copy batches from either of the other replicas.
 class TransactionalLogModelTest {
 
     private static final int STEPS = 300;

@@ -14,9 +14,10 @@ import org.junit.jupiter.params.provider.CsvSource;
 import java.util.ArrayList;
 import java.util.List;
 
-/// Tests compaction of a transaction that a later leader aborted, but that may in fact have
-/// committed before the partition lost its commit marker. Compaction must move such records to the
-/// quarantine, a place on disk where records are kept but not served, instead of deleting them.
+/// Tests compaction of transactions that may have been aborted by mistake. If a partition loses a
+/// commit marker, a later leader can abort a transaction that had in fact committed. Compaction
+/// must therefore not delete the records of such a transaction. It must move them to the
+/// quarantine, a place on disk where records are kept but not served.
 class UncertainAbortsTest {
     private final TransactionalReplica replica = new TransactionalReplica();
 

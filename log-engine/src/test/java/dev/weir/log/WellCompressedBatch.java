@@ -17,7 +17,9 @@ import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Random;
 
-/// Builds a batch that grows when compaction compresses it again.
+/// Builds a record batch that is compressed more tightly than Weir would compress it. Tests use it
+/// for the case in which log compaction recompresses a batch and the result is larger than the
+/// original.
 public final class WellCompressedBatch {
 
     private WellCompressedBatch() {}

@@ -6,8 +6,8 @@ import java.nio.ByteBuffer;
 /// Iterates over the keys of one batch in offset order, for log compaction. Unlike [RecordReader],
 /// it creates no objects per record. Records without a key are skipped.
 ///
-/// Not thread-safe. The decompression buffer belongs to the thread, which must close the reader
-/// before it scans, validates or filters another batch.
+/// Not thread-safe. The reader uses a per-thread decompression buffer, so a thread must close the
+/// reader before it scans, validates or filters another batch.
 public final class RecordKeyReader implements AutoCloseable {
 
     private final RecordCursor cursor;

@@ -6,8 +6,8 @@ import dev.weir.broker.service.group.core.GroupStateRecord;
 
 import java.util.List;
 
-/// Wraps the group coordinator's state machine in a [GroupSimulation] to check two of the
-/// simulation's invariants:
+/// Wraps the group coordinator's state machine in order to check two invariants while a
+/// [GroupSimulation] runs. The simulation labels its invariants with letters:
 ///
 /// - `M`: the coordinator's in-memory state matches its log.
 /// - `P`: the coordinator removes group members only for valid reasons.

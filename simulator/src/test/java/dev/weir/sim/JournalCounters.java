@@ -4,7 +4,9 @@ package dev.weir.sim;
 import java.util.ArrayList;
 import java.util.List;
 
-/// Counts the events in a run of [JournalSimulation].
+/// Counts events, such as flushes and crashes, in [JournalSimulation], which tests the write-ahead
+/// journal that the logs of a data directory share. The counts show whether the simulation reached
+/// the situations that it is meant to test.
 final class JournalCounters extends SimulationCounters {
     long journaledFlushes;
     long refusedFlushes;

@@ -25,16 +25,16 @@ import java.util.Map;
 import java.util.UUID;
 import java.util.stream.IntStream;
 
-/// Simulates several logs of one data directory with a small journal, through crashes at any disk
-/// operation, failed flushes and damage to the journal.
+/// Tests the *journal*, the write-ahead file that all partition logs of a data directory share. It
+/// simulates several logs with a small journal, and injects crashes at any disk operation, failed
+/// flushes and damage to the journal. It checks these invariants:
 ///
-/// | Invariant | Meaning |
-/// |---|---|
-/// | `LOST` | A durable record survives, unless the journal is damaged and the directory reports that. |
-/// | `CONTENT` | A log has only records that were appended and not truncated or deleted. |
-/// | `RECOVERY` | Every log can be opened, also after the loss of the journal. |
-/// | `ALARM` | A crash alone is not reported as a loss. |
-/// | `SHUTDOWN` | A clean shutdown leaves no journal. |
+/// - `LOST`: a durable record is never lost, unless the journal is damaged and the damage is
+///   reported.
+/// - `CONTENT`: a log has only records that were appended and not truncated or deleted.
+/// - `RECOVERY`: every log can be opened, even if the journal is lost.
+/// - `ALARM`: a crash alone does not cause a report of data loss.
+/// - `SHUTDOWN`: a clean shutdown leaves no journal on disk.
 final class JournalSimulation {
     private static final Path PATH = SimNodeStorage.PATH;
     private static final Path JOURNAL = PATH.resolve(JournalFile.NAME);

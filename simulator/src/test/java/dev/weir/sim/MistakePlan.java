@@ -19,12 +19,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
 
-/// The cluster's layout and the sequence of operator mistakes, or *steps*, for one
-/// [MistakeSimulation]. Any step can follow any other, but the random choice favors steps whose
-/// effect depends on the previous step.
+/// The randomly generated scenario for one [MistakeSimulation]: the size of the cluster, and a
+/// sequence of faults and operator mistakes (*steps*), such as wiping a disk. Any step can follow
+/// any other, but the generator favors steps that interact with the previous step.
 ///
-/// @param voterCount the number of voters. Nodes 1 to `voterCount` are voters, and the other nodes
-///   are observers
+/// @param voterCount the number of voters in the metadata quorum. Nodes 1 to `voterCount` vote, and
+///   the other nodes do not
 record MistakePlan(int nodeCount, int voterCount, int replicationFactor, List<Step> steps) {
 
     private static final int MAX_STEPS = 6;

@@ -9,11 +9,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BiConsumer;
 
-/// Simulates a sequence of operator mistakes, with writes before each step, and then runs
-/// [MistakeChecker]. The steps and checks are those of `OperatorMistakesTest`.
+/// Simulates a cluster through a sequence of operator mistakes, such as wiping a disk. It writes
+/// records before each mistake, and finally uses [MistakeChecker] to check that the data is safe.
+/// `OperatorMistakesTest` applies the same kinds of mistakes and checks to real nodes.
 ///
-/// The data directories, broker lifecycles, controller and health evaluation are real. The disks,
-/// the network, the Raft log and the operator's commands are models.
+/// The data directories, broker lifecycles, controller and health evaluation use production code.
+/// The disks, the network, the Raft log and the operator's commands are simulated.
 final class MistakeSimulation {
     private static final int JOIN_MS = 600;
     private static final int MAX_EXPIRY_ROUNDS = 8;

@@ -16,9 +16,10 @@ import dev.weir.metadata.image.ClusterImage;
 import java.util.List;
 import java.util.function.Supplier;
 
-/// The real [GroupCoordinatorShard], with hooks for a scenario's checks. An exception from the
-/// shard fails the simulation, because the coordinator runtime would otherwise hide the exception
-/// by reloading the shard.
+/// Runs the real state machine of the group coordinator ([GroupCoordinatorShard]) in a simulation,
+/// with hooks that let the simulation check its behavior. If the state machine throws an exception,
+/// the simulation fails. The coordinator runtime would otherwise hide the exception by reloading
+/// the state machine.
 abstract class ObservedGroupShard
         implements CoordinatorShard<Input, GroupEffect, GroupStateRecord> {
 

@@ -12,8 +12,8 @@ import java.util.Set;
 import java.util.function.Function;
 import java.util.regex.Pattern;
 
-/// The references between the packages of all Weir classes that are reachable from one class,
-/// according to their class files. Immutable.
+/// A graph of which Weir packages depend on which others. It is built by reading class files,
+/// starting at a root class and following all references to other Weir classes. Immutable.
 final class PackageDependencyGraph {
 
     /// Matches a class name on its own and within a descriptor or signature.

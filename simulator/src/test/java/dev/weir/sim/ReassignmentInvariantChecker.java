@@ -23,10 +23,11 @@ import java.util.TreeMap;
 import java.util.UUID;
 import java.util.stream.Stream;
 
-/// Checks the rules of reassignments (ADR 0030) on every committed metadata change, and counts the
-/// kinds of reassignment that occur. [ClusterInvariantChecker] lists the invariants.
+/// Checks that every metadata change committed in a simulated cluster satisfies the invariants of
+/// partition reassignment (ADR 0030), which [ClusterInvariantChecker] lists. Also counts the kinds
+/// of reassignment that occur.
 ///
-/// The rules are stated here independently of the controller's code.
+/// The checks do not reuse the controller's logic, so that they can detect bugs in it.
 final class ReassignmentInvariantChecker {
 
     /// A record of the preferred leader balancer, with the activation that proposed it.

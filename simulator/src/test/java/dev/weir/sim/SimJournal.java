@@ -10,8 +10,9 @@ import dev.weir.replica.JournalQueue;
 import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 
-/// Gives the data directories of simulated nodes a write-ahead journal, which is small enough to
-/// fill up.
+/// Configures the write-ahead journal that the partition logs in a simulated data directory share.
+/// About half of all simulation runs use a journal. It is deliberately small, so that the runs also
+/// test a full journal.
 final class SimJournal {
     private static final JournalConfig CONFIG = new JournalConfig(512, 4 << 10, 8);
 

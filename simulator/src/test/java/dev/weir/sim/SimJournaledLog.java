@@ -28,9 +28,9 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.UUID;
 
-/// One log of a [JournalSimulation], with the records that must survive a crash and the records
-/// that may or may not survive. It outlives the simulated processes, each of which opens the log
-/// again.
+/// Wraps one partition log in a [JournalSimulation] and checks its content after simulated crashes.
+/// It remembers all appended records and which of them were durable. When the log is reopened, no
+/// durable record may have been lost; later records may or may not have survived.
 final class SimJournaledLog {
     private static final int KEYS = 4;
 

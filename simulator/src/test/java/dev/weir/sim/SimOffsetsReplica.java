@@ -29,8 +29,9 @@ import java.util.Objects;
 import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
 
-/// One node's replica of the offsets partition, as the coordinator runtime sees it. Translates
-/// between record batches and the entries of [SimOffsetsLog].
+/// A simulated replica of a `__consumer_offsets` partition, through which one node's group
+/// coordinator reads and writes its state. It converts between the coordinator's record batches and
+/// the entries of the simulated log, [SimOffsetsLog].
 record SimOffsetsReplica(TopicIdPartition id, SimOffsetsLog log, SimCoordinatorNode node)
         implements Partition {
 

@@ -18,8 +18,9 @@ import java.util.OptionalInt;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 
-/// Checks the replicas of a [TransactionSimulation], and passes each batch to the
-/// [TransactionInvariantChecker] the first time that any replica commits the batch.
+/// Checks that the replicas in a [TransactionSimulation] have correct state, such as their last
+/// stable offsets. It also passes each batch to the [TransactionInvariantChecker] once, as soon as
+/// the batch is below the high watermark of any replica.
 final class TransactionReplicaChecker {
 
     private static final OffsetQuery LAST_STABLE =

@@ -16,7 +16,8 @@ import java.net.Socket;
 import java.net.SocketTimeoutException;
 import java.time.Duration;
 
-/// Tests the forwarding and the faults of [TcpProxy].
+/// Tests that [TcpProxy] forwards bytes in both directions, and that it can simulate limited
+/// bandwidth, delayed delivery and packet loss.
 class TcpProxyTest {
 
     private static final InetAddress LOOPBACK = InetAddress.getLoopbackAddress();

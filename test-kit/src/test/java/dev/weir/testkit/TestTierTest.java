@@ -18,12 +18,12 @@ import java.util.TreeMap;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
-/// Checks that every test of every module belongs to a tier that CI runs.
+/// Checks that CI runs every test of every module.
 ///
-/// A tier is a set of tests that one Maven call selects by their JUnit tags: the tests without a
-/// tag, those tagged `long`, or those with one of the tags in the Maven property `weir.shards`.
-/// This test reads source files, because a test that Maven neither compiles nor selects is absent
-/// from every report.
+/// CI runs tests in groups, called *tiers*, that are selected by JUnit tag. A test belongs to a
+/// tier if it has no tag, the tag `long`, or a tag listed in the Maven property `weir.shards`. The
+/// check reads source files instead of test reports, because a test that Maven overlooks appears in
+/// no report.
 class TestTierTest {
 
     private static final Path ROOT = Path.of("..").toAbsolutePath().normalize();

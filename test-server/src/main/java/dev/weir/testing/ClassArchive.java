@@ -14,10 +14,11 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 
-/// The class data sharing (CDS) archive with which a node starts faster. An archive is specific to
-/// one build of the JVM, so it cannot be shipped. Instead, a node lists the classes that it loads,
-/// and another JVM archives them while the tests run. A failure to create the archive only makes
-/// later starts slower.
+/// Creates and locates the class data sharing (CDS) archive that makes the test server start
+/// faster. An archive works with only one build of the JVM, so it cannot be shipped with Weir.
+/// Instead, a server that starts without an archive lists the classes that it loads. A background
+/// JVM builds the archive from that list, for later starts. If the build fails, servers still
+/// start, but without the speedup.
 final class ClassArchive {
 
     private static final System.Logger LOG = System.getLogger(ClassArchive.class.getName());

@@ -12,8 +12,9 @@ import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.Properties;
 
-/// Creates the temporary directory of a node, and deletes the directories left by nodes that were
-/// killed together with their parent process.
+/// Creates the temporary directory for a test server. It also deletes the abandoned directories of
+/// earlier servers. A directory is left behind when both the server and the test JVM that started
+/// it are killed.
 final class ServerDirectory {
 
     private static final String PREFIX = "weir-test-server-";

@@ -24,7 +24,8 @@ import java.util.Properties;
 import java.util.concurrent.Callable;
 import java.util.concurrent.Executors;
 
-/// Tests that a server leaves nothing behind, no matter how the server or its parent process ends.
+/// Tests that the Weir server for application tests leaves no processes or temporary files behind,
+/// even if it fails to start or the JVM that launched it is killed.
 @Tag("long")
 @Timeout(180)
 class ServerLifecycleIT {

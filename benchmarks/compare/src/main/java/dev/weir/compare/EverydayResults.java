@@ -10,7 +10,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
 
-/// The measurements of an [EverydayScenario], by workload and system under test. Not thread-safe.
+/// The results of the benchmark that compares Weir and Kafka under typical application workloads
+/// ([EverydayScenario]), grouped by workload and system under test. Not thread-safe.
 final class EverydayResults {
     static final BenchmarkMetric RATE = AlternatingRunner.RECORDS_PER_SECOND;
     static final BenchmarkMetric P50 = new BenchmarkMetric("p50Ms", "p50 ms", 1);

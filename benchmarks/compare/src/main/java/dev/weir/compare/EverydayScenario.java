@@ -24,7 +24,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
 
-/// The `run everyday` benchmark, which runs workloads that imitate ordinary applications.
+/// The `run everyday` benchmark, which compares Weir and Kafka under typical application workloads.
+/// Kafka's Java clients, with default settings, produce keyed records while consumer groups read
+/// them. The benchmark measures end-to-end latency, disk writes and CPU usage.
 @Command(
         name = "everyday",
         mixinStandardHelpOptions = true,

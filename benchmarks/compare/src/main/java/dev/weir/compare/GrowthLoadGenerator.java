@@ -26,8 +26,9 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
 
-/// Runs one workload of the `growth` benchmark ([GrowthLoad]) on a new cluster with Kafka's
-/// clients. Not thread-safe.
+/// Runs one workload ([GrowthLoad]) on a new cluster, using Kafka's clients. It is part of the
+/// `growth` benchmark, which measures how a cluster's costs rise as it holds more state, such as
+/// more partitions. Not thread-safe.
 final class GrowthLoadGenerator implements AutoCloseable {
 
     private static final int NODES = BenchmarkClusterOptions.NODES;

@@ -4,7 +4,8 @@ package dev.weir.compare;
 import java.util.List;
 import java.util.Locale;
 
-/// Draws the median latencies of [EverydayResults] as horizontal bars on a logarithmic axis.
+/// Draws an SVG chart of the latencies that the `run everyday` benchmark measured for Weir and
+/// Kafka ([EverydayResults]). Horizontal bars show p50 and p99 on a logarithmic axis.
 final class LatencyChart {
     private static final List<String> COLORS = List.of("#0b6bcb", "#c2570c", "#6b7280", "#15803d");
     private static final int WIDTH = 760;

@@ -5,8 +5,9 @@ import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.function.Consumer;
 
-/// Creates producers and consumers with default settings, each with its own connections.
-/// Thread-safe; the clients are not.
+/// A common interface to the client libraries that the benchmarks compare. It creates producers and
+/// consumers that have default settings and share no connections. Thread-safe, but the producers
+/// and consumers are not.
 public interface ClientLibrary {
     /// A producer for one topic. Sending is asynchronous, and a failed record is dropped.
     interface TopicProducer {

@@ -28,7 +28,8 @@ import java.util.stream.Stream;
 
 import javax.net.ssl.SSLSession;
 
-/// Serves the console to HTTP/1 clients of the client listener, over that listener's TLS.
+/// Serves the web console over HTTPS (HTTP/1) on the port that Kafka and gRPC clients use, with
+/// that port's TLS configuration.
 ///
 /// The console's handler runs directly on the browser's connection. Requests are not proxied over a
 /// second connection, so the handler sees the browser's own address and certificate, and no other

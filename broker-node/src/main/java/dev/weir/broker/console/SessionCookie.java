@@ -7,11 +7,12 @@ import java.util.List;
 import java.util.UUID;
 import java.util.stream.Stream;
 
-/// Reads and writes the cookie that holds a browser's session id (RFC 6265).
+/// Reads and writes the cookie that holds a browser's session id for the web console (RFC 6265).
 ///
-/// Browsers share cookies between all ports of a host, so the cookie's name identifies the cluster
-/// and the node. The prefix `__Host-` makes browsers accept the cookie only from this host and over
-/// HTTPS, so that no other site can plant a session.
+/// Browsers share cookies between all ports of a host. The cookie's name therefore identifies the
+/// cluster and the node, so that nodes on one host do not overwrite each other's cookies. The
+/// prefix `__Host-` makes browsers accept the cookie only from this host and over HTTPS, so that no
+/// other site can set the session id.
 final class SessionCookie {
 
     private static final String SECURE_PREFIX = "__Host-";

@@ -9,7 +9,9 @@ import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 
-/// Reports the caller of each gRPC call to the [ClientConnectionRegistry]. Stateless.
+/// A gRPC interceptor that records which client is using each connection. On every call, it passes
+/// the caller's identity to [ClientConnectionRegistry], which tracks the node's client connections.
+/// Stateless.
 public final class ConnectionIdentifier implements ServerInterceptor {
 
     @Override

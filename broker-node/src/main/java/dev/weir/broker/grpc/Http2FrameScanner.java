@@ -7,8 +7,9 @@ import io.netty.handler.codec.http2.Http2FrameTypes;
 
 import java.nio.ByteBuffer;
 
-/// Follows the frame boundaries in the bytes that an HTTP/2 client sends (RFC 9113, section 4.1).
-/// It reads only the frame headers, and validates nothing.
+/// Tracks where frames start and end in the bytes that an HTTP/2 client sends, so that the caller
+/// can tell whether the client is making progress. It reads only the frame headers (RFC 9113,
+/// section 4.1), and validates nothing.
 ///
 /// Not thread-safe.
 final class Http2FrameScanner {

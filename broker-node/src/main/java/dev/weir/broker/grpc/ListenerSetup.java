@@ -26,8 +26,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/// Everything that a listener applies to its connections besides gRPC: TLS, the limits on
-/// connections, and the other protocols on its port. Thread-safe.
+/// Sets up each new connection to a gRPC server's port. It applies TLS and the connection limits,
+/// and supplies the other protocols that share the port, such as Kafka's. Thread-safe.
 public final class ListenerSetup implements ProtocolDetector.ConnectionSetup {
     /// The attribute of a call that holds the slot of its connection.
     static final Attributes.Key<ConnectionSlot> SLOT = Attributes.Key.create("weir-slot");

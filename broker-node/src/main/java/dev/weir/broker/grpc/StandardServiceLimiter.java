@@ -24,9 +24,9 @@ import io.grpc.Status;
 import java.io.IOException;
 import java.io.InputStream;
 
-/// Limits the requests and the open streams of one of gRPC's standard services, health or
-/// reflection. A request holds only a name, so it is limited to [#MAX_REQUEST_BYTES] both on the
-/// wire and after decompression.
+/// Limits the request size and the number of open streams for gRPC's standard health or reflection
+/// service. A valid request contains only a name, such as a service name, so [#MAX_REQUEST_BYTES]
+/// is enough. The size limit applies both before and after decompression.
 ///
 /// Thread-safe.
 final class StandardServiceLimiter {

@@ -3,15 +3,16 @@ package dev.weir.broker.kafka;
 
 import org.apache.kafka.common.message.ProduceRequestData;
 
-/// A marker interface for Weir's replacement of `ImplicitLinkedHashCollection`, the collection in
-/// which Kafka's generated messages hold entries that have a key. With the replacement, parsing a
-/// request and building a response take linear time, even if a client chooses keys whose hash codes
-/// collide.
+/// A marker interface that lets a node check that it has loaded Weir's version of Kafka's
+/// `ImplicitLinkedHashCollection` class.
 ///
-/// Kafka's generated messages refer to the collection class by name, so the replacement has the
-/// same name and must precede `kafka-clients` on the class path. Handlers only iterate over these
-/// collections and append to them. To find entries by key, they use a map with `Comparable` keys,
-/// or [EntriesByKey].
+/// Kafka's generated messages use that collection for entries with a key, such as topics by name. A
+/// client can make Kafka's version slow by choosing keys whose hash codes collide. With Weir's
+/// version, parsing a request and building a response take linear time for any keys. Both versions
+/// have the same class name, so Weir's must precede `kafka-clients` on the class path.
+///
+/// Request handlers only iterate over these collections and append to them. To find entries by key,
+/// they use a map with `Comparable` keys, or [EntriesByKey].
 public interface KeyedEntries {
 
     /// Returns whether Kafka's messages use Weir's implementation in this JVM.

@@ -24,8 +24,9 @@ import java.util.Map;
 /// then accepted. Every retry of batch 1 would be rejected as out of order (KAFKA-15591). This
 /// class therefore reports, for each batch, whether an earlier batch is still outstanding.
 ///
-/// When the sequence number does not increase from one batch to the next, the client has started to
-/// retry. Clients retry in order, so no earlier batch is outstanding at that point.
+/// A batch whose sequence number is not higher than that of the previous batch shows that the
+/// client has started to retry. Clients resend their oldest unacknowledged batch first, so this
+/// batch has no earlier batch to wait for.
 ///
 /// After a leader change, an earlier batch may be outstanding on the connection to the old leader,
 /// which this class cannot see. To cover this case, a partition that has no state for the producer

@@ -11,18 +11,24 @@ import java.util.function.IntConsumer;
 import java.util.function.ToLongFunction;
 import java.util.stream.Stream;
 
-/// The memory budgets of both listeners. Forwarded requests have their own budgets, so that two
-/// nodes that forward to each other cannot deadlock.
+/// The budgets that limit how much memory a node uses to serve requests.
+///
+/// The client listener and the internal listener, which receives requests forwarded by other nodes,
+/// have separate budgets. Otherwise two nodes could use up their memory on client requests, forward
+/// those requests to each other, and deadlock.
 ///
 /// @param clients the budgets of the client listener
 /// @param nodes the budgets of the internal listener
-/// @param consume the heap limit for large batches that `Consume` streams have read ahead
-/// @param consumeStreams for the read-ahead credit of `Consume` streams
-/// @param subscriptions for the subscriptions of all fetch streams
-/// @param fetchSessions for Kafka's fetch sessions
-/// @param slowRequests for Kafka Produce requests that arrive slowly
-/// @param received for connections, and for the bytes that they have received and not processed
-/// @param onReplicaCount takes the memory of that many partition replicas out of the budgets
+/// @param consume limits the prefetched batches that are too large for the memory that their gRPC
+///   `Consume` stream has reserved
+/// @param consumeStreams the budget from which each `Consume` stream reserves memory for
+///   prefetching
+/// @param subscriptions the budget for tracking the partitions that fetch streams subscribe to
+/// @param fetchSessions the budget for Kafka's fetch sessions
+/// @param slowRequests the budget for Kafka Produce requests that arrive slowly
+/// @param received the budgets for connections and their received but unprocessed bytes
+/// @param onReplicaCount called with the node's number of partition replicas; reduces the budgets
+///   by the memory that those replicas need
 public record NodeBudgets(
         ListenerMemoryBudgets clients,
         ListenerMemoryBudgets nodes,

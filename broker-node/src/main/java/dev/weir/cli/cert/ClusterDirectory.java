@@ -22,8 +22,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
 
-/// The directory that `weir cluster init` creates and `weir cert` maintains. No node needs it at
-/// run time. Not thread-safe.
+/// Manages the directory in which an operator keeps a cluster's certificate authority and the
+/// certificates that it has issued. `weir cluster init` creates the directory, and `weir cert`
+/// maintains it. No node needs it at run time. Not thread-safe.
+///
+/// Below, a *profile* is a directory with the settings and credentials with which a client
+/// connects.
 ///
 /// | Path | Contents |
 /// |---|---|

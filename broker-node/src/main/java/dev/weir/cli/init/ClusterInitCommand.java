@@ -31,7 +31,9 @@ import java.util.UUID;
 import java.util.concurrent.Callable;
 import java.util.regex.Pattern;
 
-/// The `weir cluster init` command, which creates the files of a secure cluster offline.
+/// The `weir cluster init` command, which creates the files for a new secure cluster without
+/// contacting any node. It creates a certificate authority, an administrator's connection settings,
+/// and each node's configuration, certificate and data directory.
 @Command(
         name = "init",
         mixinStandardHelpOptions = true,

@@ -12,7 +12,8 @@ import picocli.CommandLine.Option;
 import java.nio.file.Path;
 import java.util.Map;
 
-/// The options of the commands that read a node's configuration.
+/// The `--config` and `--override` options, shared by the commands that read a node's
+/// configuration.
 public final class NodeConfigOption {
 
     @Option(

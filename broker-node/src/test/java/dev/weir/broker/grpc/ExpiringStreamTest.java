@@ -22,7 +22,8 @@ import org.junit.jupiter.api.Test;
 import java.util.ArrayList;
 import java.util.List;
 
-/// Tests the order of the steps that close a gRPC stream when its client's credentials expire.
+/// Tests that when a client's credentials expire, its gRPC stream stops reading requests, sends the
+/// outstanding responses, and only then closes.
 class ExpiringStreamTest {
 
     private final List<String> events = new ArrayList<>();

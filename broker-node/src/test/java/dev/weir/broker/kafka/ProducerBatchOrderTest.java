@@ -15,8 +15,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
 
-/// Tests which batches [ProducerBatchOrder] treats as a producer's oldest outstanding batch for a
-/// partition.
+/// Tests how [ProducerBatchOrder] keeps a producer's batches in order after an error. When a batch
+/// is refused, later batches for the same partition must not overtake the client's retry of that
+/// batch.
 class ProducerBatchOrderTest {
 
     private long nowMs;

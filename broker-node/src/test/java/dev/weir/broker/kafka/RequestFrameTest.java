@@ -17,8 +17,9 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Random;
 
-/// Tests that a [RequestFrame] grows with the bytes that arrive, and that a request that arrives
-/// too slowly is detected.
+/// Tests [RequestFrame], the buffer for a partly received Kafka request. Its size must be
+/// proportional to the bytes received so far, and a request that arrives too slowly must be
+/// detected.
 class RequestFrameTest {
 
     @ParameterizedTest

@@ -18,7 +18,8 @@ import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 
-/// Tests the preview of `weir recover-quorum`.
+/// Tests that `weir recover-quorum`, which recovers the metadata quorum after most voters are lost,
+/// warns in its preview about partitions that are being reassigned.
 class QuorumRecoveryPreviewTest {
     @Test
     void warnsAboutPartitionsThatAreBeingReassigned() {

@@ -27,13 +27,18 @@ import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/// A locked backup directory. It holds the manifest of the last completed run, the checkpoint of an
-/// unfinished run, and the segment files that they refer to.
+/// Gives the `weir backup` commands access to the files of a backup, and locks their directory
+/// while it is open. There are three kinds of file:
+///
+/// - *Segments* hold the record batches.
+/// - The *manifest* describes the last completed backup and refers to its segments.
+/// - The *checkpoint* records the progress of an unfinished backup.
 ///
 /// Bytes that the manifest refers to are never changed, and the manifest is replaced atomically, so
-/// a crash at any time leaves the last completed backup intact. This is the only class that deletes
-/// or truncates files, and [BackupPruner] decides what the manifest refers to. Not thread-safe,
-/// except for the methods that access segments.
+/// a crash at any time leaves the last completed backup intact. [BackupPruner] decides which data a
+/// backup keeps, but only this class deletes or truncates files.
+///
+/// Not thread-safe, except for the methods that access segments.
 public final class BackupDirectory implements AutoCloseable {
     private static final String MANIFEST = "backup.manifest";
     private static final String CHECKPOINT = "backup.checkpoint";

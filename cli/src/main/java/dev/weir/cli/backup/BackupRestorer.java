@@ -32,10 +32,12 @@ import java.util.stream.Collectors;
 
 /// One run of `weir backup restore`, which writes a backup into a cluster.
 ///
-/// It creates the topics with a temporary configuration, writes the records, commits the group
-/// offsets, and sets the real configuration last. Every step is idempotent, and the only state is
-/// in the cluster ([RestoreMarkers]), so a run can be killed at any time and repeated. Not
-/// thread-safe.
+/// It creates the topics with a temporary configuration for the duration of the copy. It then
+/// writes the records, commits the consumer groups' offsets, and gives the topics their final
+/// configuration.
+///
+/// A run can be killed at any time and repeated, because every step is idempotent and the progress
+/// is stored in the target cluster ([RestoreMarkers]). Not thread-safe.
 public final class BackupRestorer {
     private final WeirClient client;
     private final Admin admin;

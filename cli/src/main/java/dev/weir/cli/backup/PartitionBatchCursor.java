@@ -16,8 +16,9 @@ import java.util.Collections;
 import java.util.Iterator;
 import java.util.OptionalLong;
 
-/// Reads the batches of a partition from one leader, checks them, and keeps reading past corrupt
-/// batches. Not thread-safe.
+/// Reads and validates the record batches of one partition for a backup. If batches are corrupt, it
+/// reports their offsets and continues after them. If the leader changes, it reports the change and
+/// stops, because the new leader's log may differ. Not thread-safe.
 final class PartitionBatchCursor {
     private static final int NONE = -1;
 

@@ -14,11 +14,14 @@ import dev.weir.record.RecordBatches;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicLong;
 
-/// Restores the records of one partition.
+/// Writes the records of one partition from a backup to the cluster.
 ///
-/// The cluster accepts a batch only at the partition's log end offset, so no batch is stored twice.
-/// The partition may hold records that this task has not seen acknowledged, for example from a
-/// restore that was killed. The task compares those records with the backup before it continues.
+/// Each batch carries its original offset, and the cluster accepts it only if that offset is the
+/// partition's log end offset. A retry therefore cannot store a batch twice.
+///
+/// The partition may already hold records, for example from an interrupted restore. Before it
+/// continues, the task checks that they match the backup, to detect writes by another client.
+///
 /// One thread at a time runs the task, and any thread may read its progress.
 final class PartitionRestoreTask {
     /// The number of bytes after which the task waits for acknowledgements. It bounds how much has

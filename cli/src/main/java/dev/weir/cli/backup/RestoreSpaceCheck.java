@@ -8,7 +8,8 @@ import dev.weir.common.config.ConfigUnit;
 
 import java.util.List;
 
-/// Refuses a restore that cannot fit on the nodes' disks under any placement of the replicas.
+/// Checks that the target cluster has enough free disk space to restore a backup. The check fails
+/// only if the records cannot fit, no matter which nodes receive the replicas.
 final class RestoreSpaceCheck {
     private RestoreSpaceCheck() {}
 

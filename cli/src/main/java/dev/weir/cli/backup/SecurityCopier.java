@@ -27,8 +27,8 @@ import java.util.UUID;
 import java.util.function.Supplier;
 import java.util.stream.Gatherers;
 
-/// Reads the ACLs and quotas of a cluster for a backup, and writes them back. Every method throws
-/// [BackupException] if the cluster refuses.
+/// Reads a cluster's ACLs and quotas during a backup, and writes them to a cluster during a
+/// restore. Every method throws [BackupException] if the cluster rejects a request.
 final class SecurityCopier {
     /// Keeps a request far below the message size limit, even with the longest names.
     private static final int ITEMS_PER_REQUEST = 500;

@@ -12,7 +12,9 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 
-/// Finds the open transaction that keeps `weir consume --until-end` from reaching the end.
+/// Finds the open transaction that is blocking `weir consume --until-end`, so that the command can
+/// tell the user why it is waiting. A `read_committed` consumer cannot read past the start of an
+/// open transaction.
 ///
 /// Thread-safe; never blocks.
 final class OpenTransactionWatcher {

@@ -6,7 +6,8 @@ import dev.weir.client.ErrorReasons;
 
 import java.util.Set;
 
-/// Classifies the errors that a cluster returns while a log is copied to or from it.
+/// Decides whether an error is permanent or worth retrying, for the commands that copy records to
+/// or from a cluster.
 public final class CopyErrors {
     private static final Set<String> PERMANENT_REASONS =
             Set.of(

@@ -20,8 +20,9 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.Arrays;
 
-/// The `--password-file` option, and the other sources of a new password. A password is never
-/// passed as a command-line argument, because other users of the host can see arguments.
+/// Reads a new password for a CLI command from the file given with `--password-file`, or else from
+/// the terminal or standard input. A password is never passed as a command-line argument, because
+/// other users of the host can see arguments.
 final class PasswordOption {
     /// More than the UTF-8 encoding of the longest password that a node accepts.
     private static final int MAX_BYTES = 8_192;

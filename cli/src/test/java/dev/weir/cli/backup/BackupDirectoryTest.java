@@ -32,7 +32,9 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 
-/// Tests the files of a backup, without a cluster.
+/// Tests reading and writing a backup directory: the file format, file permissions, the detection
+/// of corruption, and that an interrupted run or a full disk leaves the backup intact. Needs no
+/// cluster.
 class BackupDirectoryTest {
     private static final String TOPIC_ID = "0123456789abcdef0123456789abcdef";
 

@@ -11,7 +11,8 @@ import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.util.List;
 
-/// Tests the table of `weir cluster limits`.
+/// Tests the table that `weir cluster limits` prints. For each resource limit, it must show the
+/// node that is closest to the limit. The output must also name the nodes that did not report.
 class LimitsCommandTest {
 
     @Test

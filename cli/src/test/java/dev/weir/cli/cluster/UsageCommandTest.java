@@ -12,7 +12,8 @@ import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.util.List;
 
-/// Tests the table that `weir cluster usage` prints.
+/// Tests the table of resource usage that `weir cluster usage` prints: the order of its rows, and
+/// that unused resources are left out.
 class UsageCommandTest {
 
     @Test

@@ -14,11 +14,11 @@ import java.util.stream.Stream;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.X509ExtendedKeyManager;
 
-/// Presents one certificate, which can be replaced at any time. Thread-safe.
+/// A TLS key manager whose certificate and private key can be replaced at any time. Thread-safe.
 ///
-/// A handshake chooses an alias and then asks separately for its key and its chain. Each
-/// certificate therefore has its own alias, and the previous certificate remains available, so that
-/// a handshake during a replacement gets a matching pair.
+/// A handshake first chooses an alias, and then looks up the private key and the certificate chain
+/// in separate calls. The two must match even if the certificate is replaced between those calls.
+/// Each certificate therefore has its own alias, and the previous certificate remains available.
 final class SwappableKeyManager extends X509ExtendedKeyManager {
     private record Entry(long generation, TlsMaterial material) {
         String alias() {

@@ -8,7 +8,8 @@ import io.netty.channel.embedded.EmbeddedChannel;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/// Tests when the client's receive buffer allocator lets Netty continue to read from a socket.
+/// Tests that the client's receive buffer allocator lets Netty continue reading from a socket only
+/// if the previous read was large or filled its buffer.
 class BulkReceiveAllocatorTest {
     @ParameterizedTest
     @CsvSource({"4096, 1000, 1", "4096, 4096, 6", "65536, 32767, 1", "65536, 32768, 6"})

@@ -66,7 +66,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.IntStream;
 
-/// Tests logins over gRPC with generated stubs.
+/// Tests how a node authenticates gRPC calls by password, token or client certificate, and that
+/// streams end when their credentials expire. The calls use the generated gRPC stubs directly.
 @Tag("long")
 class GrpcAuthenticationTest {
 

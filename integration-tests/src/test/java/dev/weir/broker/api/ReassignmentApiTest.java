@@ -48,8 +48,9 @@ import java.util.Optional;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 
-/// Follows `docs/guides/scaling.md` on one cluster, which grows from three nodes to five and
-/// shrinks again. Each test continues with the cluster that the previous one leaves.
+/// Tests the partition reassignment API by following the steps in `docs/guides/scaling.md`. The
+/// cluster grows from three nodes to five and shrinks again. Each test continues with the cluster
+/// that the previous one leaves.
 @Tag("long")
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class ReassignmentApiTest {

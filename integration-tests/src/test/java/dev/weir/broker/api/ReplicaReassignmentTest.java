@@ -49,8 +49,9 @@ import java.util.function.IntConsumer;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 
-/// Tests the data path of reassignments on four nodes: the catch-up throttle, the deletion of
-/// replicas, and clients that are connected to a node whose replica is removed.
+/// Tests partition reassignments on four nodes. Copying to new replicas must obey the replication
+/// throttle, removed replicas must be deleted, and clients must see every record once while their
+/// partitions move.
 @Tag("long")
 class ReplicaReassignmentTest {
     private static final String LIMIT = "replica.catchup.bytes.per.second";

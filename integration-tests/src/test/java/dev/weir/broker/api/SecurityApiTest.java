@@ -44,8 +44,9 @@ import java.util.Map;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/// Tests `weir.v1.SecurityService` through the Java client, against one node without `tls.dir`.
-/// Each test uses its own principals.
+/// Tests the management of users, ACLs and quotas (`weir.v1.SecurityService`) through the Java
+/// client. The tests share one node without TLS or authentication, and each uses its own
+/// principals.
 @Timeout(60)
 class SecurityApiTest {
     private static final String PASSWORD = "pä,ss=wörd-canary";

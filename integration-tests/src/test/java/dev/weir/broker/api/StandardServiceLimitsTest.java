@@ -38,7 +38,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 
-/// Tests the limits of the health and reflection services at a listener without authentication.
+/// Tests that gRPC's standard health and reflection services limit the size of requests and the
+/// number of streams per client address. The listener under test requires no authentication.
 class StandardServiceLimitsTest {
     private static final CallOptions GZIP = CallOptions.DEFAULT.withCompression("gzip");
 

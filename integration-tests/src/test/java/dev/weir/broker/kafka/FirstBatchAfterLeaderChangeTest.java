@@ -24,7 +24,9 @@ import org.junit.jupiter.api.io.TempDir;
 import java.nio.file.Path;
 import java.util.Map;
 
-/// Tests the first batch of a producer that the new leader of a partition does not know.
+/// Tests how a partition's new leader handles a batch from an idempotent producer for which it has
+/// no state. The batch must not overtake an earlier batch that was sent to the former leader.
+/// However, a producer whose state was lost must be able to continue after one retry.
 class FirstBatchAfterLeaderChangeTest {
     private static final String TOPIC = "orders";
 

@@ -33,7 +33,8 @@ import java.util.Map;
 import java.util.concurrent.ExecutionException;
 import java.util.stream.Stream;
 
-/// Tests that open transactions end on full disks, and that retention then frees space.
+/// Tests that open transactions can still be completed when the nodes' disks are full, and that
+/// retention can then delete records to free space.
 @Timeout(120)
 class FullDiskTransactionsTest {
 

@@ -71,7 +71,8 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 
-/// Tests that the group APIs of both protocols reveal no topic that the caller may not describe.
+/// Tests that the consumer group APIs, over both the Kafka protocol and gRPC, reveal no topic for
+/// which the caller lacks the `DESCRIBE` permission.
 @Tag("long")
 @Timeout(60)
 class GroupAuthorizationTest {

@@ -29,8 +29,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 
-/// Tests a node that relays the requests of Kafka clients (gateway mode) while the leader of a
-/// partition stops.
+/// Tests that pipelined batches are stored in order and without duplicates when a partition's
+/// leader stops. The Kafka client sends them through a node that relays its requests (gateway
+/// mode).
 @Tag("long")
 class KafkaGatewayFailoverTest {
 

@@ -37,7 +37,8 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 
-/// Tests Kafka's APIs for ACLs and SCRAM credentials, on a node that does not enforce them yet.
+/// Tests managing ACLs and SCRAM credentials with Kafka's admin client. The test node runs without
+/// security, so it stores the ACLs and credentials but does not check requests against them.
 class KafkaSecurityAdminTest {
     private static final ScramCredentialInfo SHA_256 =
             new ScramCredentialInfo(ScramMechanism.SCRAM_SHA_256, 4_096);

@@ -35,7 +35,9 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/// Tests the transactions of Kafka clients on three nodes.
+/// Tests transactional Kafka producers against a three-node cluster. For example, consecutive
+/// transactions must need no retries, and a restarted application must see everything that it
+/// committed before.
 @Tag("long")
 @Timeout(180)
 class KafkaTransactionClusterTest {

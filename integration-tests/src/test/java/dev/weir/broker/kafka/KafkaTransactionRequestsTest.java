@@ -49,7 +49,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
 
-/// Tests the error codes and the administration of transactions with single Kafka requests.
+/// Tests Kafka's APIs for running and administering transactions. The tests send individual
+/// protocol requests, so that they can check the exact error codes, for example for a fenced
+/// producer or an invalid timeout.
 @Timeout(60)
 class KafkaTransactionRequestsTest {
 

@@ -24,7 +24,9 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
-/// Tests that both protocols apply Kafka's rule for who gets a producer id (KIP-679).
+/// Tests that the Kafka and gRPC APIs give a producer id only to a client that has
+/// `IDEMPOTENT_WRITE` permission on the cluster, or `WRITE` permission on at least one topic
+/// (KIP-679).
 @Tag("long")
 class ProducerIdAuthorizationTest {
 

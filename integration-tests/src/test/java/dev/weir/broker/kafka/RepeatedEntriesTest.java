@@ -32,8 +32,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/// Tests that a node reads the stored state for an entry only once, even if a Kafka request lists
-/// that entry many times.
+/// Tests that a node reads a consumer group's state only once, even if an `OffsetFetch` or
+/// `DescribeGroups` request lists that group many times.
 @Timeout(60)
 class RepeatedEntriesTest {
 

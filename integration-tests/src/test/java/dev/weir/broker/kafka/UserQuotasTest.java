@@ -32,7 +32,8 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
-/// Tests the quotas of authenticated users on a node with TLS enabled.
+/// Tests that an authenticated user's traffic counts against one quota, whichever protocol or
+/// credential it uses, and that other users are not affected.
 @Tag("long")
 @Timeout(60)
 class UserQuotasTest {

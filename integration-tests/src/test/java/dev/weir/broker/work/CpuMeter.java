@@ -9,9 +9,12 @@ import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.stream.Collectors;
 
-/// Measures the CPU time of the nodes that start after the meter is created. It counts all Java
-/// threads except the caller and the threads of earlier nodes. Garbage collection and compilation
-/// do not count, and neither does waiting, so the result hardly depends on the load of the machine.
+/// Measures the CPU time used by nodes that run inside the test's JVM. Create the meter before
+/// starting the nodes: it ignores the calling thread and all threads that already exist, except for
+/// the carriers of virtual threads.
+///
+/// Garbage collection, JIT compilation and waiting are not counted, so the result hardly depends on
+/// the load of the machine.
 final class CpuMeter {
 
     private final ThreadMXBean threads = ManagementFactory.getThreadMXBean();

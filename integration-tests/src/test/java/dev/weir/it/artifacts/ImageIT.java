@@ -23,7 +23,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.regex.Pattern;
 
-/// Runs the container image with `runc`, always with a read-only root and no writable `/tmp`.
+/// Tests Weir's container image by running it with `runc`. Every container has a read-only root
+/// file system and no writable `/tmp`.
 @Tag("artifacts")
 @Isolated("keeps two cores busy, and expects no warnings about pauses")
 class ImageIT {

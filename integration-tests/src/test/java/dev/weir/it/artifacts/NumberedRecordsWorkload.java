@@ -20,8 +20,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 
 /// Writes about 1,000 numbered records per second to the topic `load` with Kafka's producer until a
-/// given stop file is created, and then reads them back. It is a process of its own because it
-/// resolves names through a hosts file.
+/// given stop file is created, and then reads them back. It runs in a separate JVM because it
+/// resolves host names through a custom hosts file, which is a JVM-wide setting.
 ///
 /// Arguments: the hosts file, the client properties, the bootstrap addresses, and the stop file.
 final class NumberedRecordsWorkload {

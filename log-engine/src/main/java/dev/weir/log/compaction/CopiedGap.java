@@ -13,8 +13,8 @@ package dev.weir.log.compaction;
 /// @param highWatermark the leader's high watermark when the follower last copied a gap; see
 ///   [dev.weir.log.PartitionLog#copiedHighWatermark]
 /// @param reconciledEpoch the highest leader epoch whose leader is known to have had all records of
-///   this log ([dev.weir.log.PartitionLog#reconciledEpoch]). After a crash, it shows that unclean
-///   elections up to this epoch are already accounted for.
+///   this log ([dev.weir.log.PartitionLog#reconciledEpoch]). It is stored so that, after a crash,
+///   the replica need not consider unclean elections up to this epoch again.
 public record CopiedGap(long highWatermark, int reconciledEpoch) {
 
     /// The value of a log that has copied no gap.

@@ -10,10 +10,10 @@ import java.util.List;
 
 /// Finds the gaps in a compacted log: the offsets at which it has no record.
 ///
-/// A follower that is far behind may miss tombstones that the leader has already removed. To detect
-/// this, replication needs the log's *purge offset*, below which compaction may have removed
-/// tombstones. If the purge offset is unknown, the end of the last gap is a safe substitute,
-/// because every removed tombstone leaves a gap.
+/// A follower that is far behind may miss tombstones that the leader has already removed, and so
+/// keep deleted keys. To detect this, replication needs the log's *purge offset*: the offset below
+/// which compaction may have removed tombstones. If the purge offset is unknown, the end of the
+/// last gap is a safe substitute, because every removed tombstone leaves a gap.
 ///
 /// Stateless.
 public final class OffsetGaps {

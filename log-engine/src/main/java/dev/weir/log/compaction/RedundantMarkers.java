@@ -10,14 +10,14 @@ import java.util.LinkedHashMap;
 /// Finds the transaction markers that a compaction pass may remove. A marker may be removed if the
 /// same producer's next marker has the same outcome (commit or abort).
 ///
-/// Replicas compact at different times, so a replica can hold batches of a transaction whose marker
-/// its leader has already removed. It then takes the producer's next marker as the end of that
-/// transaction. The rule above ensures that this next marker exists on every replica and has the
-/// right outcome, no matter how long the replica was away. The price is that each producer's last
-/// marker, and the last one before each change of outcome, stay in the log.
+/// The rule is needed because replicas compact at different times. A lagging follower may have a
+/// transaction's batches but never receive its marker, because the leader has already removed that
+/// marker. The follower then ends the transaction at the producer's next marker. The rule ensures
+/// that such a marker exists and has the right outcome, however far the follower lags. As a result,
+/// compaction keeps each producer's last marker, and the last marker before each change of outcome.
 ///
-/// The pass first presents the log's control batches to [#observe], in offset order. Not
-/// thread-safe.
+/// Before asking which markers may be removed, the caller must pass the log's control batches to
+/// [#observe], in offset order. Not thread-safe.
 final class RedundantMarkers {
 
     /// Beyond this number, the producer whose marker is oldest is forgotten and that marker stays.

@@ -12,9 +12,10 @@ import java.util.OptionalLong;
 /// from a compressed batch requires compressing the batch again, and compaction keeps the record if
 /// the result would be too large.
 ///
-/// Each pass therefore retries the removal, by adding the expired tombstones to its [OffsetMap],
-/// the map from each key to its latest offset. If a record still cannot be removed from a batch,
-/// the pass keeps all tombstones from that batch on.
+/// Each pass therefore tries again to remove such leftover records. It adds the expired tombstones
+/// to its [OffsetMap] (the latest offset of each key), which marks earlier records with those keys
+/// as obsolete. If an obsolete record still cannot be removed from a batch, the pass keeps all
+/// tombstones in that batch and in later batches.
 ///
 /// Not thread-safe.
 final class TombstonePurge {

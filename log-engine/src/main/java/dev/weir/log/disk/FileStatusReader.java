@@ -13,7 +13,8 @@ import java.nio.file.attribute.BasicFileAttributes;
 import java.util.Objects;
 import java.util.Optional;
 
-/// Reads the identity and the size of a file, on Linux without reading its timestamps.
+/// Reads the identity and the size of a file. On Linux, it avoids reading the file's timestamps,
+/// because reading them can slow down the next flush.
 ///
 /// The JDK always reads the timestamps too. Once they have been read, Linux updates them at the
 /// next write, and the next flush may have to write the inode too. On ext4 without a journal, that

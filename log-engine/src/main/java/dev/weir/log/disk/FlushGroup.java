@@ -18,10 +18,11 @@ import java.util.concurrent.atomic.AtomicReference;
 /// Runs several tasks that write and flush files, and replaces their individual flushes with shared
 /// flushes of the whole file system.
 ///
-/// Each task runs on a virtual thread until it needs a flush. When all tasks are waiting or have
-/// ended, one flush of the file system lets them continue. The group therefore takes as many
-/// flushes as the task that flushes most often, and each task's writes reach the disk in the same
-/// order as if it ran alone. The tasks take turns, so that a group uses one processor.
+/// Each task runs on a virtual thread until it needs a flush, and then waits. When all tasks are
+/// waiting or have ended, one flush of the file system lets them continue. For example, 100 tasks
+/// that each flush twice need only two flushes in total. As with an individual flush, a task
+/// continues only after its writes are durable. The tasks take turns, so that a group uses one
+/// processor.
 ///
 /// Thread-safe.
 final class FlushGroup {

@@ -17,8 +17,9 @@ import java.util.concurrent.atomic.AtomicInteger;
 
 /// Implements [Disk.Watcher] with the JDK's watch service, which uses inotify on Linux.
 ///
-/// All processes of a user share `fs.inotify.max_user_watches`, and many programs fail without a
-/// watch. This process therefore takes at most a quarter of that limit.
+/// Linux limits the total number of watches of all processes of a user
+/// (`fs.inotify.max_user_watches`), and many programs fail if they cannot get a watch. This process
+/// therefore uses at most a quarter of that limit.
 ///
 /// Not thread-safe.
 final class InotifyWatcher implements Disk.Watcher {

@@ -15,8 +15,9 @@ import java.util.Optional;
 /// adds one [JournalFrame] to a chunk. A chunk is reused once none of its frames is needed, and the
 /// file grows only if no chunk is free.
 ///
-/// The last step of creating a journal records its ID in the file that identifies the data
-/// directory. If a crash comes before that step, the directory is treated as having no journal.
+/// A new journal becomes valid only in the last step of its creation, which writes its ID to the
+/// data directory's identity file. After a crash before that step, the directory is treated as
+/// having no journal, so a partly created journal is never used.
 ///
 /// Not thread-safe, except for [#id] and [#isAt].
 public final class JournalFile {

@@ -18,7 +18,7 @@ import java.util.zip.CRC32C;
 ///
 /// | at | size | frame field | note |
 /// |---:|-----:|---|---|
-/// | 0 | 8 | journal ID | random, so that neither an earlier journal nor a record passes for a frame |
+/// | 0 | 8 | journal ID | random, so old journal data or record contents cannot mimic a frame |
 /// | 8 | 4 | CRC | CRC-32C of the rest of the frame |
 /// | 12 | 4 | size | of the whole frame, without the zeros that fill its last block |
 /// | 16 | 8 | sequence | consecutive, from 1 |

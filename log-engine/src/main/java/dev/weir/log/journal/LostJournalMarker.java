@@ -5,9 +5,10 @@ import dev.weir.log.disk.Disk;
 
 import java.nio.file.Path;
 
-/// The empty file `lost-journal`, which records that parts of the write-ahead journal were missing
-/// when it was replayed after a crash. Any log of the directory may then lack acknowledged records.
-/// The file remains until the logs have been recovered.
+/// Manages the empty marker file `lost-journal`, which warns that any partition log in a data
+/// directory may lack acknowledged records. The logs share a write-ahead journal, which is replayed
+/// after a crash. The marker is created if parts of that journal turn out to be missing, and
+/// remains until the logs have been recovered.
 ///
 /// Not thread-safe: there must be a single writer per directory.
 public final class LostJournalMarker {

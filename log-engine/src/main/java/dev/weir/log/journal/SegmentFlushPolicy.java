@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.log.journal;
 
-/// Decides how many segments each checkpoint of the write-ahead [Journal] flushes.
+/// Decides how many log segments to flush in each round of freeing space in the [Journal], the
+/// write-ahead log that the partitions of a data directory share.
 ///
-/// Space in the journal is freed only by flushing the segments whose batches it holds. A burst of
-/// flushes, however, would use up the volume's IOPS and delay the journal's own writes. Each
-/// checkpoint therefore flushes only a few segments, unless the journal would fill up.
+/// The journal must keep its copy of a batch until the batch's segment has been flushed. A burst of
+/// flushes, however, would use up the disk's IOPS and delay the journal's own writes. Each round
+/// therefore flushes only a few segments, unless the journal would fill up.
 ///
 /// Not thread-safe.
 final class SegmentFlushPolicy {

@@ -22,27 +22,26 @@ import java.util.stream.Stream;
 /// Limits the memory that all replicas on a node use for producer state, so that a client that
 /// creates many producers cannot displace the producers of other clients.
 ///
-/// Each producer is charged to its [owner][ProducerOwner], the user or client that runs it. A
-/// leader knows which client is writing. Followers and log recovery instead read a hash of the
-/// owner from the producer id. If the id contains no hash, [UntaggedIdWriter] tries to guess the
-/// owner.
+/// Each producer's memory is charged to its [owner][ProducerOwner], the user or client that runs
+/// it. A leader knows which client is writing. Followers and log recovery do not, so they read a
+/// hash of the owner from the producer id. If the id contains no hash, [UntaggedIdWriter] guesses
+/// the owner.
 ///
-/// A leader accepts a new producer only if the owner stays within its [FairShare] of the limit.
-/// Otherwise the client must retry. New transactions are checked in the same way, against a
-/// separate limit that is three quarters as large.
+/// Each owner may use only part of the limit, its *share* ([FairShare]). If a new producer would
+/// exceed that share, the leader refuses the producer, and the client must retry. New transactions
+/// are checked in the same way, against a separate limit that is three quarters as large.
 ///
-/// Memory is freed by evicting producers. Expired producers are evicted whoever owns them, and a
-/// producer with an open transaction is never evicted. For the others, these rules apply:
+/// Memory is freed by evicting producers. A producer with an open transaction is never evicted.
+/// Other producers are evicted when they expire, or earlier in three cases:
 ///
-/// - A producer is *idle* once the [time in which it may retry a
-///   batch][ProducerStates#RETRY_WINDOW_MS] has passed. An owner's idle producers are evicted when
-///   that owner has been refused a new producer, or when it uses the most memory and has almost
-///   reached its share.
-/// - Followers and log recovery cannot refuse a producer, so usage can still grow. Above 15/16 of
-///   the limit, the owner that uses the most memory loses its oldest producers even if they are not
-///   idle (see [DroppedProducers]). This keeps room for the new producers of other owners.
-/// - Both rules single out the owner that uses the most memory only if it holds more than 1/8 of
-///   the limit. Otherwise they evict from all owners.
+/// - An owner has been refused a new producer. It loses its *idle* producers: those whose [time to
+///   retry a batch][ProducerStates#RETRY_WINDOW_MS] has passed.
+/// - The largest owner, by memory used, has almost reached its share. It loses its idle producers.
+/// - Total usage exceeds 15/16 of the limit, which is possible because followers and log recovery
+///   cannot refuse a producer. To keep room for other owners, the largest owner loses its oldest
+///   producers even if they are not idle (see [DroppedProducers]).
+///
+/// If no owner holds more than 1/8 of the limit, the last two cases evict from all owners.
 ///
 /// Thread-safe and deterministic. An ordinary append of a known producer does not need the lock.
 public final class ProducerStateBudget {

@@ -5,11 +5,12 @@ package dev.weir.log.producer;
 /// of those producers can be charged to that client.
 ///
 /// A producer id that a node assigns normally contains a *tag*: a hash that identifies the client
-/// to charge ([ProducerOwner]). A client that keeps writing with new ids that have no tag must be
-/// making them up. If one client uses far more new untagged ids than all other clients together,
-/// all untagged ids are attributed to it.
+/// to charge ([ProducerOwner]). Untagged ids were either assigned by an older Weir version or made
+/// up by a client. If one client writes with far more new untagged ids than all other clients
+/// together, that client is charged for all untagged ids.
 ///
-/// Source: Boyer and Moore, "MJRTY: A Fast Majority Vote Algorithm", 1981. Not thread-safe.
+/// The client is found in constant memory with the algorithm from Boyer and Moore, "MJRTY: A Fast
+/// Majority Vote Algorithm", 1981. Not thread-safe.
 final class UntaggedIdWriter {
 
     /// The number of new ids by which a client must lead all others together.

@@ -24,10 +24,9 @@ import java.util.Optional;
 /// - Otherwise, if it is a data batch whose header fields are consistent, the scan assumes that
 ///   only the records are corrupt, and passes the batch on. If the batch may belong to a
 ///   transaction, the scan's result warns the caller that the header is unverified.
-/// - Transactional producers have their own range of producer IDs, so a header that has the
-///   transactional flag and an ID outside that range is inconsistent. If the log has no
-///   transactions, the scan clears the flag. Otherwise it cannot tell which field is wrong, and
-///   throws.
+/// - If the header has the transactional flag, but its producer ID is outside the range reserved
+///   for transactional producers, one of the two fields is corrupt. If the log has no transactions,
+///   the scan clears the flag. Otherwise it cannot tell which field is wrong, and throws.
 ///
 /// Never writes to the file. Blocks on disk I/O.
 public final class VerifiedBatchScan {

@@ -30,8 +30,9 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.IntConsumer;
 import java.util.stream.IntStream;
 
-/// Tests the repairs that [LogScrubber] must refuse or postpone, and the files in which it saves
-/// corrupt bytes. The test segments have an index entry at every third batch.
+/// Tests edge cases of [LogScrubber], which repairs corrupt batches by overwriting them with an
+/// intact copy. The tests cover repairs that must be refused or postponed, and the files in which
+/// the overwritten bytes are saved. The test segments have an index entry at every third batch.
 class LogScrubberRepairTest {
 
     private static final int BATCHES = 200;

@@ -29,8 +29,9 @@ import org.junit.jupiter.params.provider.ValueSource;
 import java.nio.ByteBuffer;
 import java.util.List;
 
-/// Tests where recovery places the end of a segment whose batches, sidecar (index file) and epoch
-/// history contradict each other. Without an epoch history, recovery reads every batch.
+/// Tests how log recovery handles a segment whose batches contradict its index file (the *sidecar*)
+/// or the log's history of leader epochs. The tests check which batches recovery keeps or repairs,
+/// and when it rejects the segment as corrupt.
 class SegmentRecoveryScannerTest {
 
     /// The position of the lowest byte of a batch's base offset.

@@ -15,9 +15,9 @@ import dev.weir.metadata.v1.AclEntry;
 import dev.weir.metadata.v1.QuotaTarget;
 import dev.weir.metadata.v1.Verifier;
 
-/// Converts the values of the security metadata to and from their protobuf messages, for records
-/// and commands. Decoding throws `IllegalArgumentException` for an unknown name of an enum
-/// constant.
+/// Converts ACLs, SCRAM credentials and quotas to and from the protobuf messages used in metadata
+/// records and controller commands. Decoding throws `IllegalArgumentException` if a message names
+/// an unknown enum constant.
 public final class SecurityProtoConverter {
     private SecurityProtoConverter() {}
 

@@ -10,9 +10,10 @@ import dev.weir.metadata.image.ConfigsImage;
 import java.util.Optional;
 import java.util.SortedMap;
 
-/// Defines the rules for changing a consumer group's configuration that depend on other stored
-/// values. The group's session timeout must stay above its heartbeat interval, and only a limited
-/// number of groups may have their own configuration. Stateless.
+/// Defines two rules for changes to a consumer group's configuration. The group's session timeout
+/// must stay above its heartbeat interval, and only a limited number of groups may have their own
+/// configuration. Unlike the validation of a single value, these rules need the stored
+/// configurations. Stateless.
 public final class GroupConfigPolicy {
 
     private GroupConfigPolicy() {}

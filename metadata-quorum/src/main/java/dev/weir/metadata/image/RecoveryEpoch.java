@@ -6,9 +6,9 @@ package dev.weir.metadata.image;
 /// 0032).
 ///
 /// Each recovery makes the log's offsets jump to the next multiple of [#OFFSETS_PER_EPOCH], so the
-/// epoch is the offset divided by that constant. The jump also ensures that no offset is reused,
-/// even if the end of the old log was lost. The counter that numbers broker registrations jumps to
-/// the same value.
+/// recovery epoch is the offset divided by that constant. The jump also ensures that no offset is
+/// reused, even if the end of the old log was lost. Likewise, the numbers given to broker
+/// registrations continue from that multiple, so that they are not reused either.
 public final class RecoveryEpoch {
     /// Lasts for 30 years at the highest measured commit rate, and keeps the offsets of 900 epochs
     /// exact as JSON numbers.

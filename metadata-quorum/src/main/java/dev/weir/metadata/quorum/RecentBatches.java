@@ -12,9 +12,11 @@ import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Optional;
 
-/// Keeps the latest applied metadata batches. When the voter from which an observer fetches
-/// metadata fails, the observer can then continue from another voter without loading the whole
-/// metadata image.
+/// Caches the batches of metadata records that this quorum voter applied most recently.
+///
+/// Observers (brokers that do not vote) fetch metadata from one voter, and switch to another if it
+/// fails. With this cache, the new voter can send just the batches that the observer missed,
+/// instead of a full copy of the metadata.
 ///
 /// Thread-safe.
 public final class RecentBatches {

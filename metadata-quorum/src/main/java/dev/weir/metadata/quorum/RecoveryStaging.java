@@ -25,14 +25,14 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.util.List;
 
-/// Replaces the identity and the Raft storage of a metadata directory for `weir recover-quorum`, in
-/// a way that survives a crash at any point.
+/// Replaces the identity file and the Raft storage in a node's metadata directory when `weir
+/// recover-quorum` rebuilds a lost metadata quorum. These steps make a crash at any point safe:
 ///
 /// 1. [#prepare] writes the new files to `recovery.tmp/new/`, which a node ignores.
-/// 2. It renames `recovery.tmp` to `recovery-pending`. From then on the node does not start, and
-///    the recovery can only be completed.
-/// 3. [#complete] exchanges the old and the new files. It then renames `recovery-pending`, which
-///    now holds the old files, to the name under which they are kept.
+/// 2. [#prepare] renames `recovery.tmp` to `recovery-pending`. From then on, the node refuses to
+///    start until the recovery has been completed.
+/// 3. [#complete] moves the old files into `recovery-pending` and the new files into place. It then
+///    renames `recovery-pending`, to keep the old files as a backup.
 ///
 /// The caller must hold the directory's lock. Not thread-safe.
 final class RecoveryStaging {

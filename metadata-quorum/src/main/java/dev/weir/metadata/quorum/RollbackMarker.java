@@ -9,12 +9,15 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.SortedSet;
 
-/// The file `rolled-back` in a metadata directory, which records that this voter's metadata was
-/// restored from an older copy: observers have applied changes that it lacks (ADR 0045). The voter
-/// does not start while the file exists, because those observers may be down at its next start. A
-/// quorum recovery removes the file.
+/// Manages the file `rolled-back`, which keeps a voter of the metadata quorum from starting after
+/// its metadata directory was found to be restored from an older copy (ADR 0045).
 ///
-/// The file holds one line of UTF-8 for operators, which Weir does not read.
+/// The restore is detected when observers (brokers that do not vote) report metadata changes that
+/// the voter lacks. Those observers may be down when the voter next starts, so the voter might not
+/// detect the restore again. It therefore writes this file to its metadata directory. The file is
+/// removed when an operator recovers the quorum.
+///
+/// The file holds a one-line UTF-8 explanation for operators. Weir checks only whether it exists.
 final class RollbackMarker {
     static final String FILE = "rolled-back";
 

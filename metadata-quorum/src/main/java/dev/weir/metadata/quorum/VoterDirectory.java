@@ -18,10 +18,11 @@ import java.util.UUID;
 /// node thus keeps its role across restarts, even if its `quorum.voters` setting is outdated (ADR
 /// 0031).
 ///
-/// A node whose directory contains a Raft log is a voter. When the node is removed from the quorum,
-/// it writes its directory id to the file `removed-voter`, which overrides that rule. If the node
-/// later becomes a voter again, it gets an empty log and a new directory id, so the file no longer
-/// applies.
+/// A node normally counts as a voter if its directory contains a Raft log. However, the log remains
+/// when the node is removed from the quorum. The node therefore records its removal by writing the
+/// directory's unique id to the file `removed-voter`. If the node later becomes a voter again, it
+/// gets an empty log and a new directory id. The id in the file then no longer matches, so the node
+/// no longer counts as removed.
 ///
 /// The methods throw [QuorumException] if the directory cannot be read or written. Not thread-safe.
 ///

@@ -11,7 +11,8 @@ import org.junit.jupiter.api.Test;
 
 import java.util.List;
 
-/// Tests the precedence of the keys that limit catch-up replication.
+/// Tests which setting determines the replication throttle for replicas outside the ISR. Kafka's
+/// throttle settings override Weir's per-node setting, which overrides the cluster-wide setting.
 class CatchUpThrottleConfigTest {
     private static final String KEY = "replica.catchup.bytes.per.second";
 

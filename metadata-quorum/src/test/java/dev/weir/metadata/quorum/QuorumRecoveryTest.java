@@ -27,7 +27,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/// Tests the recovery of a quorum that has lost its majority, on voters without brokers.
+/// Tests rebuilding the metadata quorum from one surviving voter after a majority of the voters is
+/// lost. The tests run only the quorum component of each node, without the broker.
 @Tag("long")
 class QuorumRecoveryTest {
     @TempDir private Path directory;

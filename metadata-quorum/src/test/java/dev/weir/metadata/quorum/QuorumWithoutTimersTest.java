@@ -24,8 +24,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/// Tests what voters do without waiting for a timer of Ratis. The election timeout is an hour, so
-/// no timer starts an election or sends a heartbeat during a test. Node 1 is the first leader.
+/// Tests that the voters of the metadata quorum react to failures, such as the exit of the leader,
+/// without waiting for a timeout in Ratis, the Raft library. The election timeout is an hour, so no
+/// timer starts an election or sends a heartbeat during a test. Node 1 is the first leader.
 class QuorumWithoutTimersTest {
 
     private static final QuorumConfig.Tuning TUNING =

@@ -15,7 +15,8 @@ import java.nio.file.attribute.FileTime;
 import java.util.Random;
 import java.util.UUID;
 
-/// Tests how [RaftGroupDirectory] prepares the Raft storage for a start.
+/// Tests that, when a quorum voter starts, [RaftGroupDirectory] writes the active segment of the
+/// Raft log to disk again without changing its content.
 class RaftGroupDirectoryTest {
 
     @Test

@@ -9,9 +9,12 @@ import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
 
-/// Runs a test's code at the injection points of Ratis, on the thread of Ratis. Ratis has only one
-/// handler per point and JVM, so tests that run in parallel must share that handler through this
-/// class.
+/// Lets a test run a callback at fixed points inside Apache Ratis, the Raft library, for example
+/// just before a vote request is handled. The callback runs on the Ratis thread that reaches the
+/// point.
+///
+/// Ratis allows only one handler for each point in the whole JVM. This class provides that handler
+/// and dispatches to each test's callbacks, so that tests can run in parallel.
 ///
 /// Thread-safe.
 final class RatisHooks implements AutoCloseable {

@@ -25,7 +25,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/// Tests a quorum of three voters in which one voter does not respond to some or all requests.
+/// Tests Raft retries, heartbeats and leader elections in a metadata quorum of three voters, when
+/// one voter stops responding to some or all requests.
 @Tag("long")
 class UnresponsiveVoterTest {
     /// More than the 8 requests that Ratis sends without an acknowledgement.

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica.core;
 
-/// The common outcome, commit or abort, of consecutive transactions of one producer id. Under
-/// KIP-890, each transaction has its own producer epoch, so a range of epochs identifies the
-/// transactions.
+/// A series of consecutive transactions of one producer id that were either all committed or all
+/// aborted. Under KIP-890, each transaction has its own producer epoch, so a range of epochs
+/// identifies the transactions.
 ///
 /// @param firstEpoch the producer epoch of the first transaction in the range
 /// @param lastEpoch the producer epoch of the last transaction in the range

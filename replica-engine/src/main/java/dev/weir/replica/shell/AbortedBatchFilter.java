@@ -15,11 +15,12 @@ import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
 
-/// Removes the batches of aborted transactions from a slice of the log.
+/// Removes the batches of aborted transactions from the result of a log read.
 ///
-/// Markers are kept, so that readers advance past them. If the slice ends with an aborted batch, an
-/// empty batch takes its place: a reader then makes progress even through an aborted transaction
-/// that is larger than one read, or whose marker lies beyond the last stable offset.
+/// A reader computes its next offset from the last batch that it receives, so the result must still
+/// end at the same offset. Transaction markers are therefore kept, and an aborted batch at the end
+/// of the result is replaced by an empty batch. Otherwise, a read that found only aborted batches
+/// would return nothing, and the reader would never advance.
 final class AbortedBatchFilter {
 
     /// The marker offset of each aborted transaction, by producer id and first offset.

@@ -13,17 +13,18 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 
-/// Tracks a replica that is copying its log from the leader again, to find out when the old log can
-/// be deleted. The old log ([ReplacedLog]) stays on disk meanwhile, in case the leader's records
-/// turn out to be damaged.
+/// Determines when a replica that is replacing its log with a fresh copy from the leader no longer
+/// needs the old log ([ReplacedLog]). The old log stays on disk during the copy, in case the
+/// leader's records turn out to be damaged.
 ///
-/// When the copy is complete, the monitor asks [RecordDisposer] to delete or keep the old log.
-/// After an unclean election, it asks without waiting for the copy: the new leader may lack some of
-/// the old records, so even a complete copy may not replace them. If the copy stalls, the monitor
-/// has the old log reported to the operator.
+/// - When the copy is complete, the monitor passes the old log to [RecordDisposer], which decides
+///   whether to delete it or keep it.
+/// - After an unclean election, the monitor passes it on without waiting for the copy. The new
+///   leader may lack some of the old records, so waiting might never bring them back.
+/// - If the copy stalls, the monitor marks the old log as overdue, to alert the operator.
 ///
-/// Used only on the partition's serial executor (its mailbox), except for [#reload]. Disk I/O runs
-/// on other threads.
+/// Used only on the partition's serial executor, except for [#reload]. Disk I/O runs on other
+/// threads.
 final class ReplacedLogMonitor {
 
     /// How long a copy may make no progress before its old log is reported to the operator.

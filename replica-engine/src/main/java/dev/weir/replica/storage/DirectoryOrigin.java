@@ -7,9 +7,9 @@ import java.nio.file.Path;
 import java.util.Set;
 import java.util.UUID;
 
-/// Identifies the state of the cluster metadata under which a data directory's partitions were last
-/// used. A starting node compares it with the current metadata, to detect that the metadata was
-/// restored from an older copy or created again.
+/// Records how far the cluster's metadata log had advanced when the partitions in a data directory
+/// were last used. A starting node compares this position with the current metadata. It can thus
+/// detect that the metadata has since been restored from an older copy, or recreated from scratch.
 ///
 /// @param path the data directory
 /// @param position a position in the metadata log at or after the last change to the directory's

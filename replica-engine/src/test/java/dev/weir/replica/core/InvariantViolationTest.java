@@ -16,8 +16,9 @@ import java.util.List;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
 
-/// Tests a replica whose log or caller breaks its contract: the event is aborted, and every request
-/// still gets a response.
+/// Tests how the replica state machine handles input that indicates a bug, such as the completion
+/// of an append that it never requested. It must stop processing that input, and still respond to
+/// every request.
 class InvariantViolationTest {
 
     private static final List<Integer> BOTH = List.of(NODE, OTHER);

@@ -15,8 +15,8 @@ import org.junit.jupiter.api.Test;
 import java.util.List;
 import java.util.stream.IntStream;
 
-/// Tests how long an offset lookup waits for the flush of a leader that is the only in-sync
-/// replica.
+/// Tests offset lookups on a leader that is the only in-sync replica, and whose latest records need
+/// only a flush to become committed. A lookup must wait for that flush, but for at most one second.
 class LookupsAwaitingFlushTest {
 
     private static final List<Integer> BOTH = List.of(NODE, OTHER);

@@ -14,8 +14,8 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 
-/// Tests how a leader writes and ends transactions, also when its log rejects appends or its
-/// leadership ends.
+/// Tests how a partition leader appends transactional batches and commit or abort markers,
+/// including when the log rejects an append or the replica loses its leadership.
 class PartitionTransactionsTest {
 
     private static final long PID = 7;

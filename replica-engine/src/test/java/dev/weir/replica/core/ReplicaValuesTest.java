@@ -19,7 +19,9 @@ import java.util.OptionalLong;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 
-/// Tests the validation and the derived values of the state machine's value types.
+/// Tests the value types of the replica state machine, such as partition assignments and
+/// configurations. They must reject invalid arguments, and their helper methods must return correct
+/// results.
 class ReplicaValuesTest {
 
     private static final List<Integer> ALL = List.of(1, 2, 3, 4);

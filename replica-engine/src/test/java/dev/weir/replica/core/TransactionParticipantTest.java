@@ -19,8 +19,8 @@ import java.util.OptionalLong;
 import java.util.UUID;
 import java.util.stream.IntStream;
 
-/// Tests a [TransactionParticipant] alone, with the late, repeated and missing messages that a
-/// coordinator can cause.
+/// Tests [TransactionParticipant], a partition's side of the transaction protocol. The test acts as
+/// the transaction coordinator, and delays, repeats or omits the coordinator's messages.
 class TransactionParticipantTest {
 
     private static final TopicIdPartition PARTITION = new TopicIdPartition(new UUID(1, 1), 0);

@@ -35,8 +35,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalInt;
 
-/// Tests fetches and offset queries at both isolation levels, on a leader that finds transactions
-/// in its log.
+/// Tests what fetches and offset lookups return with `READ_COMMITTED` and `READ_UNCOMMITTED` when
+/// the leader's log contains transactions.
 class IsolatedReadsTest {
 
     private static final long A = 1L << 52;

@@ -17,8 +17,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/// Tests a replica with an intact log (node 3) that returns after the partition was rebuilt from
-/// damaged data on node 1 (a salvage).
+/// Tests a replica that was offline while its partition was rebuilt from damaged data on node 1 (a
+/// salvage). When the replica (node 3) returns, it must copy the rebuilt log. It must also keep its
+/// own intact log on disk, so that an operator can recover the records.
 class SalvagedLeaderTest {
 
     private final InMemoryReplicaCluster cluster = new InMemoryReplicaCluster(3);

@@ -10,9 +10,9 @@ import java.util.function.BiPredicate;
 /// replicas. Immutable.
 ///
 /// @param name the stable name that operators see, such as `replicas`
-/// @param limit the usage at which the limit takes effect. If clients share a monitored resource,
-///   one client can be rejected before the resource is full; [#effectiveLimit] computes that lower
-///   threshold.
+/// @param limit the usage at which the limit takes effect. If each client may use only a part of
+///   the resource, a client can be rejected before the resource is full; [#effectiveLimit] computes
+///   that lower threshold.
 /// @param isMonitored whether the cluster's health report warns before the limit is reached. False
 ///   for caches and buffers, which may be full in normal operation.
 /// @param remedy how to raise the limit, as a clause such as "increase WEIR_HEAP"

@@ -4,13 +4,13 @@ package dev.weir.common.limits;
 import java.util.List;
 import java.util.function.Function;
 
-/// A snapshot of the use of one limited resource of a node, such as a memory budget. It has the
-/// total and the largest users.
+/// A snapshot of the use of one limited resource of a node, such as a memory budget. It shows the
+/// total usage and who uses the most.
 ///
 /// @param resource the name that operators see, such as `consumer-groups`
 /// @param owners the users and client addresses that hold the most, in descending order
 /// @param clientIds the client ids of unauthenticated clients that hold the most, in descending
-///   order. Their amounts are also part of those of their addresses in `owners`.
+///   order. Each such client's usage is also counted under its IP address in `owners`.
 public record ResourceUsage(
         String resource,
         long usedBytes,

@@ -7,8 +7,8 @@ import java.util.Arrays;
 import java.util.Locale;
 import java.util.Optional;
 
-/// The limits that a quota can set, as in Kafka. Each applies to every node separately. The
-/// metadata log stores the names of the constants.
+/// The kinds of client quota, such as produced bytes per second. As in Kafka, each node enforces a
+/// quota separately. Do not rename the constants: the metadata log stores their names.
 @StableConstants
 public enum QuotaKey {
     /// Produced bytes per second.

@@ -6,8 +6,8 @@ import dev.weir.common.StableConstants;
 import java.util.Arrays;
 import java.util.Optional;
 
-/// The SCRAM mechanisms for which a user can have a verifier. The metadata log stores the names of
-/// the constants.
+/// The SCRAM mechanisms that are supported for password authentication. Do not rename the
+/// constants: the metadata log stores their names.
 @StableConstants
 public enum ScramAlgorithm {
     SHA_256("SCRAM-SHA-256", 32),

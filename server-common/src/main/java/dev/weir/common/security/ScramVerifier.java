@@ -5,10 +5,12 @@ import org.jspecify.annotations.Nullable;
 
 import java.util.Arrays;
 
-/// The values with which a node checks a password without knowing it (RFC 5802). Immutable.
+/// A user's stored SCRAM credential (RFC 5802), or *verifier*: a salt, an iteration count and two
+/// keys derived from the password. It lets a node check a login without storing the password.
+/// Immutable.
 ///
-/// A verifier permits an offline search for the password, so it must never leave the nodes.
-/// [#toString] shows only the iteration count.
+/// An attacker who obtains a verifier can guess passwords offline, so it must never be disclosed
+/// outside the cluster's nodes. [#toString] shows only the iteration count.
 public final class ScramVerifier {
     /// The lowest iteration count, as in Kafka. It is also the count of new passwords.
     public static final int MIN_ITERATIONS = 4_096;

@@ -11,7 +11,8 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.stream.Stream;
 
-/// Compares [AclFilterIndex] with [AclFilter#matches].
+/// Tests that [AclFilterIndex] finds the same matches as calling [AclFilter#matches] on every
+/// filter.
 class AclFilterIndexTest {
 
     private static final List<String> NAMES = List.of("*", "a", "ab", "abc", "b", "");

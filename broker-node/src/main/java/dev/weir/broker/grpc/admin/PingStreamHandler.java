@@ -11,7 +11,8 @@ import dev.weir.broker.operations.diagnostics.status.ClusterStatusService;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 
-/// Responds to the requests of one `StreamPings` call. Confined to the call's event loop.
+/// Answers the pings on one `StreamPings` gRPC stream, with which another node checks that this
+/// node is reachable. Confined to the stream's event loop.
 final class PingStreamHandler implements StreamObserver<PingRequest> {
     private final ClusterStatusService status;
     private final UnaryCallExecutor calls;

@@ -26,8 +26,10 @@ import org.jspecify.annotations.Nullable;
 
 import java.util.function.LongConsumer;
 
-/// Translates between a `Consume` call and its [ConsumeStream]. The [ConsumeStream] is opened by
-/// the call's first request. gRPC delivers the inbound events one at a time.
+/// Connects a bidirectional gRPC `Consume` call to a [ConsumeStream], which reads records as a
+/// consumer group member on the client's behalf. This class converts the protobuf messages in both
+/// directions. The call's first request opens the `ConsumeStream`. gRPC delivers the inbound events
+/// one at a time.
 final class GrpcConsumeStream implements StreamObserver<ConsumeRequest>, ConsumeStream.Responder {
 
     private final ServerCallStreamObserver<ConsumeResponse> call;

@@ -7,15 +7,17 @@ import org.apache.kafka.common.protocol.Errors;
 import java.util.LinkedHashMap;
 import java.util.UUID;
 
-/// Chooses the error codes for the transactional batches of one connection.
+/// Chooses the Kafka error codes for the transactional produce batches that are refused on one
+/// connection.
 ///
-/// A producer has several batches in flight. If one is refused with a retriable error, the next
-/// ones leave a gap in the sequence numbers, and librdkafka aborts the transaction if the broker
-/// reports that gap. The later batches therefore get the same retriable error as the refused batch.
+/// A producer can have several batches in flight. If the first is refused with a retriable error,
+/// the later batches fail too, because their sequence numbers are now out of order. Reporting a
+/// sequence error would make librdkafka abort the transaction. The later batches therefore get the
+/// same retriable error as the first.
 ///
-/// The same applies after a batch is refused with `INVALID_PRODUCER_EPOCH`, as happens when its
-/// transaction has timed out. Later batches of that epoch get the same error, which tells the
-/// application, as Kafka does, that it needs a new producer.
+/// Likewise, if a batch is refused with `INVALID_PRODUCER_EPOCH`, for example after a transaction
+/// timeout, later batches of that epoch get the same error. As in Kafka, this error tells the
+/// application to create a new producer.
 ///
 /// Thread-safe.
 final class TransactionalBatchErrors implements AutoCloseable {

@@ -12,7 +12,8 @@ import org.junit.jupiter.api.Test;
 
 import java.util.stream.Stream;
 
-/// Tests that clients can retry whatever the coordinator regards as retriable.
+/// Tests that when aborting a transaction fails for a retriable reason, the failure is mapped to a
+/// Kafka error code on which all clients retry.
 class TransactionErrorMapperTest {
 
     @Test

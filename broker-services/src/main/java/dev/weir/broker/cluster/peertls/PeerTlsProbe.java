@@ -21,8 +21,9 @@ import java.util.stream.Stream;
 
 import javax.net.ssl.SSLSocket;
 
-/// Finds out whether TLS is the reason that this node cannot connect to an internal or quorum port.
-/// It opens a connection as this node would, and waits for the peer's first HTTP/2 frame.
+/// Finds out whether TLS is the reason that this node cannot connect to another node's internal or
+/// quorum port. It opens a test connection with this node's TLS settings, and waits for the peer's
+/// first HTTP/2 frame.
 ///
 /// Thread-safe.
 public final class PeerTlsProbe {

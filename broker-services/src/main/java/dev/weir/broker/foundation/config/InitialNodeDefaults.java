@@ -8,8 +8,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Supplier;
 
-/// Derives a node's id and addresses from `cluster.initial.nodes`, so that all nodes can share one
-/// configuration. Keys that are set explicitly keep their values.
+/// Derives a node's id and addresses from the setting `cluster.initial.nodes`, so that all nodes
+/// can use the same configuration. A node finds its own entry in that list by its host name, unless
+/// `node.id` is set. Explicit settings take precedence over derived values.
 final class InitialNodeDefaults {
     private static final int MAX_DEFAULT_REPLICATION_FACTOR = 3;
 

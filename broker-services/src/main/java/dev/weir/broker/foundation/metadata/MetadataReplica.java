@@ -17,9 +17,11 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 
-/// A node's copy of the cluster metadata. A voter keeps it in its Raft log, and an observer
-/// receives it from a voter. The node reads it through a [MetadataSource], which documents the
-/// methods that both interfaces have.
+/// A node's copy of the cluster metadata. A voter of the metadata quorum keeps the metadata in its
+/// Raft log. An observer (a non-voting node) receives the metadata from a voter.
+///
+/// The rest of the node reads this copy through a [MetadataSource]. See that interface for the
+/// documentation of the methods that are not described here.
 ///
 /// Thread-safe; no method blocks.
 public interface MetadataReplica {

@@ -3,9 +3,9 @@ package dev.weir.broker.foundation.metadata;
 
 import dev.weir.common.timeline.TimelinePosition;
 
-/// Builds the error messages for a node that refuses the cluster's metadata because that metadata
-/// does not continue the history that the node has seen before, for example after the voters were
-/// restored from an older copy (ADR 0045).
+/// Builds the error messages with which a node refuses cluster metadata that lacks changes the node
+/// has already seen. This happens, for example, after the metadata quorum was restored from an
+/// older copy (ADR 0045).
 public final class TimelineMessages {
 
     /// Refers to the procedures for all of these cases.

@@ -30,8 +30,10 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 
-/// Takes the next steps in removing a node from the cluster, as far as the current metadata allows.
-/// An instance serves one call of [DecommissionService#advance]. Never blocks.
+/// Advances the removal of a node from the cluster. A removal has several steps, such as marking
+/// the node as leaving, moving its replicas away, and removing it from the metadata quorum. An
+/// instance serves one call of [DecommissionService#advance]: it determines from the metadata how
+/// far the removal has come, and takes the steps that are possible now. Never blocks.
 final class DecommissionOperation {
     /// The rejections of a plan that a concurrent change has made obsolete.
     private static final Set<ErrorReason> OBSOLETE_PLAN =

@@ -32,11 +32,11 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.stream.Gatherers;
 
-/// Sends the commands of one reassignment request to the controller.
+/// Submits to the controller the metadata changes that carry out one partition reassignment
+/// request.
 ///
-/// The returned futures complete on `executor`, or fail with an [ApiException]. The result of a
-/// change is the offset up to which this node has applied the metadata log when the change
-/// completes.
+/// The returned futures complete on `executor`, or fail with an [ApiException]. The future of a
+/// change yields this node's current offset in the metadata log, taken when the change completes.
 ///
 /// @param caller the client that requested the changes; empty if the cluster initiated them
 /// @param visibility the topics whose names the caller is allowed to see

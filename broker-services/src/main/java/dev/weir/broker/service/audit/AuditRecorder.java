@@ -24,10 +24,12 @@ import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
-/// A node's [AuditLog]. It collects events for [#DELAY_MS], and then writes them, with at most one
-/// append in flight. A failed append is repeated until it succeeds, so an entry can be stored
-/// twice. Events that the [AuditBuffer] cannot hold meanwhile are dropped and counted; requests
-/// never wait for the log.
+/// Implements [AuditLog]: writes a node's audit events, such as logins and denied requests, in the
+/// background.
+///
+/// Events are collected for [#DELAY_MS] and then written as a batch, one batch at a time. A failed
+/// write is retried until it succeeds, so an event can be stored twice. Client requests never wait
+/// for these writes: if the [AuditBuffer] is full, new events are dropped and counted.
 ///
 /// It does nothing while there are no events. Thread-safe.
 public final class AuditRecorder implements AuditLog {

@@ -11,14 +11,15 @@ import dev.weir.time.Clock;
 import java.util.HashMap;
 import java.util.Map;
 
-/// Tracks the nodes that were fenced a moment ago, after a failure or a shutdown.
+/// Tracks the nodes that were fenced in the last few seconds, after a failure or a shutdown, so
+/// that they can still be listed as brokers in Kafka `Metadata` responses.
 ///
-/// Kafka lists a failed broker in its metadata until the broker's session expires, and some clients
-/// rely on that: they look for a new coordinator after a connection to the old one fails, but not
-/// after that broker has vanished from the list (confluentinc/librdkafka#5511). Weir can fence a
-/// node within milliseconds, so it keeps listing the node for [#RETENTION_MS].
+/// Some clients look for a new coordinator only after a connection to the old coordinator fails. If
+/// that broker disappears from the list first, they do not look (confluentinc/librdkafka#5511).
+/// Kafka lists a failed broker until its session expires, which gives these clients enough time.
+/// Weir can fence a node within milliseconds, so it keeps listing the node for [#RETENTION_MS].
 ///
-/// Thread-safe. Images must be applied in order.
+/// Thread-safe. Metadata images must be applied in order.
 public final class RecentlyFencedNodes implements ImageListener {
 
     /// Kafka's default session timeout, less its heartbeat interval.

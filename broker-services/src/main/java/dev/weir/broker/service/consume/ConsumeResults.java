@@ -20,10 +20,11 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
-/// Handles the requests for exactly-once processing on a [ConsumeStream]. The client sends `result`
-/// requests, which contain the output records for the input that it has consumed. This class
-/// validates them and passes them to a [ResultCommitter], which commits the output and the consumed
-/// offsets in one transaction. The committer is created for the first result.
+/// Implements exactly-once processing for a [ConsumeStream], a gRPC stream on which the node
+/// delivers records to a consumer. The client processes the records and sends back a *result*: a
+/// request with the output records to write. This class validates each result and passes it to a
+/// [ResultCommitter], which commits the output and the consumed offsets in one transaction. The
+/// committer is created when the first result arrives.
 ///
 /// If a change of the stream's assigned partitions could cause a record to be processed twice, the
 /// uncommitted results are aborted and further results are rejected.

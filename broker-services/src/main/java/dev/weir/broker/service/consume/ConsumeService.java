@@ -13,11 +13,13 @@ import dev.weir.time.Clock;
 
 import java.util.function.Function;
 
-/// Opens [ConsumeStream]s and runs each on its own virtual thread. Every stream reserves the memory
-/// for its read-ahead from one budget, which limits the number of streams.
+/// Serves the gRPC `Consume` call, in which the broker joins a consumer group, fetches records and
+/// commits offsets on behalf of a client. Each call is a [ConsumeStream] that runs on its own
+/// virtual thread. Every stream reserves memory for prefetched records from a shared budget, which
+/// therefore limits the number of streams.
 ///
-/// This service does not authorize. A stream joins, fetches and commits on behalf of its client,
-/// and the services that receive those requests authorize them.
+/// This service checks no permissions. A stream's joins, fetches and commits are authorized by the
+/// services that handle them.
 ///
 /// Thread-safe; never blocks.
 public final class ConsumeService {

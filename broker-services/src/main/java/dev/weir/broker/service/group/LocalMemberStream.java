@@ -24,12 +24,13 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 
-/// Connects a group member's stream to the group coordinator on this node. It converts the member's
-/// requests to coordinator events, and the coordinator's output to responses.
+/// Connects a consumer group member's gRPC stream to the group's coordinator, when that coordinator
+/// runs on this node. It converts the member's requests to coordinator events, and the
+/// coordinator's output to responses.
 ///
-/// Requests must be sent in the executor of the owning [RoutedMemberStream]. That class ends the
-/// stream if [#send] throws an [ApiException], and ignores any response that arrives after the
-/// stream has ended.
+/// Each instance belongs to a [RoutedMemberStream], on whose executor [#send] must be called. The
+/// `RoutedMemberStream` ends the stream if `send` throws an [ApiException], and ignores any
+/// response that arrives after the stream has ended.
 final class LocalMemberStream implements MemberStream, CoordinatorListener<GroupEffect> {
     /// A member never needs more, because it can combine several commits into one.
     private static final int MAX_PENDING_COMMITS = 64;

@@ -29,11 +29,13 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
-/// Handles the transaction requests that can be made on any node. It finds the coordinator, and
-/// retries if the coordinator changes. A forwarded request is authorized both by the forwarding
-/// node and by the coordinator.
+/// Lets a client send transaction requests, such as a commit or abort, to any node. If another node
+/// is the transaction's coordinator, this service forwards the request there. It retries if the
+/// coordinator changes. Both the forwarding node and the coordinator check the client's
+/// permissions.
 ///
-/// Thread-safe; never blocks or throws. Results fail as described for [LocalTransactionService].
+/// Thread-safe; never blocks or throws. The returned futures fail as described for
+/// [LocalTransactionService].
 public final class TransactionService {
 
     private final LocalTransactionService local;

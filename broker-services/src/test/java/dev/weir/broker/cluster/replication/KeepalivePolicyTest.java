@@ -7,8 +7,8 @@ import org.junit.jupiter.api.Test;
 
 import java.util.stream.IntStream;
 
-/// Tests how many keepalives the leader and the follower send on a replication stream. Neither side
-/// may consider a healthy peer silent.
+/// Tests how often the leader and the follower send keepalives on a replication stream. An idle
+/// stream must send fewer keepalives, but still enough that neither side times out a healthy peer.
 class KeepalivePolicyTest {
     private final KeepalivePolicy leader = new KeepalivePolicy(false);
     private final KeepalivePolicy follower = new KeepalivePolicy(true);

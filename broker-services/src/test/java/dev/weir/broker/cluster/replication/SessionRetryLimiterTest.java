@@ -15,8 +15,8 @@ import java.util.List;
 import java.util.UUID;
 import java.util.stream.IntStream;
 
-/// Tests how [SessionRetryLimiter] paces the retries of followers when a thousand of their requests
-/// to start replication are unanswered.
+/// Tests how [SessionRetryLimiter] spaces out retries when a thousand follower replicas have each
+/// asked to start replication and are still waiting for a response.
 class SessionRetryLimiterTest {
 
     private static final List<TopicIdPartition> PARTITIONS =

@@ -14,7 +14,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
 
-/// Tests configuration through environment variables and overrides.
+/// Tests setting the broker configuration through environment variables. A variable takes
+/// precedence over the configuration file, and an explicit override takes precedence over both.
 class ConfigEnvironmentTest {
 
     private static BrokerConfig loadWith(String variable, String value) {

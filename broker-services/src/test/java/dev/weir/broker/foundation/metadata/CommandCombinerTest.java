@@ -26,7 +26,8 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.stream.Stream;
 
-/// Tests [CommandCombiner] against a controller whose responses the test supplies.
+/// Tests how [CommandCombiner] batches several controller commands into one, and when it sends them
+/// separately. The test supplies the controller's responses.
 @Timeout(60)
 class CommandCombinerTest {
     private static final CommandResult DONE = new CommandResult.Done();

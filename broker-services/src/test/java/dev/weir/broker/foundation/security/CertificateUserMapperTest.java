@@ -12,7 +12,8 @@ import org.junit.jupiter.api.io.TempDir;
 import java.nio.file.Path;
 import java.security.cert.X509Certificate;
 
-/// Tests `ssl.principal.mapping.rules`.
+/// Tests how the subject of a client certificate is mapped to a user name by the rules in
+/// `ssl.principal.mapping.rules`.
 class CertificateUserMapperTest {
     private static final TestCertificates AUTHORITY = new TestCertificates();
     private static final CertificateUserMapper WHOLE_NAME = new CertificateUserMapper("DEFAULT");

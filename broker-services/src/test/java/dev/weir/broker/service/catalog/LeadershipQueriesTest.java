@@ -12,8 +12,9 @@ import org.junit.jupiter.api.Test;
 import java.util.List;
 import java.util.OptionalLong;
 
-/// Tests which responses from other nodes confirm that a partition leader has not been replaced.
-/// Also tests that concurrent requests share the queries to those nodes.
+/// Tests how a node asks the controller and other nodes to confirm that a partition leader has not
+/// been replaced. Covers which combinations of responses are sufficient, and that concurrent
+/// requests share one query to each node.
 class LeadershipQueriesTest {
 
     private static final List<Integer> REPLICAS = List.of(1, 4);

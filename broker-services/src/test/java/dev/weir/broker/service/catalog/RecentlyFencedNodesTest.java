@@ -15,7 +15,8 @@ import org.junit.jupiter.api.Test;
 
 import java.util.List;
 
-/// Tests which fenced nodes stay in the metadata of Kafka clients.
+/// Tests that a node that has failed or shut down stays listed in Kafka `Metadata` responses for a
+/// short time after it is fenced.
 class RecentlyFencedNodesTest {
 
     private long nowMs;

@@ -18,7 +18,8 @@ import org.junit.jupiter.api.Test;
 
 import java.util.Map;
 
-/// Tests when a `Consume` stream ends if the client has set `until_end`.
+/// Tests the `until_end` option of the `Consume` RPC, which ends a stream once its consumer group
+/// has consumed all records that existed when the stream started.
 class ConsumeEndOffsetsTest {
 
     @AutoClose private final ConsumeFixture fixture = new ConsumeFixture();

@@ -18,8 +18,10 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 
-/// Tests the deliveries, commits, rebalances and end of a `Consume` stream whose client
-/// acknowledges records with `processed` messages.
+/// Tests the gRPC `Consume` stream, on which the broker acts as a consumer group member for a
+/// client. The broker sends records, and commits their offsets once the client acknowledges them
+/// with a `processed` message. The tests cover sending, committing, rebalances and closing the
+/// stream.
 class ConsumeStreamTest {
 
     @AutoClose private final ConsumeFixture fixture = new ConsumeFixture();

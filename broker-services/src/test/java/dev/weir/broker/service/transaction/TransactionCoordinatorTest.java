@@ -36,8 +36,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.LongFunction;
 import java.util.stream.Stream;
 
-/// Tests the transaction coordinator's deferred start, its limit on concurrent calls, and the
-/// health problems that it reports.
+/// Tests that the transaction coordinator starts no threads until `__transaction_state` exists,
+/// limits concurrent calls, and reports a health problem only while its cause persists.
 class TransactionCoordinatorTest {
 
     private final NodeProblemRegistry problems = new NodeProblemRegistry();

@@ -9,16 +9,16 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 
-/// Lists the records and group offsets that are missing from the selected topics of a backup. `weir
-/// backup create`, `verify` and `restore` all use it for their reports.
+/// Describes which records and consumer group offsets a backup lacks, for a given set of topics.
+/// `weir backup create`, `verify` and `restore` all use it for their reports.
 ///
 /// @param missing the missing ranges of records. Ranges that could not be read come before those
 ///   that were only postponed because a transaction was open
 /// @param heldOffsets why the last backup run kept older group offsets instead of storing the
 ///   current ones; null if it stored the current ones
-/// @param offsetsAheadOf the names of incompletely copied topics that may be inconsistent with the
-///   stored group offsets. After a restore, an application could skip input whose output is missing
-///   from these topics
+/// @param offsetsAheadOf the names of incompletely copied topics whose copies may be older than the
+///   stored group offsets. If an application writes its results to such a topic, a restore could
+///   mark its input as consumed although the results are missing
 public record BackupShortfall(
         List<Entry> missing, @Nullable HeldOffsets heldOffsets, List<String> offsetsAheadOf) {
     private static final int MAX_DESCRIBED_RANGES = 20;

@@ -23,10 +23,11 @@ import java.util.stream.IntStream;
 /// those end offsets. If the new group offsets are not safe yet, the backup keeps the last safe
 /// ones. It saves the new ones as *pending*, for a later run to use.
 ///
-/// Older group offsets are known to be safe only for the topics that the backup had at the time. If
-/// a topic was added or recopied later and its copy is incomplete, the backup records that this
-/// topic may lack output. The group offsets are still kept, because no other copy of them may
-/// exist.
+/// There is one exception to this guarantee. Group offsets kept from an earlier run were checked
+/// only against the topics that the backup held then. A topic may since have been added to the
+/// backup, or copied again from the start. While such a topic is only partly copied, the backup
+/// marks it as possibly lacking output. The backup still keeps the group offsets, because they may
+/// exist nowhere else.
 public final class GroupOffsetSelector {
     private GroupOffsetSelector() {}
 

@@ -5,8 +5,8 @@ import org.jspecify.annotations.Nullable;
 
 import java.util.List;
 
-/// Records that a backup contains older consumer group offsets, because its latest run could not
-/// safely store the current offsets.
+/// Describes why a backup still has the consumer group offsets of an earlier backup run, instead of
+/// those of the latest run.
 ///
 /// Group offsets are safe to store only once the backup has every record that was written before
 /// the offsets were read. Otherwise, a restored application could skip input whose output is
@@ -14,11 +14,12 @@ import java.util.List;
 /// keeps the older offsets. See [GroupOffsetSelector].
 ///
 /// @param readAtMs the start time of the run that read the older offsets, in milliseconds since the
-///   Unix epoch; 0 if all groups are at the start of their partitions
-/// @param failure why the last run could not read the current offsets; null if it could
+///   Unix epoch; 0 if the backup places all groups at the start of their partitions
+/// @param failure why the latest run could not read the current offsets; null if it could
 /// @param pending newer offsets that are not safe yet; a later run uses them once they are safe
-/// @param aheadOf the IDs of the topics whose copies may lack so many records that even the older
-///   offsets are unsafe; null if there are none
+/// @param aheadOf the ids of the topics for which even the older offsets may be unsafe, because the
+///   backup may lack records that were written before those offsets were read; null if there are
+///   none
 public record HeldOffsets(
         long readAtMs,
         @Nullable String failure,

@@ -26,11 +26,12 @@ import java.util.Optional;
 
 import javax.net.ssl.SSLHandshakeException;
 
-/// Recognizes the connection failures that a retry cannot correct, and describes each with its
-/// remedy. The JDK and Netty distinguish some of them only by their messages.
+/// Recognizes handshake failures that a retry cannot fix, such as connecting without TLS to a node
+/// that requires it, and builds an error that tells the user what to do. Some failures must be
+/// recognized by their message text, because the JDK and Netty have no specific exception for them.
 ///
-/// A connection that merely closes or times out during the handshake is not such a failure, because
-/// a node that is stopping or overloaded has the same effect.
+/// A connection that merely closes or times out during the handshake remains retriable, because the
+/// node may just be stopping or overloaded.
 final class HandshakeFailures {
     private static final int MAX_CAUSE_DEPTH = 16;
 

@@ -3,7 +3,8 @@ package dev.weir.client.internal.reader;
 
 import dev.weir.client.StoredBatchReader;
 
-/// Implements [StoredBatchReader.Bounds] as a value.
+/// The record class that implements [StoredBatchReader.Bounds]: a partition's log start offset,
+/// high watermark and last stable offset.
 record BoundsImpl(long logStartOffset, long highWatermark, long lastStableOffset)
         implements StoredBatchReader.Bounds {
 

@@ -24,7 +24,8 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 
-/// Implements [StoredBatchReader] with a new fetch stream for each seek. Not thread-safe.
+/// Implements [StoredBatchReader], which reads whole record batches from one partition. Each seek
+/// starts a new streaming fetch. Not thread-safe.
 public final class DefaultStoredBatchReader implements StoredBatchReader {
     private static final long CREDIT_BYTES = 2 << 20;
 

@@ -12,7 +12,8 @@ import io.grpc.inprocess.InProcessChannelBuilder;
 
 import org.junit.jupiter.api.Test;
 
-/// Tests the deadlines of calls that wait for a connection.
+/// Tests that the client extends a short call deadline if the call must first wait for a TLS
+/// handshake. Long deadlines, and deadlines on plaintext connections, must stay unchanged.
 class ChannelSecurityTest {
     @Test
     void onlyTlsHandshakeExtendsShortDeadline() {

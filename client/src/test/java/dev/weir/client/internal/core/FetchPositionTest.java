@@ -11,8 +11,11 @@ import org.junit.jupiter.api.Test;
 import java.util.OptionalLong;
 import java.util.stream.LongStream;
 
-/// Tests the leader epochs that a fetch position tracks. The position starts at offset 10 in epoch
-/// 1. It then advances over offsets 10 and 11 in epoch 2, and over offsets 12 and 13 in epoch 3.
+/// Tests that a consumer's fetch position remembers the leader epochs of the records that it has
+/// read, so that an offset can be paired with the epoch of the preceding record.
+///
+/// The position starts at offset 10 in epoch 1. It then advances over offsets 10 and 11 in epoch 2,
+/// and over offsets 12 and 13 in epoch 3.
 class FetchPositionTest {
 
     private final FetchPosition cursor = at(10);

@@ -50,7 +50,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.stream.IntStream;
 
-/// Tests the transaction service and `weir transaction` on a single node.
+/// Tests transaction requests on a single node, such as initializing and fencing producers and
+/// adding partitions. Also tests finding and aborting an open transaction with `weir transaction`.
 @Timeout(60)
 class TransactionServiceTest {
 

@@ -13,8 +13,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 
-/// Handles [AlterReassignments]: stores the target replicas, which [ReassignmentScheduler] then
-/// works towards.
+/// The controller logic that starts or cancels partition reassignments ([AlterReassignments]). It
+/// validates and stores each partition's target replicas. [ReassignmentScheduler] then carries out
+/// the reassignment.
 ///
 /// Cancelling a reassignment makes the original replicas the target. A cancellation is therefore
 /// subject to the same rules as any other reassignment, and never removes a replica that the

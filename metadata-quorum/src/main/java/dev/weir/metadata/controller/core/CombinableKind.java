@@ -7,7 +7,8 @@ import dev.weir.metadata.controller.core.ControllerCommand.SecurityCommand;
 import java.util.Optional;
 
 /// The kinds of controller commands that a node may batch into one [ControllerCommand.Combined].
-/// Kinds are not mixed, so that the metadata history can describe each batch as one change.
+/// All commands in a batch must be of the same kind, so that the history of metadata changes shown
+/// to operators can summarize the batch in one entry.
 public enum CombinableKind {
     CREATE_TOPIC,
     DELETE_TOPIC,

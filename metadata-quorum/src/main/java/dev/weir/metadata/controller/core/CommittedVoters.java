@@ -7,11 +7,12 @@ import java.util.List;
 import java.util.Set;
 import java.util.UUID;
 
-/// The quorum leader's Raft configuration at a time when it is committed and no change is in
-/// progress.
+/// The voters of the metadata quorum, as seen by its leader. They are taken from a committed Raft
+/// configuration while no voter is being added or removed.
 ///
-/// @param index the log index of the configuration; it also rises with each new leader
-/// @param voters sorted by node id
+/// @param index the index of the configuration's entry in the Raft log. It increases with each new
+///   leader, even if the voters stay the same
+/// @param voters the voters, sorted by node id
 /// @param liveNodeIds the leader, and the voters that responded to it within an election timeout
 public record CommittedVoters(long index, List<QuorumVoter> voters, Set<Integer> liveNodeIds) {
     public CommittedVoters {

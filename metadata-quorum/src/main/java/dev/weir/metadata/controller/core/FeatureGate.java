@@ -9,7 +9,9 @@ import dev.weir.metadata.image.ClusterImage;
 
 import java.util.Optional;
 
-/// Rejects changes that need a higher feature level than the cluster has.
+/// Rejects a metadata change if it uses a feature that the cluster has not enabled yet. Features
+/// are enabled by raising the cluster's *feature level*, the counterpart of Kafka's
+/// `metadata.version`.
 public final class FeatureGate {
 
     private FeatureGate() {}

@@ -10,8 +10,10 @@ import dev.weir.metadata.record.MetadataRecord;
 import java.util.ArrayList;
 import java.util.List;
 
-/// Handles [FinalizeUpgrade]: raises the feature level if all brokers support it. Brokers that are
-/// down count too, because they read the metadata when they return.
+/// Handles the controller command that completes a rolling upgrade ([FinalizeUpgrade]). It raises
+/// the cluster's feature level (like Kafka's `metadata.version`) if all brokers support the new
+/// level. This includes brokers that are down, because they must be able to read the metadata when
+/// they restart.
 final class FinalizeUpgradeDecider {
 
     private FinalizeUpgradeDecider() {}

@@ -19,12 +19,13 @@ import java.util.List;
 /// Raises the replication factor of internal topics to three once three brokers are active.
 /// Otherwise a cluster that began with one node would keep a single copy of all committed offsets.
 ///
-/// There is no step to two replicas, because `min.insync.replicas` would then be 2, and the failure
-/// of either node would stop all consumer groups.
+/// While there are only two brokers, the replication factor is not raised. With two replicas,
+/// `min.insync.replicas` would be 2, and the failure of either broker would stop all consumer
+/// groups.
 ///
-/// For the audit topic, the replication factor is also lowered when the cluster shrinks. Every
-/// secure cluster has this topic and cannot delete it, so its replicas would otherwise prevent
-/// brokers from being decommissioned.
+/// This class also lowers the replication factor of the topic that stores the audit log, when the
+/// cluster shrinks. Every cluster with security enabled has this topic and cannot delete it. A
+/// broker could otherwise not be decommissioned if no other broker could take over its replica.
 final class InternalTopicReplication {
 
     private InternalTopicReplication() {}

@@ -22,9 +22,9 @@ import java.util.TreeSet;
 /// - A member of its ISR is on a broker that is not active, or that has a failed data directory.
 /// - Its leader is on a broker that should not lead, such as one that is leaving the cluster.
 ///
-/// The last two conditions require a scan of all partitions. The scan is skipped if no such broker
-/// has an in-sync replica or a leader, respectively; the metadata image keeps these counts per
-/// broker. An instance is valid for one [DecisionContext], and is not thread-safe.
+/// The last two conditions require a scan of all partitions. The metadata image counts each
+/// broker's in-sync replicas and leaders, and the scan is skipped if these counts show that no
+/// partition can match. An instance is valid for one [DecisionContext], and is not thread-safe.
 final class ReconciliationCandidates {
     private final DecisionContext context;
     private final SortedSet<Integer> impairedMembers = new TreeSet<>();

@@ -21,20 +21,22 @@ import java.util.TreeSet;
 /// Keeps a controller from reusing leader epochs and producer ids after its metadata was restored
 /// from an older copy (ADR 0045).
 ///
-/// To a quorum voter, a restore looks like a restart. Only observers (brokers that do not vote) can
-/// reveal it. Each of their calls tells the controller which metadata they last applied. If the
-/// controller lacks that metadata, its own has been rolled back.
+/// A quorum voter cannot tell such a restore from an ordinary restart. The evidence comes from
+/// observers (brokers that do not vote), which report their latest applied metadata in each request
+/// to the controller. If the controller lacks that metadata, the controller's metadata was
+/// restored. There are two protections:
 ///
-/// A restore is possible after a *cold start*, when a node becomes the controller without having
-/// registered with another controller since it started. Before the controller makes any other
-/// change, it then checks each observer. If an observer has not reported metadata that the
-/// controller also has, [EpochSkip] raises the leader epochs of that observer's partitions by a
-/// large step, to avoid epochs that may already be in use. If the controller is the only voter, it
-/// first waits a limited time for the observers to call.
-///
-/// The controller stops making changes altogether whenever enough observers reveal a restore. Their
-/// number must exceed half the number of voters: for example, two observers for three voters. A
-/// single observer therefore cannot stop a quorum of several voters.
+/// - **Skipping epochs when a restore cannot be ruled out.** This applies after a *cold start*,
+///   when a node becomes the controller without having registered with another controller since it
+///   started. An observer may then know epochs that the controller does not, unless the observer
+///   has reported metadata that the controller also has. For each observer without such a report,
+///   [EpochSkip] raises the leader epochs of its partitions by a large step, before the controller
+///   makes any other change. A controller that is the only voter first waits a limited time for the
+///   reports.
+/// - **Stopping when a restore is proven.** The controller makes no more changes once enough
+///   observers report metadata that it lacks. The number of such observers must exceed half the
+///   number of voters, for example two observers for three voters. A single observer therefore
+///   cannot stop a quorum of several voters.
 ///
 /// Not thread-safe: owned by the controller.
 final class RollbackGuard {

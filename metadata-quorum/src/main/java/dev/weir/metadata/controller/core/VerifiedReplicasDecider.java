@@ -8,9 +8,9 @@ import dev.weir.metadata.record.ReplicasChanged;
 import java.util.ArrayList;
 import java.util.List;
 
-/// Handles [ReportVerifiedReplicas]. Before a reassignment reduces a partition to one existing
-/// replica, that replica's node must check its log for corruption. This class completes the
-/// reassignment when the node reports that the log is intact.
+/// Completes a reassignment that removes all but one of a partition's replicas. The remaining
+/// replica will be the only copy, so its node must first check the log for corruption. This class
+/// handles the node's report that the log is intact ([ReportVerifiedReplicas]).
 final class VerifiedReplicasDecider {
 
     private VerifiedReplicasDecider() {}

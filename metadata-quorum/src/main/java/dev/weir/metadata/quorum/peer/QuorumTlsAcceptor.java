@@ -37,12 +37,13 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 
-/// Performs the TLS handshake of each connection to the quorum port. No byte reaches the HTTP/2
-/// implementation before the peer has proven that it is a node, unless the port is open to
-/// plaintext.
+/// Performs the TLS handshake of each incoming connection on the metadata quorum's Raft port.
+/// Unless the port is configured to accept plaintext too, no byte reaches the HTTP/2 implementation
+/// before the peer has authenticated as a node of the cluster.
 ///
-/// Ratis's own TLS support can neither accept plaintext beside TLS nor report refusals. This class
-/// uses the internals of the gRPC version that Ratis bundles, so retest it with each Ratis upgrade.
+/// This class replaces the TLS support of the Raft library, Apache Ratis, which can neither accept
+/// plaintext and TLS on one port nor report refused connections. It uses the internals of the gRPC
+/// version that Ratis bundles, so retest it with each Ratis upgrade.
 ///
 /// Thread-safe.
 final class QuorumTlsAcceptor implements InternalProtocolNegotiator.ProtocolNegotiator {

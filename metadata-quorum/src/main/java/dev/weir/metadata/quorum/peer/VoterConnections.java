@@ -20,8 +20,9 @@ import java.net.InetSocketAddress;
 import java.util.Objects;
 import java.util.Optional;
 
-/// Decides how connections to and from quorum ports are secured. Also checks that the voter id in a
-/// message matches the certificate of the connection on which the message arrived. Thread-safe.
+/// Configures TLS or plaintext for the incoming and outgoing connections of the metadata quorum.
+/// With TLS, it also prevents a node from impersonating a voter: the sender's voter id in a message
+/// must match the certificate of the connection on which the message arrived. Thread-safe.
 public final class VoterConnections {
     /// The connections of a node without TLS.
     public static final VoterConnections PLAINTEXT = new VoterConnections(null);

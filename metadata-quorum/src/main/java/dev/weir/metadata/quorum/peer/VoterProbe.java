@@ -11,8 +11,8 @@ import org.apache.ratis.thirdparty.io.grpc.StatusRuntimeException;
 
 import java.util.UUID;
 
-/// Finds out with one anonymous status call whether a voter runs at an address. The call changes
-/// nothing on the voter. Thread-safe.
+/// Checks whether a given voter of the metadata quorum is running at an address. It sends one
+/// status request, which does not name the sender and changes nothing on the voter. Thread-safe.
 public final class VoterProbe {
     /// Trailers of a status call that reached a node other than the requested voter.
     private static final Metadata.Key<String> CLUSTER_ID =

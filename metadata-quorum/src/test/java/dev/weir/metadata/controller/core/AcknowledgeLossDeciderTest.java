@@ -22,8 +22,9 @@ import org.junit.jupiter.api.Test;
 import java.util.List;
 import java.util.UUID;
 
-/// Tests that an operator's acknowledgement of a possible loss of records applies only to the event
-/// that it names.
+/// Tests how the controller handles an operator's acknowledgement that records may have been lost
+/// in an unclean election or a recovery of the metadata quorum. The acknowledgement must apply only
+/// to the election or recovery that the operator named.
 class AcknowledgeLossDeciderTest {
 
     private final ClusterImage clean =

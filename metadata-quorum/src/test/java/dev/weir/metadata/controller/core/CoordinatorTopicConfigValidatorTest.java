@@ -14,7 +14,9 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 
-/// Tests which configuration the internal topics refuse.
+/// Tests the validation of settings for a coordinator's internal topic, such as
+/// `__consumer_offsets`. A setting must be refused only if it could make the topic lose or reject
+/// the coordinator's records.
 class CoordinatorTopicConfigValidatorTest {
     /// @param value empty to remove the key
     private static boolean isRefused(String topic, String key, String value) {

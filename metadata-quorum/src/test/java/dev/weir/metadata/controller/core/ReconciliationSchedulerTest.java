@@ -17,7 +17,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 import java.util.List;
 import java.util.TreeSet;
 
-/// Tests the order in which partitions recover after the failure of broker 1.
+/// Tests the order in which the controller updates the leaders and ISRs of partitions after a
+/// broker fails. Recently written partitions must be handled before idle ones.
 class ReconciliationSchedulerTest {
     private static final int PARTITIONS = 1_002;
 

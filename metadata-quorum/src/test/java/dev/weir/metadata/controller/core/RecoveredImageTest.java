@@ -33,7 +33,9 @@ import java.util.TreeSet;
 import java.util.UUID;
 import java.util.stream.IntStream;
 
-/// Tests the metadata after a recovery of the quorum, and how a controller continues from it.
+/// Tests the metadata that is produced when a metadata quorum has lost its majority and is rebuilt
+/// from one surviving node. Also tests how a controller that starts with this metadata elects
+/// leaders and handles unfinished reassignments.
 class RecoveredImageTest {
     private static final UUID TOPIC = new UUID(1, 1);
     private static final UUID OLD_ID = new UUID(2, 1);

@@ -22,7 +22,8 @@ import java.util.OptionalInt;
 import java.util.TreeMap;
 import java.util.UUID;
 
-/// Tests the limits on replicas in a cluster whose nodes have different heaps.
+/// Tests that the controller limits the number of replicas, per node and in the whole cluster,
+/// according to the nodes' heap sizes.
 class ReplicaLimitValidatorTest {
 
     private static final ResourceOwner ANNA = ResourceOwner.user("anna");

@@ -18,9 +18,12 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.stream.IntStream;
 
-/// Tests a controller whose metadata was restored from an older copy. In the tests, `copy` is that
-/// older metadata, and `lost` is the newer metadata that the restore discarded. The test topic has
-/// replicas on all five nodes.
+/// Tests the safeguards of a controller whose metadata may have been restored from an older copy:
+/// it stops if other nodes report newer metadata, and skips ahead in its epochs if it cannot ask
+/// them all.
+///
+/// In the tests, `copy` is the older metadata, and `lost` is the newer metadata that the restore
+/// discarded. The test topic has replicas on all five nodes.
 class RollbackGuardTest {
     private static final List<Integer> SOLE = List.of(1);
     private static final List<Integer> THREE = List.of(1, 2, 3);

@@ -7,9 +7,11 @@ import dev.weir.common.TopicIdPartition;
 
 import java.util.OptionalInt;
 
-/// The partition whose leader a request is routed to.
+/// Identifies the partition that a request is for, so that the request can be routed to that
+/// partition's leader.
 ///
-/// @param errors builds the errors for this partition
+/// @param errors creates the errors to return if the request fails, using the topic name and
+///   partition number
 public record RouteTarget(TopicIdPartition partition, PartitionErrors errors) {
 
     /// Returns the target for a partition of a resolved topic.

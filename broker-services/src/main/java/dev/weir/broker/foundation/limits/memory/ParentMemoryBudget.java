@@ -20,9 +20,9 @@ import dev.weir.common.limits.ResourceUsage;
 /// - Low-priority uses, such as connections, subscriptions and fetched records, may take only four
 ///   fifths of the share. This leaves room for requests.
 ///
-/// A single request can be larger than both this class and the child budget allow one client. So
-/// that it can still be served, one child at a time may exceed (*overdraw*) the total limit for
-/// such a request. Each child also tolerates a small overrun of its own. Memory use is thus at most
+/// A single request can be too large for both the client's share and the client's allowance in the
+/// child budget. To serve such a request, one child budget at a time may exceed (*overdraw*) the
+/// total limit. Separately, each child budget tolerates a small overrun. Memory use is thus at most
 /// the total limit, plus these overruns, plus one request.
 ///
 /// Memory used on behalf of other nodes and super users counts towards the total, but is limited

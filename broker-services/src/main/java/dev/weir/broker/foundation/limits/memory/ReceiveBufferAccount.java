@@ -4,9 +4,9 @@ package dev.weir.broker.foundation.limits.memory;
 /// Charges a client's memory budget for the bytes that one connection or call has received but not
 /// yet processed.
 ///
-/// These bytes are already in memory, so they are charged even if they exceed the budget. To keep
-/// them small, the node reads less from the socket at a time as the client's budget fills. It ends
-/// the connection or call only if even these smaller reads do not fit.
+/// These bytes are already in memory, so they are charged even if they exceed the budget. To limit
+/// the overrun, the node reads less from the socket at a time as the client's budget fills. The
+/// node ends the connection or call only if even these smaller reads do not fit in the budget.
 ///
 /// Not thread-safe.
 public final class ReceiveBufferAccount {

@@ -10,8 +10,9 @@ import dev.weir.metadata.image.TopicsImage;
 
 import java.util.List;
 
-/// Converts between the number of a node's partition replicas and their heap usage, and reports how
-/// much of each limit on topics is in use. Stateless.
+/// Estimates how much heap a node's partition replicas use, and how many replicas fit into a given
+/// amount of heap. Also reports current usage against the limits related to topics, such as the
+/// maximum number of replicas per node and per cluster. Stateless.
 public final class TopicMemory {
 
     /// The name of this resource in a [ResourceUsage].

@@ -3,12 +3,13 @@ package dev.weir.broker.foundation.limits.request;
 
 /// Detects a client that sends a request so slowly that the node should stop holding memory for it.
 ///
-/// A request is too slow when its transfer is more than 15 seconds behind a given minimum rate. A
-/// client cannot build up credit by sending quickly at first.
+/// The monitor compares the bytes received with a schedule based on a given minimum rate. A request
+/// is too slow once it is more than 15 seconds behind schedule. Sending quickly at first earns no
+/// extra time later.
 ///
-/// A stricter rule applies while other requests are waiting for the memory. The required rate is
-/// then at least the request's size divided by 30 seconds, the default request timeout of Kafka's
-/// clients. The transfer may be only 2 seconds behind this rate.
+/// A stricter rule applies while other requests are waiting for the memory. The request may then be
+/// only 2 seconds behind schedule. The minimum rate is also raised, if necessary, so that the whole
+/// request would arrive within 30 seconds, the default request timeout of Kafka's clients.
 ///
 /// The monitor measures time by counting its periodic checks instead of reading a clock, so a pause
 /// of the node is not held against the client. Not thread-safe.

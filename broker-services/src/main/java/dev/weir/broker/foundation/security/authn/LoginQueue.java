@@ -28,9 +28,10 @@ import java.util.function.Supplier;
 /// [#FREE_FAILURES] failures, each further failure delays the address's next check. Delaying only
 /// the response would not help, because a client that guesses passwords need not wait for it.
 ///
-/// Many clients may share the address of a load balancer. The checks of one address therefore run
-/// in the order of their [Priority], and a full queue drops a lower-priority check to make room for
-/// a higher-priority check.
+/// Legitimate clients may share an address with a failing client, for example behind a load
+/// balancer. To protect them, the checks for an address are ordered by [Priority]: first users
+/// whose last login succeeded, then users without a known result, then users whose last login
+/// failed. A full queue drops a lower-priority check to make room for a higher-priority check.
 ///
 /// Thread-safe.
 final class LoginQueue {

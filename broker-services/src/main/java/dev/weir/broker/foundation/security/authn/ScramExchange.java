@@ -18,12 +18,13 @@ import java.util.function.Supplier;
 
 import javax.security.sasl.SaslException;
 
-/// A SCRAM login (RFC 5802) without channel binding. The messages, nonces and signatures are
-/// implemented by `kafka-clients`.
+/// Implements the server side of one SCRAM login (RFC 5802), without channel binding. It uses
+/// `kafka-clients` for the messages, nonces and signatures. Exceptions from that library are
+/// replaced by a generic login failure, because their text would expose the client's login message.
 ///
 /// Kafka's `ScramSaslServer` is not used, because it refuses two kinds of clients: those with a
-/// name outside ASCII, and librdkafka before 2.6.1, which repeats its own nonce in its final
-/// message. Exceptions of `kafka-clients` quote the client's message, so they are not passed on.
+/// non-ASCII user name, and librdkafka before 2.6.1, which repeats its own nonce in its final
+/// message.
 final class ScramExchange implements SaslExchange {
 
     private static final int MAX_FIRST_MESSAGE_BYTES = 4_096;

@@ -5,7 +5,8 @@ import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 
-/// Decodes credentials strictly, so that different bytes never yield the same name or password.
+/// Decodes user names and passwords as UTF-8. Malformed input is rejected, because replacing
+/// invalid bytes would let different byte sequences yield the same name or password.
 final class Utf8 {
 
     private Utf8() {}

@@ -13,7 +13,8 @@ import java.util.Comparator;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/// The end of validity of one of the certificates that a node depends on.
+/// The expiry time of one TLS certificate: either a node's own, or that of its certificate
+/// authority.
 record CertificateExpiry(Kind kind, Instant notAfter) {
 
     /// The role of a certificate.

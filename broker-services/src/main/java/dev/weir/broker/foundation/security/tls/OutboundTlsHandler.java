@@ -9,8 +9,9 @@ import io.netty.handler.ssl.SslHandshakeCompletionEvent;
 
 import javax.net.ssl.SSLEngine;
 
-/// Adds TLS to a connection that this node opens, with the same buffering as a [TlsAcceptor].
-/// Writes are held back until the handshake is complete. An instance serves one connection.
+/// Adds TLS to a connection that this node opens. It buffers data in the same way as [TlsAcceptor]
+/// does for incoming connections. Writes are held back until the handshake is complete. An instance
+/// serves one connection.
 public final class OutboundTlsHandler extends ChannelHandlerAdapter {
     private final SslHandler ssl;
 

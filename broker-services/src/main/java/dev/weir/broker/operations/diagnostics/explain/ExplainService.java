@@ -61,16 +61,18 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
-/// Diagnoses a partition or a record at its leader, and a consumer group at its coordinator. If
-/// that leader or coordinator does not exist or does not respond in time, this node responds from
-/// the metadata alone.
+/// Serves `weir explain`, which tells an operator the state and the problems of a partition, a
+/// record or a consumer group. The diagnosis runs on the partition's leader or the group's
+/// coordinator. If there is none, or it does not respond in time, this node answers from the
+/// cluster metadata alone.
 ///
 /// Thread-safe; never blocks. A rejected request throws, or fails its result with, an
 /// [ApiException].
 ///
-/// @param pool runs the evaluations, to keep the threads of partitions and coordinators free
-/// @param flushes the running and the recent flushes of this node
-/// @param clockWarning why time-based retention is suspended on this node; empty if it is not
+/// @param pool runs the diagnoses, to keep the threads of partitions and coordinators free
+/// @param flushes supplies this node's current and recent disk flushes
+/// @param clockWarning describes the clock problem that has suspended time-based retention on this
+///   node; empty if there is none
 public record ExplainService(
         RequestPartitionResolver resolver,
         GroupRouter groups,

@@ -25,15 +25,14 @@ import java.util.UUID;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
-/// Keeps one user's topics from filling a disk for everybody. Each data directory has a
-/// [DiskShareAdmission], which rejects the writes to the largest users' topics when the disk is
-/// nearly full. This class creates those objects, periodically measures the free space for them,
-/// and reports which users are affected.
+/// Keeps one user's topics from filling a disk for everybody. When a disk is nearly full, a
+/// [DiskShareAdmission] rejects writes to the topics of the users that occupy the most space. This
+/// class creates a `DiskShareAdmission` for each data directory, periodically tells it the free
+/// space, and reports which users are affected.
 ///
-/// A topic's size is charged to the user recorded as its owner. A topic without an owner is counted
-/// separately, as if it were a user. Writes to internal topics are never rejected. The limit also
-/// applies to replication, because a user's topics can fill the disk of a node that hosts only
-/// their followers.
+/// A topic's size is charged to the user recorded as its owner. A topic without an owner counts as
+/// a separate user. Writes to internal topics are never rejected. A follower's writes can be
+/// rejected like a leader's, because replication alone can fill a disk.
 ///
 /// Thread-safe; never blocks.
 public final class DiskShareMonitor {

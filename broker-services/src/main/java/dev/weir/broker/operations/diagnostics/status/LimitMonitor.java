@@ -19,9 +19,9 @@ import java.util.Optional;
 import java.util.StringJoiner;
 import java.util.stream.Stream;
 
-/// Lists this node's limits and how much of each is in use, and reports those that are nearly
-/// reached. The API, the metrics and the cluster's health all use this list. Thread-safe; never
-/// blocks.
+/// Lists this node's resource limits, such as those on memory and connections, with their current
+/// usage. Also reports a health problem if a limit is nearly reached. The API, the metrics and the
+/// cluster's health report all use this list. Thread-safe; never blocks.
 public final class LimitMonitor {
 
     private static final String TRANSACTIONS_REMEDY =

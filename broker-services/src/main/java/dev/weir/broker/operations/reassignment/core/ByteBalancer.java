@@ -8,11 +8,12 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 
-/// Evens out the bytes per node by exchanging large replicas for small ones, without making the
-/// spread over racks or the replica counts per node less even.
+/// The step of reassignment planning that evens out the nodes' disk usage. It moves a large replica
+/// from a fuller node to an emptier one, possibly in exchange for a small replica. It never makes
+/// the distribution over racks or the number of replicas per node less even.
 ///
-/// Sizes change all the time, so small differences are tolerated. Otherwise every plan would copy
-/// data again. An instance serves one plan.
+/// Small differences between nodes are tolerated. Replica sizes change all the time, so every new
+/// plan would otherwise move data again. Each plan uses a new instance.
 final class ByteBalancer {
     /// A node within this fraction of the mean is balanced.
     private static final double TOLERANCE = 0.10;

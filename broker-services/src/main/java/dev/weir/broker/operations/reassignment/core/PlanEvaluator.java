@@ -10,8 +10,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
 
-/// Turns new target replicas into a [PlacementPlan]: checks the disk space, and predicts the
-/// traffic and the load of each node. Stateless.
+/// Predicts the effects of proposed partition reassignments, and returns them as a [PlacementPlan].
+/// It checks that the new replicas fit on their disks, and estimates the data to copy and the
+/// resulting load on each node. Stateless.
 final class PlanEvaluator {
     private PlanEvaluator() {}
 

@@ -11,7 +11,8 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 
-/// Chooses the voters of the metadata quorum that remain after a decommission. Stateless.
+/// Chooses replacements for the metadata quorum's voters whose nodes are being decommissioned. The
+/// quorum shrinks only if no other node can become a voter. Stateless.
 public final class VoterSuccession {
     private VoterSuccession() {}
 

@@ -31,8 +31,9 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 
-/// Previews unclean elections, by asking the running replicas for the ends of their logs. Changes
-/// nothing. Thread-safe; never blocks.
+/// Shows an operator what an unclean leader election would do, without performing the election. It
+/// asks a partition's running replicas where their logs end, and compares the answers. Thread-safe;
+/// never blocks.
 ///
 /// @param nodeId the id of this node
 /// @param localReplicas looks up a replica on this node

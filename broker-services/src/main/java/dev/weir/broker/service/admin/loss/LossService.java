@@ -26,8 +26,9 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletionStage;
 
-/// Lists and acknowledges possible losses of records: partitions whose leader was elected without
-/// proof that it had all committed records, and recoveries of the metadata quorum.
+/// Lets an operator list and acknowledge the events in which the cluster may have lost data. There
+/// are two kinds: a partition leader was elected without proof that it had all committed records,
+/// or the metadata quorum was rebuilt with `weir recover-quorum`.
 ///
 /// Stateless. A rejected request throws, or fails its stage with, an [ApiException].
 public record LossService(AccessControl access, CommandSubmitter submitter) {

@@ -20,7 +20,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 
-/// Converts log ends and previews of unclean elections to and from protobuf. Stateless.
+/// Converts the data for previewing an unclean leader election to and from protobuf. This covers
+/// the `ReadLogEnds` RPC, which asks a node where its replicas' logs end, and the preview that is
+/// returned to the operator. Stateless.
 public final class ElectionPreviewCodec {
 
     private ElectionPreviewCodec() {}

@@ -25,8 +25,9 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.regex.Pattern;
 
-/// Converts the requests and responses of the RPCs behind `weir quarantine` to and from protobuf,
-/// and makes these calls to other nodes; see [PeerClient#call]. Stateless.
+/// Makes the RPCs of `weir quarantine` to other nodes ([PeerClient#call]), and converts their
+/// requests and responses to and from protobuf. That command manages records that were removed from
+/// a replica, but kept on disk because they may be the last copy. Stateless.
 public final class QuarantineCodec {
 
     private static final Pattern TOKEN = Pattern.compile("(\\d{1,18}):(\\d{1,18}):(\\d{1,18})");

@@ -21,11 +21,11 @@ import java.util.function.Function;
 /// [CoordinatorRuntime], which serves some partitions of the coordinator's internal topic.
 ///
 /// A partition always has the same thread, so the events of a group or transactional id keep their
-/// order. Each thread gets a range of consecutive partitions. Assigning them round-robin would
-/// coincide with the assignment of leaders: with three nodes and three threads, all partitions that
-/// a node leads would share one thread.
+/// order. Each thread gets a range of consecutive partitions. Round-robin would balance poorly,
+/// because partition leaders are also assigned round-robin. With three nodes and three threads, a
+/// node would lead partitions 0, 3, 6 and so on, and all of them would run on one thread.
 ///
-/// Thread-safe; never blocks. The owner must subscribe the pool to metadata changes.
+/// Thread-safe; never blocks. The code that creates the pool must subscribe it to metadata changes.
 public final class CoordinatorPool<
                 S extends CoordinatorShard<E, F, R>, E, F extends CoordinatorShard.Effect, R>
         implements ImageListener, AutoCloseable {

@@ -28,12 +28,13 @@ import java.util.function.IntPredicate;
 /// Runs a state machine ([CoordinatorShard]) for each partition of a coordinator's internal topic
 /// that this node leads, like Kafka's class of the same name.
 ///
-/// A shard receives events only after the whole log has been replayed. Its responses and other
-/// effects are delivered only after all earlier records are committed. The next coordinator
-/// therefore knows everything that a client has been told.
+/// Each state machine, called a shard, receives events only after it has replayed its partition's
+/// whole log. Its responses and other effects are delivered only after all earlier records are
+/// committed. After a failover, the new coordinator therefore knows everything that a client has
+/// been told.
 ///
 /// Thread-safe. All work and all listener calls run on the thread of the [CoordinatorEnvironment].
-/// The owner must subscribe the runtime to metadata changes.
+/// The code that creates the runtime must subscribe it to metadata changes.
 ///
 /// @param <S> the type of shards; see [CoordinatorShard] for the other parameters
 public final class CoordinatorRuntime<

@@ -16,8 +16,9 @@ import java.util.function.Predicate;
 /// Holds the requests that a group coordinator delays until it learns the outcome of a transaction,
 /// oldest first.
 ///
-/// An application learns that its transaction is committed before the group coordinator does. The
-/// application's next request waits so that it sees the transaction's offsets.
+/// An application can learn that its transaction has committed before the group coordinator does.
+/// If the coordinator served the application's next request at once, the request would not see the
+/// offsets that the transaction committed.
 ///
 /// Not thread-safe: owned by [GroupTransactions].
 final class DelayedRequests {

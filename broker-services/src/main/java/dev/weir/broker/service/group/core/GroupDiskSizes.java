@@ -7,7 +7,8 @@ import dev.weir.broker.service.group.classic.core.OpaqueBytes;
 
 import java.util.Collection;
 
-/// Estimates the size of a group's records in the log, in bytes, for [GroupDiskBudget]. Stateless.
+/// Estimates how many bytes a consumer group's state and requests take in `__consumer_offsets`.
+/// [GroupDiskBudget] uses the estimates to limit writes when disk space is low. Stateless.
 final class GroupDiskSizes {
 
     /// The size of a batch without records.

@@ -9,11 +9,12 @@ import java.util.Map;
 import java.util.SortedSet;
 import java.util.TreeSet;
 
-/// Indexes the consumer groups in one partition of `__consumer_offsets` by the deadlines of their
-/// members and by the end of their retention.
+/// Finds the consumer groups in one partition of `__consumer_offsets` for which a timeout is due,
+/// without scanning all groups. Each group is indexed by two times: when its next member times out,
+/// and when its retention period ends.
 ///
-/// Computing these times takes a pass over a group's members or offsets. A change therefore only
-/// marks the group as changed, and the index is updated when it is read.
+/// Computing these times takes a pass over a group's members or offsets. They are therefore not
+/// recomputed on every change to the group, but only when the index is next read.
 ///
 /// Not thread-safe: driven by its [GroupCoordinatorShard].
 final class GroupTimeouts {

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.service.transaction.core;
 
-/// The reason why a transaction ended. Only [#REQUESTED] can commit it.
+/// The reason why a transaction ended. A transaction that ends at the application's request
+/// ([#REQUESTED]) is either committed or aborted. Every other cause aborts it.
 public enum DecisionCause {
     /// The application committed or aborted it.
     REQUESTED,

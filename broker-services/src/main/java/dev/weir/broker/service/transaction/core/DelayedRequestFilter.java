@@ -10,9 +10,9 @@ package dev.weir.broker.service.transaction.core;
 /// different connection than the client's previous request. If the request is current, the client
 /// repeats it on the same connection, and it is accepted. A stale request is never repeated.
 ///
-/// Some clients do not retry after that error. For them, a request is also accepted if its
-/// connection is the newest on which this coordinator has seen the client, because the newest
-/// connection is unlikely to have been abandoned.
+/// Some clients do not retry after that error. For them, the first request on a connection is also
+/// accepted if the connection is newer than all others on which this coordinator has seen the
+/// client. Such a connection is unlikely to have been abandoned.
 ///
 /// Not thread-safe: used only on the coordinator thread.
 final class DelayedRequestFilter {

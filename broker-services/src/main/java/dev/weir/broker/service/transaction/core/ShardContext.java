@@ -16,9 +16,10 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.SequencedMap;
 
-/// The state that all transactional ids in one partition of `__transaction_state` share: the
-/// metadata, the time, the producer id counter, the memory in use, and the records and responses
-/// that the coordinator runtime has not collected yet.
+/// The transaction coordinator's state that is common to all transactional ids in one *shard*, a
+/// partition of `__transaction_state`. It holds the cluster metadata, the current time, the
+/// producer id counter and the memory usage. It also buffers the records to write and the responses
+/// to send.
 ///
 /// Not thread-safe: used only on the coordinator thread.
 final class ShardContext {

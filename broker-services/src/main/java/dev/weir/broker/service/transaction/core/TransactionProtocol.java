@@ -7,10 +7,12 @@ import dev.weir.replica.core.TransactionRejection;
 import java.util.Optional;
 import java.util.OptionalLong;
 
-/// The coordinator's rules that differ between clients with KIP-890 part 2
-/// ([EpochPerTransactionProtocol]) and without it ([LegacyProtocol]). The methods are called only
-/// for requests that have the transactional id's current producer id and epoch.
-/// [TransactionalIdCoordinator] has the state table.
+/// The part of the transaction coordinator's logic that depends on the client's protocol version.
+/// [EpochPerTransactionProtocol] serves clients that use a new producer epoch for each transaction
+/// (KIP-890 part 2), and [LegacyProtocol] serves older clients.
+///
+/// The methods are called only for requests that have the transactional id's current producer id
+/// and epoch. [TransactionalIdCoordinator] documents the states of a transaction.
 sealed interface TransactionProtocol permits EpochPerTransactionProtocol, LegacyProtocol {
 
     /// Responds to a request to add participants.

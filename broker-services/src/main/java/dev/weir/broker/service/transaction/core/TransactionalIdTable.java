@@ -25,8 +25,8 @@ import java.util.function.Function;
 /// compact byte array ([PackedFields]) between requests. The text that describes a client is stored
 /// once for all of that client's ids.
 ///
-/// The serialization is lossless. A request for an idle id simply deserializes the state, without
-/// checking the memory limit.
+/// The serialization is lossless. Deserializing an idle id's state for a request is not subject to
+/// the coordinator's memory limit.
 ///
 /// Not thread-safe: used only on the coordinator thread.
 final class TransactionalIdTable {

@@ -13,11 +13,12 @@ import java.util.OptionalLong;
 ///
 /// @param identity the producer id and epoch with which the producer writes now
 /// @param coordinator the node id of the transaction coordinator
-/// @param client the principal, host and client id of the instance that holds the id
+/// @param client the principal, host and client id of the producer that currently uses the
+///   transactional id
 /// @param openForMs how long the current transaction has been open; empty unless the state is
 ///   `OPEN`
-/// @param participants the partitions that the id has recently written to, without those that the
-///   caller may not describe
+/// @param participants the partitions recently written to under this transactional id, limited to
+///   those that the caller is authorized to describe
 public record TransactionDetails(
         String transactionalId,
         State state,

@@ -12,9 +12,10 @@ import java.nio.ByteBuffer;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 
-/// The services that a [TransactionSession] uses. Each call is authorized as the session's client,
-/// and is attempted only once, because the session handles retries. A method can throw an
-/// [ApiException] or return a future that fails with one.
+/// The broker operations with which a [TransactionSession] runs transactions on behalf of a client,
+/// such as appending batches and committing. Calls other than [#abandon] are checked against that
+/// client's permissions. Each call is attempted only once, because the session handles retries. A
+/// method can throw an [ApiException] or return a future that fails with one.
 ///
 /// Thread-safe.
 interface TransactionBackend extends AutoCloseable {

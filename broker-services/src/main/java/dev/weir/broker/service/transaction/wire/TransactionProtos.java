@@ -11,7 +11,8 @@ import dev.weir.replica.core.OutcomeRun;
 import dev.weir.replica.core.ParticipantRegistration;
 import dev.weir.replica.core.ProducerIdentity;
 
-/// Converts the values that occur in the coordinator's records, messages and calls. The schema is
+/// Protobuf conversions for values that the transaction coordinator uses in both its log records
+/// and its RPCs, such as a producer id and epoch. The schema is
 /// `weir/internal/v1/transactions.proto`.
 public final class TransactionProtos {
 

@@ -18,7 +18,9 @@ import java.util.List;
 import java.util.Random;
 import java.util.concurrent.CopyOnWriteArrayList;
 
-/// Tests how a [MemoryBudget] and its parent divide memory among users and clients.
+/// Tests that a [MemoryBudget] divides memory fairly among users and clients, so that a heavy user
+/// does not block the others. Also tests parent budgets, which limit the combined usage of several
+/// budgets.
 class MemoryBudgetOwnersTest {
 
     private static final ResourceOwner LARGE = ResourceOwner.user("large");

@@ -3,7 +3,8 @@ package dev.weir.broker.foundation.limits.memory;
 
 import dev.weir.time.Clock;
 
-/// Lets the tests of services revoke the memory that readers hold for fetched records.
+/// Lets a test force the timeout after which a [FetchMemoryLimiter] takes memory back from slow
+/// readers because other readers are waiting for it.
 public final class TestLeases {
 
     private TestLeases() {}

@@ -6,8 +6,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/// Tests how long an incomplete request of 30 MB may keep its memory if its first bytes arrive
-/// quickly and the client then slows down.
+/// Tests the detection of a request that ties up memory by arriving too slowly. The client starts
+/// sending a 30 MB request quickly and then slows down. The request must count as too slow sooner
+/// if other requests are waiting for memory.
 class ArrivalMonitorTest {
 
     private static final long NEVER_MS = 60_000;

@@ -17,8 +17,8 @@ import org.junit.jupiter.api.Test;
 
 import java.util.Optional;
 
-/// Tests the conditions under which the health report names a user or client for using all the
-/// memory that a single user or client is allowed.
+/// Tests when the cluster's health report warns that a user or client has reached its memory limit,
+/// and that the warning names the right user or client.
 class ResourceOwnerMonitorTest {
 
     private static final ResourceOwner ALICE = ResourceOwner.user("alice");

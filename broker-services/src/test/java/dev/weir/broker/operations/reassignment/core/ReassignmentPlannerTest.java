@@ -21,7 +21,8 @@ import java.util.List;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 
-/// Tests the plans for explicit targets, replication factor changes, balances and decommissions.
+/// Tests the partition reassignments that [ReassignmentPlanner] plans for moving replicas to given
+/// nodes, changing a replication factor, balancing the cluster and decommissioning a node.
 class ReassignmentPlannerTest {
     private static final String OFFSETS = "__consumer_offsets";
 

@@ -7,7 +7,8 @@ import org.junit.jupiter.api.Test;
 
 import java.util.List;
 
-/// Tests the choice of the voters that remain after a decommission.
+/// Tests which node replaces a voter of the metadata quorum that is being decommissioned, and that
+/// the quorum shrinks if there is no replacement.
 class VoterSuccessionTest {
     private static final List<Integer> VOTERS = List.of(1, 2, 3);
 

@@ -25,8 +25,9 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 
-/// Tests how a node spreads the coordinator partitions that it leads over its threads. The cluster
-/// has three nodes.
+/// Tests how a coordinator distributes work over its threads. Each partition of the coordinator's
+/// internal topic (such as `__consumer_offsets`) that the node leads is assigned to one thread. The
+/// test cluster has three nodes.
 @Timeout(60)
 class CoordinatorPoolTest {
     private static final CoordinatorTopic TOPIC = new CoordinatorTopic("__counters", 24, Map.of());

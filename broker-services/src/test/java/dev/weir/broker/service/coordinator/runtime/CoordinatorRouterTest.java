@@ -25,7 +25,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 
-/// Tests the lookup of a coordinator before its internal topic has been created.
+/// Tests a request that looks up the coordinators of several groups before the coordinators'
+/// internal topic exists. Each group must be reported as unknown, with only one call to the
+/// controller for the whole request.
 class CoordinatorRouterTest {
 
     private final List<Object> commands = new ArrayList<>();

@@ -20,7 +20,9 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
 
-/// Tests the order in which the coordinator thread runs the tasks of clients.
+/// Tests that the thread of a group or transaction coordinator schedules its tasks fairly, so that
+/// one user's backlog does not delay other users. Also tests that queued tasks still run at
+/// shutdown.
 @Timeout(60)
 class NodeCoordinatorEnvironmentTest {
 

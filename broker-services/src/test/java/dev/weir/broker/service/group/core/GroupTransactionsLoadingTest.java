@@ -23,8 +23,10 @@ import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 
-/// Tests a group coordinator that learns the outcome of a transaction while its node is the only
-/// in-sync replica of its `__consumer_offsets` partition.
+/// Tests when a newly loaded group coordinator may serve committed offsets. In these tests, it
+/// learns the outcome of a transaction while its node is the only in-sync replica of its
+/// `__consumer_offsets` partition. It must refuse offset fetches until its log is known to be
+/// complete, for example because a follower has been in sync with it.
 class GroupTransactionsLoadingTest {
 
     private static final TopicIdPartition T0 = partition("t", 0);

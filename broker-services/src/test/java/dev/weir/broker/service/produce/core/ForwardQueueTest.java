@@ -7,9 +7,10 @@ import dev.weir.broker.service.produce.core.ForwardQueue.Rejection;
 
 import org.junit.jupiter.api.Test;
 
-/// Tests the ordering and outcome rules of forwarded produce batches, one event at a time.
-/// `ForwardedProduceTest` covers forwarding end to end, and the simulator covers concurrent leader
-/// changes.
+/// Tests the queue of produce batches that a node forwards to a partition's leader, such as when a
+/// batch is retried or times out after a leader change. The tests drive the queue directly, one
+/// event at a time. `ForwardedProduceTest` covers forwarding end to end, and the simulator covers
+/// concurrent leader changes.
 class ForwardQueueTest {
 
     private static final long DEADLINE_MS = 30_000;

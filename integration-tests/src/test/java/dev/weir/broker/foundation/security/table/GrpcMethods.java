@@ -13,7 +13,8 @@ import io.grpc.protobuf.ProtoServiceDescriptorSupplier;
 import java.util.Map;
 import java.util.TreeMap;
 
-/// Finds all gRPC methods of the API, so that a new method or service cannot be overlooked.
+/// Finds all of Weir's gRPC methods by scanning the generated stubs. Tests that must cover every
+/// method use this list, so that they cannot overlook a newly added one.
 public final class GrpcMethods {
 
     private static final Map<String, Descriptors.MethodDescriptor> ALL = find();

@@ -32,8 +32,9 @@ import java.util.stream.Stream;
 /// The requests that [AuthorizationTableTest] sends to the gRPC methods, one [Row] for each
 /// request.
 ///
-/// Requests are in protobuf's text format, and `|` between spaces separates the messages of a
-/// stream. A request with `{ref}` stands for two rows, which refer to the topic by name and by id.
+/// Requests are written in protobuf's text format. For a streaming call, the messages are separated
+/// by `|` with a space on each side. The placeholder `{ref}` stands for a topic. A request that
+/// contains it yields two rows: one gives the topic's name, and the other its id.
 record GrpcRows(SecretTopicCluster cluster) {
 
     private static final String UNKNOWN_VOTER =

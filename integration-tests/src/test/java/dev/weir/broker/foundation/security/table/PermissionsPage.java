@@ -7,7 +7,8 @@ import dev.weir.broker.kafka.protocol.KafkaApi;
 import java.util.List;
 import java.util.stream.Collectors;
 
-/// Generates `docs/reference/permissions.md`.
+/// Generates `docs/reference/permissions.md`, the page that lists the permissions required by each
+/// gRPC method and Kafka API.
 final class PermissionsPage {
     private static final String TEMPLATE =
             """

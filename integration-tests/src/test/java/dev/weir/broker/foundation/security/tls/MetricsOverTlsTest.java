@@ -33,8 +33,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 
-/// Tests the metrics endpoint of a node that has TLS enabled but still accepts unauthenticated
-/// clients on its client port.
+/// Tests access control on the metrics endpoint of a node with TLS. Reading metrics must require
+/// credentials, even though the node's client port accepts unauthenticated clients. Health checks
+/// need no credentials.
 @Tag("long")
 class MetricsOverTlsTest {
     private static final String PASSWORD = "scraper's password";

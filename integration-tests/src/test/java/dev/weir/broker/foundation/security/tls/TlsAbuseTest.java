@@ -37,8 +37,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.IntFunction;
 
-/// Attacks the client listener. The node must close and count each attacking connection, and
-/// continue to serve other clients.
+/// Tests denial-of-service attacks on the client listener, such as unfinished TLS handshakes and
+/// floods of HTTP/2 frames. The node must close and count each attacking connection, and continue
+/// to serve other clients.
 @Tag("long")
 class TlsAbuseTest {
     private static final int MAX_HANDSHAKES = 64;

@@ -37,7 +37,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 
-/// Sends records over TLS in amounts that exceed the write buffers of a connection.
+/// Tests producing and consuming over TLS when the data exceeds a connection's write buffers. The
+/// records must arrive intact, and a fetch response that the client does not read must keep
+/// counting against the node's memory limit.
 @Tag("long")
 class TlsDataPathTest {
     private static final int RECORDS = 60;

@@ -32,7 +32,8 @@ import java.util.Map;
 
 import javax.net.ssl.SSLException;
 
-/// Checks the handshakes of the client listener.
+/// Tests which TLS versions, cipher suites and certificates the client listener accepts, and how it
+/// refuses other connections, including plaintext ones.
 class TlsListenerTest {
     @TempDir static Path directory;
     private static TlsNode node;

@@ -1,13 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.foundation.limits.quota.core;
 
-/// A token bucket whose balance may become negative, because the size of a request is known only
-/// after it was admitted. A negative balance is a **debt**, which is paid off as the bucket
-/// refills.
+/// A token bucket for enforcing a rate quota. Its balance may become negative, because the size of
+/// a request is known only after the request was admitted. A negative balance is a *debt*, which is
+/// paid off as the bucket refills.
 ///
-/// Unused tokens accumulate for a limited time. Debt is not forgiven while the rate stays the same,
-/// so a client cannot evade the rate by sending large requests. Callers bound the debt by admitting
-/// further requests only after [#delayMs].
+/// Unused tokens accumulate for a limited time. Debt does not expire, so a client cannot evade the
+/// quota by sending large requests. It can be reduced by changing the rate or by calling
+/// [#limitDebt]. To keep the debt bounded, callers wait for [#delayMs] before they admit further
+/// requests.
 ///
 /// Amounts are called bytes, but may be in any unit. Not thread-safe. Times are monotonic
 /// milliseconds.

@@ -10,7 +10,8 @@ import dev.weir.replica.core.TransactionalProducerIds;
 import java.util.List;
 import java.util.Optional;
 
-/// Diagnoses the open transaction that a partition's `READ_COMMITTED` readers wait for.
+/// Produces the diagnosis that `weir explain` shows when an open transaction blocks the
+/// `READ_COMMITTED` readers of a partition.
 final class OpenTransactionFindings {
 
     /// A coordinator that works confirms a transaction to a new leader, or aborts one that has

@@ -7,8 +7,9 @@ import dev.weir.metadata.image.ClusterImage;
 import java.util.List;
 import java.util.Optional;
 
-/// Reports in `weir explain` that a partition may have lost records, for example in an unclean
-/// election, until an operator acknowledges that.
+/// Adds a warning to the output of the diagnostic command `weir explain` if a partition may have
+/// lost records, for example in an unclean election. The warning appears until an operator
+/// acknowledges the loss.
 public final class PartitionLossFinding {
 
     private PartitionLossFinding() {}

@@ -3,12 +3,13 @@ package dev.weir.broker.operations.diagnostics.health.core;
 
 import dev.weir.common.StableConstants;
 
-/// Information about a planned operation or a recommended step. Unlike a [ClusterFinding], it is
-/// not a problem, and affects neither the health status nor any alert. Immutable.
+/// An informational message in the cluster's health report, for example that reassignments are
+/// running or that an upgrade can be finalized. A notice affects neither the health status nor any
+/// alert. Problems are reported as a [ClusterFinding] instead. Immutable.
 ///
-/// @param title the condition, on one line
-/// @param detail its consequence or the next step, on one line
-/// @param command a command line that takes the step or shows more; empty if there is none
+/// @param title one line that describes the situation
+/// @param detail one line that gives the consequence or recommends an action
+/// @param command a command line that performs that action or shows details; empty if there is none
 public record ClusterNotice(Code code, String title, String detail, String command) {
 
     /// The kind of a notice. The names are public and stable; `docs/guides/health.md` describes

@@ -3,14 +3,14 @@ package dev.weir.broker.operations.diagnostics.status.core;
 
 import java.util.List;
 
-/// Decides whose writes a nearly full disk rejects, so that the topics of one owner, usually a
-/// user, cannot fill it for everybody.
+/// Decides whose writes to reject when a disk is nearly full, so that one user cannot fill the disk
+/// for everybody. Disk usage is counted per topic *owner*, usually the user who created the topic.
 ///
-/// The last 5% of a disk, or at most 10 GiB, are a *reserve*. An owner may write as long as the
-/// free fraction of the reserve is at least the fraction of the disk that the owner uses. For
-/// example, an owner with 60% of the disk is rejected when less than 60% of the reserve is free.
-/// The largest owner is thus rejected first, and a small one can use almost all the space that
-/// remains. Stateless.
+/// The more of the disk an owner uses, the more space must be free for that owner to write. The
+/// required free space is the owner's fraction of the disk multiplied by the *reserve*, which is 5%
+/// of the disk but at most 10 GiB. For example, with a 10 GiB reserve, an owner that uses 60% of
+/// the disk cannot write once less than about 6 GiB is free. The largest owner is thus stopped
+/// first, while small owners can use almost all the remaining space. Stateless.
 public final class DiskSharePolicy {
 
     private static final int RESERVE_DIVISOR = 20;

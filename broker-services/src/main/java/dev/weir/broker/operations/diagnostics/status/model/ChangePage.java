@@ -3,7 +3,8 @@ package dev.weir.broker.operations.diagnostics.status.model;
 
 import java.util.List;
 
-/// A page of metadata changes.
+/// One page of the history of changes to the cluster metadata.
 ///
-/// @param earliestOffset the earliest metadata offset that the history retains
+/// @param earliestOffset the earliest offset in the metadata log for which history is still
+///   available
 public record ChangePage(List<ClusterChange> changes, long earliestOffset) {}

@@ -5,10 +5,11 @@ import dev.weir.broker.foundation.net.ClientConnection;
 
 import java.util.List;
 
-/// The oldest connections that match a query.
+/// The result of a query for the cluster's client connections. If more connections match than the
+/// query's limit allows, the oldest ones are returned.
 ///
 /// @param matches the total number of matching connections, including those beyond the query's
 ///   limit
-/// @param unresponsiveNodes the nodes whose connections are unknown
+/// @param unresponsiveNodes the nodes that did not respond, whose connections are therefore missing
 public record ConnectionListing(
         List<ClientConnection> connections, int matches, List<Integer> unresponsiveNodes) {}

@@ -4,7 +4,8 @@ package dev.weir.broker.operations.diagnostics.status.wire;
 import dev.weir.api.v1.LimitUnit;
 import dev.weir.common.limits.LimitUsage;
 
-/// Converts the value and current usage of one of a node's limits to and from protobuf.
+/// Converts a `LimitUsage` to and from protobuf. It describes a resource limit of a node, and how
+/// much of the resource is in use.
 public final class LimitUsageCodec {
 
     private LimitUsageCodec() {}

@@ -17,7 +17,8 @@ import java.util.Locale;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
-/// Converts queries of the metadata history to and from the `ListChanges` RPC.
+/// Encodes and decodes the protobuf messages of the `ListChanges` RPC, which lists past changes to
+/// the cluster metadata.
 public final class ListChangesCodec {
     private ListChangesCodec() {}
 

@@ -49,8 +49,9 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 
-/// Converts status reports, pings and timestamp lookups to and from the RPCs of
-/// `NodeStatusService`. The calls fail as described for [PeerClient#call].
+/// Calls `NodeStatusService` on other nodes, and encodes and decodes its protobuf messages. This
+/// internal gRPC service returns a node's status report, answers pings and looks up the timestamps
+/// of records. Calls fail as described for [PeerClient#call].
 public final class NodeStatusCodec {
 
     private NodeStatusCodec() {}

@@ -24,10 +24,11 @@ import java.util.concurrent.ConcurrentHashMap;
 
 /// Checks that other nodes respond at their internal addresses.
 ///
-/// Starting and ending a gRPC call costs several times as much as a message, so the pings to a node
-/// share one stream. A stream is reused only after the expected node has responded on it. If the
-/// stream ends without a response, as it does when the node runs an older version, the ping is
-/// repeated as a unary call within the same deadline.
+/// Starting and ending a gRPC call costs several times as much as sending a message, so successive
+/// pings to a node share one stream. A stream is kept for the next ping only if the response
+/// carried the expected node id. A node that runs an older version may not support ping streams. If
+/// the stream ends without a response, the ping is therefore repeated as a unary call within the
+/// same deadline.
 ///
 /// Thread-safe; never blocks.
 public final class PeerPinger {

@@ -14,12 +14,14 @@ import java.util.stream.Collectors;
 /// Plans how to get from the metadata quorum's current voters to a target set of voters, as a
 /// sequence of Raft configuration changes.
 ///
-/// Ratis, the Raft library, requires the new voters to be a minority after each change, except when
-/// a single voter is joined by a second. Each step adds as many voters as this rule allows. For
-/// example, a quorum grows from one voter to five in the steps 1, 2, 3, 5.
+/// Ratis, the Raft library, requires the voters that a change adds to be a minority of the
+/// resulting quorum. The only exception is growing from one voter to two. Each step adds as many
+/// voters as this rule allows. For example, a quorum of one voter grows to two, then three, then
+/// five.
 ///
-/// The quorum never shrinks before the last new voter has joined. If a node rejoins with a new
-/// directory id, its old entry is removed in the same step, so that it is never a voter twice.
+/// The quorum never shrinks before the last new voter has joined. A voter is identified by the id
+/// of its metadata directory, so a node with a replaced disk counts as a new voter. The step that
+/// adds such a node also removes its old identity, so that the node never has two votes.
 public final class VoterStepPlanner {
     /// The result of planning.
     public sealed interface Plan {

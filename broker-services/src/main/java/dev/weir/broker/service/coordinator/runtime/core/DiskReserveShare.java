@@ -8,25 +8,25 @@ import java.util.HashMap;
 import java.util.Map;
 
 /// Decides which writes to a coordinator's topic, such as `__consumer_offsets`, are allowed when a
-/// disk is nearly full, so that one client cannot use up the remaining space (ADR 0047). One
-/// instance serves all of the topic's partitions that are limited by the same disk, which may be
-/// the leader's or a follower's.
+/// disk is nearly full, so that one client cannot use up the remaining space (ADR 0047). An
+/// instance covers one disk, a leader's or a follower's, and all of the topic's partitions whose
+/// growth that disk limits.
 ///
 /// Writes are counted per *owner*: the authenticated user, or else the client's IP address. An
-/// owner's *usage* is the number of bytes that it has written recently. Some requests, such as
-/// those that add a key, take space that compaction cannot free. For such a request, the usage also
-/// includes the space that the owner has taken in this way before.
+/// owner's *usage* is the number of bytes that it has written recently. If a request adds state
+/// that compaction cannot remove, such as a new key, the state that the owner added earlier also
+/// counts as usage.
 ///
-/// As a disk fills, follower replicas must stop appending before leader replicas do, so leaders
-/// have more space left. A request is allowed if it passes either of two tests, which refuse the
+/// Only leader replicas may use the last part of a disk's free space, so leaders have more space
+/// left than followers. A request is allowed if it passes either of two tests, which refuse the
 /// heaviest writers first:
 ///
 /// - The normal test uses the *spare* space: the space left for followers, minus a safety margin
 ///   and all owners' recent writes. The request must be at most 1/2 of the spare space, and the
 ///   owner's usage at most 1/8.
-/// - The test for *light* owners, which write little, uses the space left for leaders, minus a
-///   safety margin. The request plus the owner's usage must be at most 1/256 of that space or 8
-///   KiB, whichever is larger.
+/// - The second test lets *light* owners, which write little, continue when the spare space is
+///   gone. It uses the space left for leaders, minus a safety margin. The request plus the owner's
+///   usage must be at most 1/256 of that space or 8 KiB, whichever is larger.
 ///
 /// Not thread-safe: the coordinator runtime locks the instance while a coordinator uses it.
 public final class DiskReserveShare {

@@ -17,12 +17,13 @@ import java.util.stream.Collectors;
 /// that was written by a node with a larger heap or an older version. One owner may then hold more
 /// than the entire limit.
 ///
-/// The amount above an owner's share is its *excess*. The excess counts when that owner asks for
-/// more memory, but is ignored when other owners do. Memory that the owner releases reduces its
-/// excess first.
+/// The amount above an owner's share is its *excess*. When an owner asks for more memory, its own
+/// excess counts as used memory, but the excess of other owners does not. Memory that an owner
+/// releases reduces its excess first.
 ///
-/// The cluster itself ([ResourceOwner#SYSTEM]) may use the entire limit, but its excess is
-/// calculated as for an ordinary user.
+/// State that belongs to the cluster itself ([ResourceOwner#SYSTEM]) may grow up to the entire
+/// limit. However, whatever exceeds an ordinary user's share counts as excess, so this state cannot
+/// lock out users either.
 ///
 /// Amounts are in bytes. Not thread-safe.
 public final class FairShareWithExcess {

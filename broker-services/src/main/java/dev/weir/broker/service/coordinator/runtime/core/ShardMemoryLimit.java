@@ -14,13 +14,14 @@ import java.util.stream.Stream;
 /// its internal topic, such as `__consumer_offsets` (ADR 0050). Immutable.
 ///
 /// After failovers, a node may lead every partition that it replicates, and all those shards must
-/// fit into its memory. The coordinator's memory is therefore divided by the largest number of the
-/// topic's replicas on any one node. Spreading the topic over more nodes raises the limit.
+/// fit into its memory. The coordinator's memory is therefore divided by the most shards that any
+/// node could have to hold. For example, if no node replicates more than 10 of the topic's
+/// partitions, each shard may use up to a tenth. Spreading the topic over more nodes raises the
+/// limit.
 ///
 /// A node with a smaller heap than the leader's must also be able to take over the shard. The limit
-/// is therefore scaled down to the smallest heap among the nodes that replicate the topic. To
-/// compare heaps, this class uses each node's reported maximum number of replicas, which depends on
-/// its heap size.
+/// is therefore scaled down to the smallest heap among the nodes that replicate the topic. Relative
+/// heap sizes are inferred from the number of replicas that each node reports it can host.
 ///
 /// @param baseBytes the limit of each shard if this node had to hold all shards; at least 1
 /// @param assumedBytes an upper bound on the limit, which applies until the heaps of all nodes that

@@ -19,8 +19,9 @@ import java.util.UUID;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/// Tests the steps by which the voters are changed. Node 1 is the leader, and `3'` stands for node
-/// 3 with a new directory.
+/// Tests how a change to the metadata quorum's voter set is split into steps. In the test cases,
+/// node 1 is the leader, and `3'` stands for node 3 with a new metadata directory, as after a disk
+/// replacement.
 class VoterStepPlannerTest {
 
     @ParameterizedTest(name = "{0} with {1} down to {2}")

@@ -12,7 +12,8 @@ import java.util.OptionalInt;
 import java.util.UUID;
 import java.util.stream.IntStream;
 
-/// Creates metadata images with a coordinator's topic.
+/// Creates snapshots of the cluster metadata for tests. Each contains the internal topic of a
+/// coordinator, such as `__consumer_offsets`.
 public final class CoordinatorImages {
     private CoordinatorImages() {}
 
