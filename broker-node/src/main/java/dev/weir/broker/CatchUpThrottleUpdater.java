@@ -5,7 +5,7 @@ import dev.weir.metadata.config.CatchUpThrottleConfig;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.ImageDelta;
 import dev.weir.metadata.watch.ImageListener;
-import dev.weir.replica.CatchUpThrottles;
+import dev.weir.replica.throttle.CatchUpThrottles;
 
 /// Applies configuration changes to this node's catch-up throttles, which limit the replication
 /// traffic for replicas outside the ISR.

@@ -3,7 +3,7 @@ package dev.weir.broker;
 
 import dev.weir.broker.ShutdownSequence.Component;
 import dev.weir.broker.cluster.lifecycle.DataRollbackDetector;
-import dev.weir.broker.cluster.lifecycle.StallMonitor;
+import dev.weir.broker.cluster.overload.StallMonitor;
 import dev.weir.broker.cluster.peertls.PeerSecurity;
 import dev.weir.broker.foundation.limits.request.RequestScheduler;
 import dev.weir.broker.foundation.metadata.DirectoryOriginCheck;
@@ -11,8 +11,8 @@ import dev.weir.broker.foundation.metadata.MetadataSource;
 import dev.weir.broker.foundation.net.EventLoops;
 import dev.weir.log.producer.ProducerStateBudget;
 import dev.weir.metadata.timing.PauseDetector;
-import dev.weir.replica.CatchUpThrottles;
 import dev.weir.replica.storage.DataDirectories;
+import dev.weir.replica.throttle.CatchUpThrottles;
 import dev.weir.time.Clock;
 
 import org.slf4j.Logger;

@@ -2,7 +2,7 @@
 package dev.weir.broker;
 
 import dev.weir.broker.ShutdownSequence.Component;
-import dev.weir.broker.cluster.lifecycle.GcMonitor;
+import dev.weir.broker.cluster.overload.GcMonitor;
 import dev.weir.broker.foundation.config.BrokerConfig;
 import dev.weir.broker.foundation.config.BrokerConfigKey;
 import dev.weir.broker.foundation.limits.NodeReadiness;

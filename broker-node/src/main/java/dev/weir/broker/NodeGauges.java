@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker;
 
-import dev.weir.broker.cluster.lifecycle.GcMonitor;
+import dev.weir.broker.cluster.overload.GcMonitor;
 import dev.weir.broker.foundation.limits.NodeReadiness;
 import dev.weir.broker.foundation.limits.memory.FetchMemoryLimiter;
 import dev.weir.broker.foundation.limits.memory.MemoryBudget;
@@ -16,11 +16,11 @@ import dev.weir.broker.service.group.core.NodeGroupMemory;
 import dev.weir.common.limits.LimitUsage;
 import dev.weir.log.journal.Journal;
 import dev.weir.log.producer.ProducerStateBudget;
-import dev.weir.replica.CatchUpThrottles;
 import dev.weir.replica.PartitionStatus;
 import dev.weir.replica.storage.CompactionStatus;
 import dev.weir.replica.storage.DataDirectories;
 import dev.weir.replica.storage.DirectoryScrubber;
+import dev.weir.replica.throttle.CatchUpThrottles;
 
 import io.micrometer.core.instrument.MultiGauge;
 import io.micrometer.core.instrument.Tags;

@@ -2,7 +2,7 @@
 package dev.weir.broker;
 
 import dev.weir.broker.ShutdownSequence.Component;
-import dev.weir.broker.cluster.lifecycle.StallMonitor;
+import dev.weir.broker.cluster.overload.StallMonitor;
 import dev.weir.broker.foundation.metadata.MetadataSource;
 import dev.weir.broker.foundation.metadata.ProducerIdAllocator;
 import dev.weir.broker.foundation.metrics.NodeMetric;

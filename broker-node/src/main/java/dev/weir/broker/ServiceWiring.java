@@ -2,7 +2,7 @@
 package dev.weir.broker;
 
 import dev.weir.api.v1.TransactionServiceGrpc;
-import dev.weir.broker.cluster.lifecycle.StallMonitor;
+import dev.weir.broker.cluster.overload.StallMonitor;
 import dev.weir.broker.cluster.routing.LeaderRouter;
 import dev.weir.broker.cluster.routing.OffsetLookupService;
 import dev.weir.broker.cluster.routing.PartitionCountNotifier;

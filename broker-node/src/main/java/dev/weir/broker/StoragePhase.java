@@ -8,11 +8,11 @@ import dev.weir.broker.foundation.limits.memory.MemoryBudget;
 import dev.weir.broker.memory.MemoryLimits;
 import dev.weir.log.producer.ProducerStateBudget;
 import dev.weir.metadata.timing.PauseDetector;
-import dev.weir.replica.CatchUpThrottles;
 import dev.weir.replica.PartitionDependencies;
 import dev.weir.replica.storage.DataDirectories;
 import dev.weir.replica.storage.DirectoryDependencies;
 import dev.weir.replica.storage.DirectoryOpener;
+import dev.weir.replica.throttle.CatchUpThrottles;
 
 import java.util.Optional;
 

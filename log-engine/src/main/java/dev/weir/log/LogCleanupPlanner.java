@@ -7,7 +7,7 @@ import dev.weir.log.compaction.CompactionTask;
 import dev.weir.log.compaction.UncertainAborts;
 import dev.weir.log.disk.WritePriority;
 import dev.weir.log.error.LogException;
-import dev.weir.log.recovery.LogScrubber;
+import dev.weir.log.repair.LogScrubber;
 import dev.weir.log.segment.LogSegment;
 import dev.weir.log.segment.PartitionFiles;
 

@@ -3,6 +3,7 @@ package dev.weir.log;
 
 import dev.weir.log.compaction.CompactionConfig;
 import dev.weir.log.disk.WritePriority;
+import dev.weir.log.retention.RetentionPolicy;
 
 import java.util.concurrent.TimeUnit;
 

@@ -3,6 +3,7 @@ package dev.weir.log;
 
 import dev.weir.log.compaction.CompactionConfig;
 import dev.weir.log.compaction.CompactionTask;
+import dev.weir.log.retention.RetentionPolicy;
 import dev.weir.record.Compression;
 import dev.weir.record.RecordBatchBuilder;
 import dev.weir.record.RecordBatches;

@@ -9,6 +9,7 @@ import dev.weir.log.compaction.CompactionTask;
 import dev.weir.log.disk.ReservedSpaceDisk;
 import dev.weir.log.disk.WritePriority;
 import dev.weir.log.error.LogException;
+import dev.weir.log.retention.RetentionPolicy;
 import dev.weir.log.sim.SimulatedDisk;
 import dev.weir.record.Compression;
 import dev.weir.record.EndMarker;

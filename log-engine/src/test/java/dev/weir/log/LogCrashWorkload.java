@@ -12,6 +12,7 @@ import dev.weir.log.error.LogException;
 import dev.weir.log.journal.JournalConfig;
 import dev.weir.log.producer.ProducerBatchMetadata;
 import dev.weir.log.producer.ProducerStates;
+import dev.weir.log.retention.RetentionPolicy;
 import dev.weir.log.segment.SegmentInfo;
 import dev.weir.record.RecordBatch;
 

@@ -4,6 +4,7 @@ package dev.weir.log;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.log.compaction.CompactionConfig;
+import dev.weir.log.retention.RetentionPolicy;
 import dev.weir.log.sim.SimulatedDisk;
 
 import org.junit.jupiter.api.BeforeEach;

@@ -9,7 +9,7 @@ import dev.weir.log.producer.AbortedTransaction;
 import dev.weir.log.producer.OpenTransaction;
 import dev.weir.log.producer.ProducerStates;
 import dev.weir.log.producer.SequenceCheck;
-import dev.weir.log.recovery.LogScrubber;
+import dev.weir.log.repair.LogScrubber;
 import dev.weir.log.sim.CrashPolicy;
 import dev.weir.log.sim.SimulatedDisk;
 import dev.weir.record.Compression;

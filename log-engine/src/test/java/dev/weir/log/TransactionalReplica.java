@@ -6,6 +6,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import dev.weir.log.compaction.CompactionConfig;
 import dev.weir.log.producer.AbortedTransaction;
 import dev.weir.log.producer.ProducerStates;
+import dev.weir.log.retention.RetentionPolicy;
 import dev.weir.log.sim.CrashPolicy;
 import dev.weir.log.sim.SimulatedDisk;
 import dev.weir.record.Compression;

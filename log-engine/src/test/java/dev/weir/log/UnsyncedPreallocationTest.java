@@ -8,6 +8,7 @@ import static dev.weir.log.LogFixture.flush;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.log.compaction.CompactionConfig;
+import dev.weir.log.retention.RetentionPolicy;
 import dev.weir.log.sim.CrashPolicy;
 import dev.weir.log.sim.DiskOperation;
 import dev.weir.log.sim.SimulatedDisk;

@@ -2,6 +2,7 @@
 package dev.weir.replica;
 
 import dev.weir.log.producer.ProducerStateBudget;
+import dev.weir.replica.throttle.CatchUpThrottles;
 
 import java.util.Optional;
 import java.util.function.LongConsumer;

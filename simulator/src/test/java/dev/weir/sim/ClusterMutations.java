@@ -186,7 +186,7 @@ final class ClusterMutations {
                     new Mutation(
                                     "repairs a corrupt range with its own corrupt bytes",
                                     "M",
-                                    "log-engine/src/main/java/dev/weir/log/recovery/LogScrubber.java",
+                                    "log-engine/src/main/java/dev/weir/log/repair/LogScrubber.java",
                                     "copy(part, reader).filter(",
                                     "copy(part, reader).map(it -> buffer.duplicate()).filter(")
                             .withLikelySeed(37),
@@ -203,7 +203,7 @@ final class ClusterMutations {
                     new Mutation(
                                     "a quarantined log is not replicated again",
                                     "H M",
-                                    "replica-engine/src/main/java/dev/weir/replica/recovery/QuarantinePolicy.java",
+                                    "replica-engine/src/main/java/dev/weir/replica/quarantine/QuarantinePolicy.java",
                                     "return assignment.leaderId() != PartitionAssignment.NO_LEADER",
                                     "return assignment.leaderId() < PartitionAssignment.NO_LEADER")
                             .withLikelySeed(299),

@@ -20,7 +20,7 @@ final class MistakeMutations {
                                     "records from before an unclean election count as never"
                                             + " committed",
                                     "LAST_COPY_DESTROYED",
-                                    REPLICA + "recovery/DeletionEvidence.java",
+                                    REPLICA + "quarantine/DeletionEvidence.java",
                                     "offset >= highWatermark && recordEpoch >= uncleanEpoch",
                                     "true")
                             .withLikelySeed(16),
@@ -57,7 +57,7 @@ final class MistakeMutations {
                     new Mutation(
                                     "a compacted log is continued after losing committed records",
                                     "REPLICAS_DIFFER",
-                                    REPLICA + "recovery/RecordDisposer.java",
+                                    REPLICA + "quarantine/RecordDisposer.java",
                                     "log.requireRecopyIfCompacted();",
                                     "")
                             .withLikelySeed(15),

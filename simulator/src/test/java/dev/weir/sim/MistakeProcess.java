@@ -24,7 +24,6 @@ import dev.weir.metadata.config.TopicDefaults;
 import dev.weir.metadata.controller.core.ControllerCommand;
 import dev.weir.metadata.controller.core.ReplicaFault;
 import dev.weir.metadata.image.ClusterImage;
-import dev.weir.replica.CatchUpThrottles;
 import dev.weir.replica.Clocks;
 import dev.weir.replica.PartitionDependencies;
 import dev.weir.replica.ReplicaControllerChannel;
@@ -36,6 +35,7 @@ import dev.weir.replica.storage.DataDirectoryConfig;
 import dev.weir.replica.storage.DirectoryDependencies;
 import dev.weir.replica.storage.DirectoryScrubber;
 import dev.weir.replica.storage.NodeStorageStartupState;
+import dev.weir.replica.throttle.CatchUpThrottles;
 import dev.weir.time.Clock;
 
 import org.jspecify.annotations.Nullable;

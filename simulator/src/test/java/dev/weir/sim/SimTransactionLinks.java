@@ -2,7 +2,6 @@
 package dev.weir.sim;
 
 import dev.weir.common.TopicIdPartition;
-import dev.weir.replica.CatchUpThrottles;
 import dev.weir.replica.PartitionDependencies;
 import dev.weir.replica.ReplicaControllerChannel;
 import dev.weir.replica.ReplicaLinks;
@@ -12,6 +11,7 @@ import dev.weir.replica.core.ReplicaMessage;
 import dev.weir.replica.core.ReplicationLane;
 import dev.weir.replica.core.TransactionMessage;
 import dev.weir.replica.core.TransactionalProducerIds;
+import dev.weir.replica.throttle.CatchUpThrottles;
 
 import java.nio.ByteBuffer;
 

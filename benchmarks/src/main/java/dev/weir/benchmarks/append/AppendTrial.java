@@ -8,11 +8,11 @@ import dev.weir.log.LogDirectory;
 import dev.weir.log.LogDirectoryConfig;
 import dev.weir.log.PartitionLog;
 import dev.weir.log.ReadResult;
-import dev.weir.log.RetentionPolicy;
 import dev.weir.log.checkpoint.LogDirectoryIdentity;
 import dev.weir.log.compaction.CompactionConfig;
 import dev.weir.log.disk.Disk;
 import dev.weir.log.disk.RealDisk;
+import dev.weir.log.retention.RetentionPolicy;
 import dev.weir.record.Compression;
 import dev.weir.record.RecordBatchBuilder;
 

@@ -134,7 +134,7 @@ public final class RecoveryFixture {
         }
     }
 
-    LogRecovery.Result recover(long recoveryPoint, RecoveryMode mode) {
+    public LogRecovery.Result recover(long recoveryPoint, RecoveryMode mode) {
         return recover(new LogRecovery.Request(recoveryPoint, mode, INDEX_INTERVAL_BYTES));
     }
 

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica.shell;
 
-import dev.weir.replica.CatchUpThrottle;
 import dev.weir.replica.core.CatchUpPriority;
 import dev.weir.replica.core.ReplicaMessage;
+import dev.weir.replica.throttle.CatchUpThrottle;
 
 import org.jspecify.annotations.Nullable;
 

@@ -9,7 +9,7 @@ import dev.weir.log.compaction.CompactionBacklog;
 import dev.weir.log.compaction.CompactionConfig;
 import dev.weir.log.error.LogException;
 import dev.weir.log.producer.ActiveProducer;
-import dev.weir.log.recovery.LogScrubber;
+import dev.weir.log.repair.LogScrubber;
 import dev.weir.log.segment.SegmentInfo;
 import dev.weir.mailbox.Mailbox;
 import dev.weir.record.BatchValidationResult;

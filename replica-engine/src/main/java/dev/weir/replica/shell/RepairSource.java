@@ -2,7 +2,7 @@
 package dev.weir.replica.shell;
 
 import dev.weir.common.TopicIdPartition;
-import dev.weir.log.recovery.LogScrubber;
+import dev.weir.log.repair.LogScrubber;
 import dev.weir.log.segment.LogSlice;
 import dev.weir.record.BatchValidationResult;
 import dev.weir.record.BatchValidator;

@@ -7,7 +7,7 @@ import dev.weir.log.quarantine.ReplacedLog;
 import dev.weir.replica.core.ReplicaRole;
 import dev.weir.replica.core.ReplicaStateMachine;
 import dev.weir.replica.core.ReplicaStateSnapshot;
-import dev.weir.replica.recovery.RecordDisposer;
+import dev.weir.replica.quarantine.RecordDisposer;
 
 import java.util.ArrayList;
 import java.util.List;

@@ -35,7 +35,7 @@ import dev.weir.replica.JournalQueue;
 import dev.weir.replica.clock.ClockMonitor;
 import dev.weir.replica.core.ReplicaIdentity;
 import dev.weir.replica.core.ReplicaLimits;
-import dev.weir.replica.recovery.RecordDisposer;
+import dev.weir.replica.quarantine.RecordDisposer;
 import dev.weir.replica.shell.LocalPartition;
 import dev.weir.replica.shell.PartitionContext;
 import dev.weir.replica.shell.PartitionExecutors;

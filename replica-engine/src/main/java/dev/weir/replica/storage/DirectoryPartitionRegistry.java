@@ -13,8 +13,8 @@ import dev.weir.replica.Partition;
 import dev.weir.replica.PartitionStatus.Fault;
 import dev.weir.replica.ReplicaSalvage;
 import dev.weir.replica.core.PartitionAssignment;
-import dev.weir.replica.recovery.QuarantinePolicy;
-import dev.weir.replica.recovery.RecordDisposer;
+import dev.weir.replica.quarantine.QuarantinePolicy;
+import dev.weir.replica.quarantine.RecordDisposer;
 import dev.weir.replica.shell.LocalPartition;
 import dev.weir.replica.shell.PartitionContext;
 

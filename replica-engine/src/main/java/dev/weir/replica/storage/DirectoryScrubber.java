@@ -3,7 +3,7 @@ package dev.weir.replica.storage;
 
 import dev.weir.common.TopicIdPartition;
 import dev.weir.log.error.LogException;
-import dev.weir.log.recovery.LogScrubber;
+import dev.weir.log.repair.LogScrubber;
 import dev.weir.mailbox.IdleAwarePeriodicTask;
 import dev.weir.mailbox.PeriodicTask;
 import dev.weir.replica.shell.LocalPartition;

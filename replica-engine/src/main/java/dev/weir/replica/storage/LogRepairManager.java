@@ -14,7 +14,7 @@ import dev.weir.log.salvage.SalvageableLog;
 import dev.weir.replica.Partition;
 import dev.weir.replica.PartitionStatus;
 import dev.weir.replica.ReplicaSalvage;
-import dev.weir.replica.recovery.RecordDisposer;
+import dev.weir.replica.quarantine.RecordDisposer;
 import dev.weir.replica.shell.LocalPartition;
 import dev.weir.replica.shell.PartitionContext;
 

@@ -7,7 +7,7 @@ import dev.weir.common.TopicIdPartition;
 import dev.weir.log.error.LogException;
 import dev.weir.log.quarantine.QuarantineEntry;
 import dev.weir.log.quarantine.QuarantineReader;
-import dev.weir.replica.recovery.RecordDisposer;
+import dev.weir.replica.quarantine.RecordDisposer;
 
 import java.util.ArrayList;
 import java.util.List;

@@ -7,9 +7,9 @@ import dev.weir.log.PartitionLog;
 import dev.weir.log.error.LogException;
 import dev.weir.log.recovery.RecoveryMode;
 import dev.weir.replica.core.PartitionAssignment;
-import dev.weir.replica.recovery.QuarantinePolicy;
-import dev.weir.replica.recovery.RecordDisposer;
-import dev.weir.replica.recovery.SoleReplicaLossPolicy;
+import dev.weir.replica.quarantine.QuarantinePolicy;
+import dev.weir.replica.quarantine.RecordDisposer;
+import dev.weir.replica.quarantine.SoleReplicaLossPolicy;
 import dev.weir.replica.shell.LocalPartition;
 import dev.weir.replica.shell.PartitionContext;
 

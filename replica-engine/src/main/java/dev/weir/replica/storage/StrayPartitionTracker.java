@@ -7,7 +7,7 @@ import dev.weir.common.timeline.TimelineRelation;
 import dev.weir.log.LogDirectory;
 import dev.weir.log.error.LogException;
 import dev.weir.replica.Clocks;
-import dev.weir.replica.recovery.RecordDisposer;
+import dev.weir.replica.quarantine.RecordDisposer;
 
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;

@@ -7,8 +7,6 @@ import dev.weir.common.TopicIdPartition;
 import dev.weir.log.LogConfig;
 import dev.weir.log.ReadResult;
 import dev.weir.log.sim.SimulatedDisk;
-import dev.weir.replica.CatchUpThrottle;
-import dev.weir.replica.CatchUpThrottles;
 import dev.weir.replica.Clocks;
 import dev.weir.replica.PartitionDependencies;
 import dev.weir.replica.ReplicaControllerChannel;
@@ -23,6 +21,8 @@ import dev.weir.replica.core.PushedBatches;
 import dev.weir.replica.core.ReplicaEffect;
 import dev.weir.replica.core.ReplicaMessage;
 import dev.weir.replica.core.ReplicationLane;
+import dev.weir.replica.throttle.CatchUpThrottle;
+import dev.weir.replica.throttle.CatchUpThrottles;
 import dev.weir.time.Clock;
 
 import java.nio.ByteBuffer;

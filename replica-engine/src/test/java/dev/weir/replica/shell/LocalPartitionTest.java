@@ -4,9 +4,9 @@ package dev.weir.replica.shell;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.log.LogConfig;
-import dev.weir.log.RetentionPolicy;
 import dev.weir.log.compaction.CompactionConfig;
 import dev.weir.log.error.LogException;
+import dev.weir.log.retention.RetentionPolicy;
 import dev.weir.log.sim.DiskFault;
 import dev.weir.log.sim.DiskOperation;
 import dev.weir.log.sim.SimulatedDisk;

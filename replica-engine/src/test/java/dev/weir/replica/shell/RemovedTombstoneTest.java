@@ -5,11 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.common.RecoveredLeaderEpochs;
 import dev.weir.log.LogConfig;
-import dev.weir.log.RetentionPolicy;
 import dev.weir.log.compaction.CompactionConfig;
 import dev.weir.log.quarantine.QuarantineEntry;
 import dev.weir.log.quarantine.QuarantineEntry.Reason;
 import dev.weir.log.quarantine.QuarantineReader;
+import dev.weir.log.retention.RetentionPolicy;
 import dev.weir.log.sim.CrashPolicy;
 import dev.weir.log.sim.SimulatedDisk;
 import dev.weir.replica.core.Acks;

@@ -4,12 +4,12 @@ package dev.weir.replica.shell;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.withinPercentage;
 
-import dev.weir.replica.CatchUpThrottle;
 import dev.weir.replica.core.Acks;
 import dev.weir.replica.core.CatchUpRateLimiter;
 import dev.weir.replica.core.ProduceOutcome;
 import dev.weir.replica.core.ReplicaMessage;
 import dev.weir.replica.core.ReplicationLane;
+import dev.weir.replica.throttle.CatchUpThrottle;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;

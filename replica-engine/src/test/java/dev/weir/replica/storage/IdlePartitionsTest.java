@@ -7,7 +7,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.common.TopicIdPartition;
 import dev.weir.log.LogConfig;
-import dev.weir.log.RetentionPolicy;
 import dev.weir.log.checkpoint.BootId;
 import dev.weir.log.checkpoint.LogDirectoryIdentity;
 import dev.weir.log.checkpoint.OffsetCheckpoint;
@@ -15,6 +14,7 @@ import dev.weir.log.compaction.CompactionConfig;
 import dev.weir.log.disk.DiskFile;
 import dev.weir.log.disk.ForwardingDisk;
 import dev.weir.log.disk.RealDisk;
+import dev.weir.log.retention.RetentionPolicy;
 import dev.weir.replica.Clocks;
 import dev.weir.replica.FetchOutcome;
 import dev.weir.replica.FetchParams;

@@ -95,7 +95,7 @@ public final class BrokerLifecycleManager implements AutoCloseable {
     /// @param gateway sends requests to the controller
     /// @param partitions this node's replicas
     /// @param appliedOffset the offset of the last metadata image applied to the replicas
-    /// @param stallMs the node's longest stall time, in milliseconds; see [StallMonitor]
+    /// @param stallMs the node's longest stall time, in milliseconds; see `StallMonitor`
     /// @param eventLoopStallMs how long an event loop has been blocked, in milliseconds
     /// @param isClockUnreliable whether the node's wall clock is unreliable
     /// @param gcPressure the node's garbage collection pressure

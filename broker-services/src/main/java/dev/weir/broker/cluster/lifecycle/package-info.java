@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 /// Manages this node's membership in the cluster as a broker: registration, heartbeats and
-/// controlled shutdown, plus the stall and garbage collection monitors that feed the heartbeats.
+/// controlled shutdown.
 ///
 /// [dev.weir.broker.cluster.lifecycle.BrokerLifecycleManager] runs the state machine
 /// [dev.weir.broker.cluster.lifecycle.core.BrokerLifecycle], which makes all decisions, on one

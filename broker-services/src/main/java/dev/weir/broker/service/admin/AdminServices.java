@@ -8,7 +8,7 @@ import dev.weir.broker.foundation.limits.quota.QuotaEnforcer;
 import dev.weir.broker.foundation.metadata.AppliedOffsetTracker;
 import dev.weir.broker.foundation.metadata.MetadataSource;
 import dev.weir.broker.foundation.security.AccessControl;
-import dev.weir.broker.foundation.security.CertificateUserMapper;
+import dev.weir.broker.foundation.security.authn.CertificateUserMapper;
 import dev.weir.broker.service.admin.access.AclService;
 import dev.weir.broker.service.admin.access.QuotaService;
 import dev.weir.broker.service.admin.access.SecurityCommandSubmitter;

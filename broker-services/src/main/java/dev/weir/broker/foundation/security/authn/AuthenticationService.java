@@ -8,7 +8,6 @@ import dev.weir.broker.foundation.metadata.MetadataSource;
 import dev.weir.broker.foundation.metrics.NodeMetrics;
 import dev.weir.broker.foundation.security.AuditLog;
 import dev.weir.broker.foundation.security.Authenticator;
-import dev.weir.broker.foundation.security.CertificateUserMapper;
 import dev.weir.broker.foundation.security.Principal;
 import dev.weir.broker.foundation.security.authn.LoginResult.Login;
 

@@ -4,8 +4,8 @@
 /// [ClusterStatusCollector] merges the reports, and [ClusterStatusService] runs queries on the
 /// result.
 ///
-/// Reports are requested on demand; only small probes ([NodeSymptomSampler],
-/// [PeerReachabilityMonitor]) run continuously. Only the subpackage `wire` depends on a protocol.
+/// Reports are requested on demand; only [NodeSymptomSampler] and other small probes run
+/// continuously. Only the subpackage `wire` depends on a protocol.
 @NullMarked
 package dev.weir.broker.operations.diagnostics.status;
 

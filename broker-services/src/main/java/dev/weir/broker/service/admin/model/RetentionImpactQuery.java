@@ -3,7 +3,7 @@ package dev.weir.broker.service.admin.model;
 
 import dev.weir.common.TopicIdPartition;
 import dev.weir.log.LogConfig;
-import dev.weir.log.RetentionPolicy;
+import dev.weir.log.retention.RetentionPolicy;
 
 import java.util.Optional;
 

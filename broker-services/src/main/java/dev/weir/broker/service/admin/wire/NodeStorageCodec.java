@@ -13,7 +13,7 @@ import dev.weir.broker.service.admin.model.DeletionPlan;
 import dev.weir.broker.service.admin.model.RetentionImpactEstimate;
 import dev.weir.broker.service.admin.model.RetentionImpactQuery;
 import dev.weir.common.TopicIdPartition;
-import dev.weir.log.RetentionPolicy;
+import dev.weir.log.retention.RetentionPolicy;
 
 import java.util.HashMap;
 import java.util.List;

@@ -4,7 +4,6 @@ package dev.weir.broker.foundation.security.authn;
 import dev.weir.broker.foundation.metrics.NodeMetrics;
 import dev.weir.broker.foundation.security.AuditEvent;
 import dev.weir.broker.foundation.security.Authenticator;
-import dev.weir.broker.foundation.security.CertificateUserMapper;
 import dev.weir.broker.foundation.security.authn.LoginResult.Login;
 import dev.weir.broker.foundation.security.authn.LoginResult.Rejected;
 import dev.weir.broker.foundation.security.authn.SaslExchange.Step;
