@@ -134,7 +134,7 @@ final class FakeGroupCoordinator extends GroupServiceGrpc.GroupServiceImplBase {
                         received.add(String.valueOf(request.getAcknowledgedEpoch()));
                 case COMMIT -> onCommit(request.getCommit());
                 case LEAVE -> received.add("leave");
-                case REQUEST_NOT_SET -> throw new IllegalStateException();
+                case HEARTBEAT, REQUEST_NOT_SET -> throw new IllegalStateException();
             }
         }
 

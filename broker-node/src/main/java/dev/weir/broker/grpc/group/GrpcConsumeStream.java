@@ -110,7 +110,7 @@ final class GrpcConsumeStream implements StreamObserver<ConsumeRequest>, Consume
                             result.getDeliveryId(),
                             result.getOutputsList().stream().map(TransactMessages::write).toList());
                 }
-                case REQUEST_NOT_SET ->
+                case HEARTBEAT, REQUEST_NOT_SET ->
                         stream.fail(
                                 ApiError.badField("request", "must be start, processed or result"));
             }

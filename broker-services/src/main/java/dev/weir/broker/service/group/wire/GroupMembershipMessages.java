@@ -71,7 +71,7 @@ public final class GroupMembershipMessages {
                         commit.getRequestId(), commit.getMemberEpoch(), offsets);
             }
             case LEAVE -> new MemberStream.Leave();
-            case REQUEST_NOT_SET ->
+            case HEARTBEAT, REQUEST_NOT_SET ->
                     throw new ApiException(
                             ApiError.badField(
                                     "request",
