@@ -10,6 +10,7 @@ import dev.weir.client.AdminResults;
 import dev.weir.client.ClientException;
 import dev.weir.client.NewTopic;
 import dev.weir.client.ReaderConfig;
+import dev.weir.client.RetryPolicy;
 import dev.weir.client.StartPosition;
 import dev.weir.client.TopicPartition;
 import dev.weir.client.WeirClient;
@@ -263,10 +264,8 @@ final class FailoverBenchRunner {
     private static boolean evaluate(BooleanSupplier condition) {
         try {
             return condition.getAsBoolean();
-        } catch (ClientException.Unreachable e) {
-            return false;
-        } catch (ClientException.Rejected e) {
-            if (e.retryDelay().isEmpty()) {
+        } catch (ClientException e) {
+            if (!RetryPolicy.isRetriable(e)) {
                 throw e;
             }
             return false;

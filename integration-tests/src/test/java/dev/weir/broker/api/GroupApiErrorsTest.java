@@ -11,6 +11,8 @@ import dev.weir.api.v1.CreateTopicRequest;
 import dev.weir.api.v1.DeleteGroupRequest;
 import dev.weir.api.v1.DescribeGroupRequest;
 import dev.weir.api.v1.GroupServiceGrpc;
+import dev.weir.api.v1.JoinRequest;
+import dev.weir.api.v1.JoinResponse;
 import dev.weir.api.v1.TransactRequest;
 import dev.weir.api.v1.TransactionServiceGrpc;
 import dev.weir.broker.SharedCluster;
@@ -72,6 +74,44 @@ class GroupApiErrorsTest {
         assertThat(((ApiException) PeerClient.failure(0, failure, true)).error().reason())
                 .isEqualTo(ErrorReason.UNSTABLE_OFFSET_COMMIT);
         transaction.halfClose();
+    }
+
+    @Test
+    void halfClosedJoinEndsAfterItsAssignment() {
+        var stream = join("half-closed-join");
+        stream.complete();
+
+        assertThat(stream.next().hasAssignment()).isTrue();
+        stream.awaitCompletion();
+    }
+
+    @Test
+    void halfClosedJoinEndsAfterTheResponseToItsCommit() {
+        var stream = join("half-closed-commit");
+        var request = JoinRequest.newBuilder();
+        request.getCommitBuilder()
+                .setRequestId(7)
+                .setMemberEpoch(stream.next().getAssignment().getMemberEpoch())
+                .addOffsetsBuilder()
+                .setTopic(TestApiClient.topic("group-errors"));
+        stream.send(request.build());
+        stream.complete();
+
+        var response = stream.next();
+        while (!response.hasCommitted()) {
+            response = stream.next();
+        }
+        assertThat(response.getCommitted().getRequestId()).isEqualTo(7);
+        stream.awaitCompletion();
+    }
+
+    private static RecordedStream<JoinRequest, JoinResponse> join(String group) {
+        var stream = RecordedStream.open(GroupServiceGrpc.newStub(node.channel())::join);
+        stream.send(
+                JoinRequest.newBuilder()
+                        .setJoin(TestGroupMember.of(group, "group-errors"))
+                        .build());
+        return stream;
     }
 
     @Test

@@ -184,7 +184,8 @@ final class ProduceStream implements StreamObserver<ProduceRequest>, OpenStreamR
     @Override
     public void onCompleted() {
         synchronized (this) {
-            halfClosed = true;
+            // A stopping stream may have dropped a request, so it must not end with OK.
+            halfClosed = !stopping;
         }
         completeIfDrained();
     }

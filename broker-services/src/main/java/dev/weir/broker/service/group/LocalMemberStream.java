@@ -44,6 +44,8 @@ final class LocalMemberStream implements MemberStream, CoordinatorListener<Group
     private final Executor executor;
     private final long streamId;
     private int pendingCommits;
+    private boolean isLeaving;
+    private boolean isHalfClosed;
 
     /// Completes when all earlier responses are sent. Used only on the coordinator thread.
     private CompletableFuture<?> lastResponse = CompletableFuture.completedFuture(null);
@@ -67,6 +69,7 @@ final class LocalMemberStream implements MemberStream, CoordinatorListener<Group
 
     @Override
     public void send(Request request) {
+        isLeaving |= request instanceof Leave;
         submit(
                 switch (request) {
                     case Join join ->
@@ -128,8 +131,22 @@ final class LocalMemberStream implements MemberStream, CoordinatorListener<Group
 
     @Override
     public void halfClose() {
-        submit(new GroupEvent.Disconnected(streamId));
-        listener.onEnded(Optional.empty());
+        isHalfClosed = true;
+        endIfDrained();
+    }
+
+    private void onCommitResponded() {
+        pendingCommits--;
+        endIfDrained();
+    }
+
+    /// Ends a half-closed stream once all commits have a response. After a leave, the coordinator
+    /// ends the stream when it has removed the member.
+    private void endIfDrained() {
+        if (isHalfClosed && pendingCommits == 0 && !isLeaving) {
+            submit(new GroupEvent.Disconnected(streamId));
+            listener.onEnded(Optional.empty());
+        }
     }
 
     @Override
@@ -155,8 +172,8 @@ final class LocalMemberStream implements MemberStream, CoordinatorListener<Group
                         rejected.isEmpty() ? Optional.empty() : Optional.of(notOwned(rejected));
                 respond(
                         () -> {
-                            executor.execute(() -> pendingCommits--);
                             listener.onCommitted(requestId, error);
+                            executor.execute(this::onCommitResponded);
                         });
             }
             case GroupEffect.StreamEnded(_, var reason) -> {

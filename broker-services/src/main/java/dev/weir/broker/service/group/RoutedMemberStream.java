@@ -94,12 +94,19 @@ final class RoutedMemberStream implements MemberStream, Route.Listener {
         run(
                 () -> {
                     isHalfClosed = true;
-                    if (upstream == null) {
+                    if (firstJoin == null) {
                         end(Optional.empty());
                     } else {
-                        upstream.halfClose();
+                        forwardHalfClose();
                     }
                 });
+    }
+
+    /// Passes a half-close on only after the join has a response, which may be an error.
+    private void forwardHalfClose() {
+        if (isHalfClosed && hasResponded && upstream != null) {
+            upstream.halfClose();
+        }
     }
 
     @Override
@@ -229,9 +236,6 @@ final class RoutedMemberStream implements MemberStream, Route.Listener {
             return;
         }
         upstream.send(join);
-        if (isHalfClosed) {
-            upstream.halfClose();
-        }
     }
 
     @Override
@@ -288,6 +292,7 @@ final class RoutedMemberStream implements MemberStream, Route.Listener {
                             hasResponded = true;
                             closeRoute();
                             listener.onRequestHandled();
+                            forwardHalfClose();
                         }
                     });
         }

@@ -55,7 +55,8 @@ public interface MemberStream {
 
     void send(Request request);
 
-    /// Ends the requests. Unless the member has left, this counts as a disconnect.
+    /// Ends the requests. The stream ends when the join, the commits and any leave have been
+    /// handled. Unless the member has left, this counts as a disconnect.
     void halfClose();
 
     /// Ends the stream with an error, and disconnects the member. Does nothing if it has ended.

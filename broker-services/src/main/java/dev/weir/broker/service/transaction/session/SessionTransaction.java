@@ -28,6 +28,7 @@ final class SessionTransaction {
     /// Completes when all offsets are stored. Also fails for a refused request.
     private CompletableFuture<Void> offsets = CompletableFuture.completedFuture(null);
 
+    private boolean hasRequests;
     private volatile boolean isCancelled;
 
     /// @param release receives the [SessionRequest#memoryBytes] of requests that are no longer held
@@ -50,7 +51,13 @@ final class SessionTransaction {
         return producer;
     }
 
+    /// Returns whether the client has sent records or offsets for this transaction on the stream.
+    boolean hasRequests() {
+        return hasRequests;
+    }
+
     void write(SessionRequest.Write write) {
+        hasRequests = true;
         if (offsets.isCompletedExceptionally()) {
             release.accept(write.memoryBytes());
             return;
@@ -62,6 +69,7 @@ final class SessionTransaction {
     }
 
     void commitOffsets(SessionRequest.Offsets request) {
+        hasRequests = true;
         long memoryBytes = request.memoryBytes();
         offsets =
                 offsets.thenCompose(
@@ -80,6 +88,7 @@ final class SessionTransaction {
 
     /// Prevents the transaction from committing.
     void fail(ApiError error) {
+        hasRequests = true;
         if (!offsets.isCompletedExceptionally()) {
             offsets = CompletableFuture.failedFuture(new ApiException(error));
         }

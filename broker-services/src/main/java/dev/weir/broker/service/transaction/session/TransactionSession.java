@@ -122,7 +122,8 @@ public final class TransactionSession {
         executor.run(() -> requests.forEach(this::add));
     }
 
-    /// Ends the session after it has responded to all requests.
+    /// Ends the session after it has responded to all requests. It ends with `TRANSACTION_ABORTED`
+    /// if that discards records or offsets.
     public void halfClose() {
         var _ =
                 admission.thenRun(
@@ -154,11 +155,22 @@ public final class TransactionSession {
             handle(queue.remove());
         }
         if (state == State.READY && (isClosing || isHalfClosed)) {
-            beginClose(Optional.empty());
+            beginClose(uncommittedError());
         } else if (isReadDue && !isClosing && queue.size() < MAX_QUEUED_REQUESTS) {
             isReadDue = false;
             limiter.whenReady(listener::onReady);
         }
+    }
+
+    private Optional<ApiError> uncommittedError() {
+        if (transaction == null || !transaction.hasRequests()) {
+            return Optional.empty();
+        }
+        return Optional.of(
+                ApiError.of(
+                        ErrorReason.TRANSACTION_ABORTED,
+                        "the open transaction was aborted because the stream was half-closed; send"
+                            + " commit or abort first"));
     }
 
     private void handle(SessionRequest request) {

@@ -34,6 +34,15 @@ class TransactionSessionTest implements TransactionSession.Listener {
     private boolean isReady = true;
 
     @Test
+    void halfCloseThatDiscardsAWriteEndsWithAnError() {
+        send(START, write(0, "a"));
+        session.halfClose();
+        backend.initialized("init", 0);
+
+        assertThat(responses).containsExactly("started e0", "closed TRANSACTION_ABORTED");
+    }
+
+    @Test
     void pipelinedRequestsWaitForTheIdentityOfTheirTransaction() {
         send(START, write(0, "a"), COMMIT, write(0, "b"), COMMIT);
         session.halfClose();
