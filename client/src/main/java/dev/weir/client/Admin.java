@@ -74,15 +74,18 @@ import java.util.OptionalLong;
 /// Many responses contain a *metadata offset*, the position of the change in the cluster's metadata
 /// log.
 ///
-/// Read-only requests are retried while the cluster is unreachable or not ready. A change is
-/// retried only after a response which shows that it was not applied.
+/// Reads and idempotent changes are retried while the cluster is unreachable or not ready. Any
+/// other change is retried only after a response which shows that it was not applied (see
+/// [RetryPolicy]).
 ///
 /// Every method can throw a [ClientException]:
 ///
 /// - [ClientException.Rejected] carries the server's reason (see `docs/reference/errors.md`). With
 ///   `CHANGE_OUTCOME_UNKNOWN`, the change may or may not have been applied.
-/// - [ClientException.Unreachable] means that no response arrived in time. A change may or may not
-///   have been applied.
+/// - [ClientException.Unreachable] means that no response arrived in time, and that the method can
+///   be called again. An idempotent change may or may not have been applied.
+/// - [ClientException.OutcomeUnknown] means that any other change got no response. It may or may
+///   not have been applied.
 public interface Admin {
 
     /// Creates a topic and returns its description.

@@ -221,10 +221,13 @@ public abstract sealed class ClientException extends RuntimeException {
         }
     }
 
-    /// A record may or may not have been stored, so sending it again can create a duplicate. An
-    /// attempt got no response, and a later one was rejected or could have stored the record twice
-    /// because the broker had lost the producer's state. From [Transactions#run], it means that the
-    /// transaction may or may not have committed. The reason is `OUTCOME_UNKNOWN`.
+    /// A request may or may not have taken effect, and the client cannot repeat it safely. The
+    /// reason is `OUTCOME_UNKNOWN`.
+    ///
+    /// - From a [Producer], sending the record again can create a duplicate. An attempt got no
+    ///   response, and the producer is not idempotent, or a later attempt was rejected.
+    /// - From [Transactions#run], the transaction may or may not have committed.
+    /// - From [Admin], check the current state before repeating the change.
     public static final class OutcomeUnknown extends ClientException {
 
         public OutcomeUnknown(String message, Throwable cause) {

@@ -10,7 +10,8 @@ import java.time.Duration;
 ///
 /// @param acks the acknowledgement that is required for a record to count as delivered
 /// @param idempotent whether batches carry sequence numbers, so that retries cannot duplicate or
-///   reorder records; without it, delivery is at least once. Must be `false` with [Acks#NONE].
+///   reorder records. Without it, a batch that may have been stored is not retried, and fails with
+///   [ClientException.OutcomeUnknown]. Must be `false` with [Acks#NONE].
 /// @param compression the compression codec for batches
 /// @param linger how long a batch waits for more records before it is sent (Kafka's `linger.ms`)
 /// @param batchBytes the uncompressed size, including the header, at which a batch is sent without

@@ -111,7 +111,7 @@ class AdminTest {
     @Test
     void doesNotRetryMutationWithUnknownOutcome() {
         assertThatThrownBy(() -> admin.createTopic(NewTopic.of("cut", 1), false))
-                .isInstanceOf(ClientException.Unreachable.class);
+                .isInstanceOf(ClientException.OutcomeUnknown.class);
         assertThat(createCalls).hasValue(1);
     }
 

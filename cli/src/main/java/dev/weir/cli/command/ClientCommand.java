@@ -84,7 +84,15 @@ public abstract class ClientCommand implements Callable<Integer> {
             return new CommandFailedException(authentication.get(), failure);
         }
         return switch (failure) {
-            case ClientException.Unreachable e -> unreachable(e);
+            case ClientException.Unreachable e ->
+                    new CommandFailedException(
+                            "the request to "
+                                    + bootstrap()
+                                    + " failed, and its outcome is unknown ("
+                                    + e.getMessage()
+                                    + "): check that the nodes and any proxy in front of them are"
+                                    + " running",
+                            e);
             case ClientException.Rejected e -> new CommandFailedException(describe(e), e);
             default ->
                     CliErrorHandler.causes(failure).anyMatch(ClientCommand::isDenial)
@@ -202,6 +210,10 @@ public abstract class ClientCommand implements Callable<Integer> {
                         .formatted(topic);
             }
             return "there is no topic %s: %s".formatted(topic, missingTopicHint(topic));
+        }
+        if (String.valueOf(e.getMessage()).contains(e.reason() + ": HTTP status code")) {
+            return e.getMessage()
+                    + ": check the address, and the routes and access rules of any proxy";
         }
         if (e.reason().equals(ErrorReasons.UNIMPLEMENTED)) {
             return "the node runs an older version of Weir that does not support this command:"

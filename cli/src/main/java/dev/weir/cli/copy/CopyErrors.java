@@ -3,6 +3,7 @@ package dev.weir.cli.copy;
 
 import dev.weir.client.ClientException;
 import dev.weir.client.ErrorReasons;
+import dev.weir.client.RetryPolicy;
 
 import java.util.Set;
 
@@ -26,14 +27,18 @@ public final class CopyErrors {
                     ErrorReasons.MESSAGE_TOO_LARGE,
                     ErrorReasons.PARTITION_LIMIT,
                     ErrorReasons.STORED_BATCH_CORRUPT,
-                    ErrorReasons.UNAUTHENTICATED,
-                    ErrorReasons.UNIMPLEMENTED,
                     ErrorReasons.UNSUPPORTED);
 
     private CopyErrors() {}
 
     /// Returns whether retrying the request cannot succeed.
     public static boolean isPermanent(ClientException failure) {
-        return PERMANENT_REASONS.contains(failure.reason());
+        // A status without a reason, such as a proxy's, has the name of its code instead.
+        boolean hasNoReason =
+                failure instanceof ClientException.Rejected rejected
+                        && rejected.reason().equals(rejected.code().name());
+        return hasNoReason
+                ? !RetryPolicy.isRetriable(failure)
+                : PERMANENT_REASONS.contains(failure.reason());
     }
 }

@@ -58,8 +58,59 @@ final class ErrorsDocGenerator {
                 ended without a response. If the request has a sequence number (see the [protocol reference](protocol.md)), a retry is
                 safe and returns the original result. Without a sequence number, a retry may store the records twice.
 
-                If a connection is refused or lost, gRPC itself reports `UNAVAILABLE`, without a `weir-reason` trailer. In that case,
-                try another node.
+                ### Statuses from a proxy or the transport
+
+                A failed call without a `weir-reason` trailer got its status from a proxy or from gRPC itself. **Its outcome is
+                unknown**, because the node may have processed the request. On a stream, this applies to each request without a
+                response. Weir's Java client (`RetryPolicy`), the `weir` command and the examples follow one rule:
+
+                1. Do not retry if you have cancelled the call, or if your own deadline has passed.
+                2. After `UNAVAILABLE`, `CANCELLED`, `INTERNAL`, `UNKNOWN` or `DEADLINE_EXCEEDED`, repeat a read or an
+                   [idempotent call](#idempotent-calls). Use exponential backoff, and another address if you have one.
+                3. Do not repeat any other call automatically. Report that its outcome is unknown, or check the current state first.
+
+                | Event | Usual status | Retry |
+                |---|---|---|
+                | A refused or lost connection, GOAWAY, or RST_STREAM with `REFUSED_STREAM` | `UNAVAILABLE` | yes |
+                | RST_STREAM with `CANCEL`, for example after a proxy's idle timeout | `CANCELLED` | yes |
+                | RST_STREAM or GOAWAY with a code such as `INTERNAL_ERROR` or `PROTOCOL_ERROR` | `INTERNAL` | yes |
+                | A truncated message, or a response without trailers | `INTERNAL` or `UNKNOWN` | yes |
+                | HTTP 429, 502, 503 or 504 | `UNAVAILABLE` | yes |
+                | Another HTTP response that is not gRPC, such as 400, 413 or 500 with an HTML page | `INTERNAL` or `UNKNOWN` | yes |
+                | The timeout of a proxy or of one attempt | `DEADLINE_EXCEEDED` | yes |
+                | RST_STREAM or GOAWAY with `ENHANCE_YOUR_CALM` | `RESOURCE_EXHAUSTED` | optional |
+                | HTTP 404, for example while a proxy has no route | `UNIMPLEMENTED` | optional |
+                | HTTP 401 or 403, or RST_STREAM with `INADEQUATE_SECURITY` | `UNAUTHENTICATED` or `PERMISSION_DENIED` | no |
+
+                Only the status message distinguishes the two optional cases from permanent errors. The Java client retries both, but
+                HTTP 404 only after it has reached the cluster once.
+
+                ### Idempotent calls
+
+                | Calls | Repeat after an unknown outcome |
+                |---|---|
+                | Calls that change nothing, including those with `validate_only` | Yes. |
+                | `Fetch`, `WatchMetadata`, `Consume`, `Join` | Yes. Open a new stream, with your last offset or member id if it takes one. |
+                | `Produce`, `Append` | Only with the same sequence number. |
+                | `InitProducer` | Yes. |
+                | `Transact` | First [determine the outcome](protocol.md#recovering-from-a-broken-transact-stream) of a commit. |
+                | `AlterVoters`, `ReplaceVoter`, `AcknowledgeLoss`, `FinalizeUpgrade`, `ReassignPartitions`, `ChangeReplicationFactor`, `BalanceCluster`, `DecommissionNode`, `BlockUsers`, `UnblockUsers`, `CreateAcls`, `AlterQuotas` | Yes. |
+                | `SetPassword` | Yes, unless you change your own password. |
+                | All other changes, such as `CreateTopic`, `DeleteRecords` and `AbortTransaction` | No. A second call could fail because of the first, or affect newer data. |
+
+                ### Streams that end with OK
+
+                A stream that ends with `OK` has done what was asked. An idle timeout, a shutdown or expired credentials end it with an
+                error instead.
+
+                | Stream | Meaning of `OK` |
+                |---|---|
+                | `Produce` | You have half-closed the stream, and every request was processed. Check each response for an `error`. |
+                | `Fetch` | You have half-closed the stream, which ends all subscriptions at once. Keep it open to receive records, or use `Read`. |
+                | `Consume` | You have half-closed the stream or, with `until_end`, have read to the end. See the [protocol reference](protocol.md). |
+                | `Join` | You have half-closed the stream or left the group. The first `join` and each `commit` have a response, and a `leave` has taken effect. |
+                | `Transact` | You have half-closed the stream, and each `commit` and `abort` has a response. If `write` or `offsets` requests follow the last of them, the stream ends with `TRANSACTION_ABORTED` instead. |
+                | `WatchMetadata` | A watch never ends with `OK`. |
 
                 ## Error reasons
 

@@ -5,9 +5,8 @@ import dev.weir.cli.command.CommandFailedException;
 import dev.weir.cli.output.ProgressLine;
 import dev.weir.client.Admin;
 import dev.weir.client.ClientException;
+import dev.weir.client.RetryPolicy;
 import dev.weir.common.text.TextEscaper;
-
-import io.grpc.Status;
 
 import java.io.PrintWriter;
 import java.util.concurrent.TimeUnit;
@@ -91,15 +90,13 @@ final class ProgressPoller {
         try {
             // Nodes join and leave during these operations, so the addresses are refreshed too.
             return isCurrent(admin.discoverCluster().getMetadataOffset()) ? poll.get() : stale();
-        } catch (ClientException.Unreachable e) {
-            return new Poll.Pending("no node responds: " + e.getMessage(), true);
-        } catch (ClientException.Rejected e) {
-            if (e.retryDelay().isEmpty()
-                    && e.code() != Status.Code.UNAVAILABLE
-                    && e.code() != Status.Code.DEADLINE_EXCEEDED) {
+        } catch (ClientException e) {
+            if (!RetryPolicy.isRetriable(e)) {
                 throw e;
             }
-            return new Poll.Pending("retrying: " + e.getMessage(), true);
+            var prefix =
+                    e instanceof ClientException.Unreachable ? "no node responds: " : "retrying: ";
+            return new Poll.Pending(prefix + e.getMessage(), true);
         }
     }
 

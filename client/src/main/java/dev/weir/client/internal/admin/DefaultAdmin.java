@@ -40,7 +40,6 @@ import dev.weir.api.v1.DescribeQuorumRequest;
 import dev.weir.api.v1.DescribeQuorumResponse;
 import dev.weir.api.v1.DescribeReplicasRequest;
 import dev.weir.api.v1.DescribeReplicasResponse;
-import dev.weir.api.v1.DescribeTopicRequest;
 import dev.weir.api.v1.DescribeTopicResponse;
 import dev.weir.api.v1.DescribeTransactionRequest;
 import dev.weir.api.v1.DescribeTransactionResponse;
@@ -165,13 +164,21 @@ public final class DefaultAdmin implements Admin {
                         .addAllReplicaAssignment(replicaLists(topic.replicaAssignment()))
                         .setValidateOnly(validateOnly)
                         .build();
-        return mutate(stub -> supporting(topic.replicaAssignment(), stub).createTopic(request));
+        var response =
+                mutate(
+                        validateOnly,
+                        stub -> supporting(topic.replicaAssignment(), stub).createTopic(request));
+        if (!validateOnly) {
+            nodes.recentChanges().onChanged(topic.name(), response.getMetadataOffset());
+        }
+        return response;
     }
 
     @Override
     public DeleteTopicResponse deleteTopic(String name) {
         var request =
                 DeleteTopicRequest.newBuilder().setTopic(ProtoConverter.topicRef(name)).build();
+        nodes.recentChanges().onDeleted(name);
         return mutate(stub -> stub.deleteTopic(request));
     }
 
@@ -193,7 +200,14 @@ public final class DefaultAdmin implements Admin {
                         .setValidateOnly(mode == AlterMode.VALIDATE_ONLY)
                         .setAllowDeletion(mode == AlterMode.ALLOW_DELETION)
                         .build();
-        return mutate(stub -> supporting(change.replicaAssignment(), stub).alterTopic(request));
+        var response =
+                mutate(
+                        request.getValidateOnly(),
+                        stub -> supporting(change.replicaAssignment(), stub).alterTopic(request));
+        if (!request.getValidateOnly()) {
+            nodes.recentChanges().onChanged(name, response.getMetadataOffset());
+        }
+        return response;
     }
 
     @Override
@@ -222,8 +236,7 @@ public final class DefaultAdmin implements Admin {
 
     @Override
     public DescribeTopicResponse describeTopic(String name) {
-        var request =
-                DescribeTopicRequest.newBuilder().setTopic(ProtoConverter.topicRef(name)).build();
+        var request = RetryingRpcClient.describeTopicRequest(nodes, name);
         var response = query(stub -> stub.describeTopic(request));
         nodes.onBrokersDiscovered(response.getBrokerAddressesList());
         return response.toBuilder().setTopic(offsets.withOffsets(response.getTopic())).build();
@@ -247,7 +260,9 @@ public final class DefaultAdmin implements Admin {
                         .setExecute(mode != SalvageMode.PREVIEW)
                         .setIgnoreUnavailable(mode == SalvageMode.EXECUTE_IGNORING_UNAVAILABLE)
                         .build();
-        return mutate(stub -> stub.withDeadlineAfter(timeout).salvagePartition(request));
+        return mutate(
+                !request.getExecute(),
+                stub -> stub.withDeadlineAfter(timeout).salvagePartition(request));
     }
 
     @Override
@@ -284,7 +299,7 @@ public final class DefaultAdmin implements Admin {
                         .setValidateOnly(mode == AlterMode.VALIDATE_ONLY)
                         .setAllowDeletion(mode == AlterMode.ALLOW_DELETION)
                         .build();
-        return mutate(stub -> stub.alterConfigs(request));
+        return mutate(request.getValidateOnly(), stub -> stub.alterConfigs(request));
     }
 
     @Override
@@ -676,8 +691,7 @@ public final class DefaultAdmin implements Admin {
 
     @Override
     public List<TopicPartition> partitionsFor(String topic) {
-        var request =
-                DescribeTopicRequest.newBuilder().setTopic(ProtoConverter.topicRef(topic)).build();
+        var request = RetryingRpcClient.describeTopicRequest(nodes, topic);
         return query(stub -> stub.describeTopic(request)).getTopic().getPartitionsList().stream()
                 .map(partition -> new TopicPartition(topic, partition.getPartition()))
                 .toList();
@@ -691,13 +705,13 @@ public final class DefaultAdmin implements Admin {
 
     /// Returns `stub` if its node can honour the assignment. An older node would ignore the field
     /// and place the replicas elsewhere.
-    private AdminServiceBlockingStub supporting(
+    private static AdminServiceBlockingStub supporting(
             List<List<Integer>> assignment, AdminServiceBlockingStub stub) {
         if (assignment.isEmpty()) {
             return stub;
         }
         var info =
-                rpc.withAttemptDeadline(MetadataServiceGrpc.newBlockingStub(stub.getChannel()))
+                MetadataServiceGrpc.newBlockingStub(stub.getChannel())
                         .getServerInfo(GetServerInfoRequest.getDefaultInstance());
         if (!info.getFeaturesList().contains("replica-assignment")) {
             throw new ClientException.Rejected(
@@ -733,6 +747,12 @@ public final class DefaultAdmin implements Admin {
 
     private <T> T explain(Function<ExplainServiceBlockingStub, T> call) {
         return rpc.query(ExplainServiceGrpc::newBlockingStub, call);
+    }
+
+    private <T> T mutate(boolean isDryRun, Function<AdminServiceBlockingStub, T> change) {
+        return isDryRun
+                ? rpc.mutateIdempotently(AdminServiceGrpc::newBlockingStub, change)
+                : mutate(change);
     }
 
     private <T> T mutate(Function<AdminServiceBlockingStub, T> change) {

@@ -9,19 +9,25 @@ import dev.weir.api.v1.ListOffsetsResponse;
 import dev.weir.api.v1.PartitionDescription;
 import dev.weir.api.v1.StartPosition;
 import dev.weir.api.v1.TopicDescription;
+import dev.weir.client.ClientException;
 import dev.weir.client.IsolationLevel;
+import dev.weir.client.internal.connection.GrpcErrorMapper;
 import dev.weir.client.internal.connection.NodeConnections;
 import dev.weir.client.internal.rpc.ProtoConverter;
+import dev.weir.client.internal.rpc.RetryingRpcClient;
+
+import io.grpc.Channel;
+import io.grpc.StatusRuntimeException;
 
 import java.time.Duration;
 import java.util.LinkedHashMap;
-import java.util.Map;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 
-/// Adds missing log start offsets and high watermarks to a topic description by querying the
-/// partition leaders. A node's description has offsets only for the partitions that it leads.
+/// Adds missing log start offsets and high watermarks to a topic description. A node's description
+/// has offsets only for the partitions that it leads.
+///
+/// Like all admin calls, the requests go to the node that the client is already using, which
+/// forwards them to the leaders. The client may be unable to reach the advertised addresses.
 ///
 /// Thread-safe. Methods block.
 final class PartitionOffsetsFetcher {
@@ -32,62 +38,66 @@ final class PartitionOffsetsFetcher {
     /// The maximum number of partitions to query, since each needs its own call.
     private static final int MAX_REQUESTS = 200;
 
-    private final NodeConnections nodes;
+    private final RetryingRpcClient rpc;
 
     PartitionOffsetsFetcher(NodeConnections nodes) {
-        this.nodes = nodes;
+        this.rpc = new RetryingRpcClient(nodes, TIMEOUT);
     }
 
     /// Returns the description with offsets added for each partition whose leader responds in time.
     TopicDescription withOffsets(TopicDescription topic) {
+        var merged = topic.toBuilder();
+        try {
+            return rpc.query(channel -> addMissingOffsets(channel, merged));
+        } catch (ClientException.Unreachable | ClientException.Rejected ignored) {
+            // The description is useful without the remaining offsets, which stay unset.
+            return merged.build();
+        }
+    }
+
+    /// Adds the offsets of all responses, and then throws any error that another node may not have.
+    private static TopicDescription addMissingOffsets(
+            Channel channel, TopicDescription.Builder topic) {
         var responses = new LinkedHashMap<Integer, ListenableFuture<ListOffsetsResponse>>();
         for (int index = 0; index < topic.getPartitionsCount(); index++) {
             var partition = topic.getPartitions(index);
             boolean isMissing = partition.hasLeader() && !partition.hasHighWatermark();
             if (isMissing && responses.size() < MAX_REQUESTS) {
-                responses.put(index, listOffsets(topic, partition));
+                responses.put(index, listOffsets(channel, topic.getName(), partition));
             }
         }
-        return responses.isEmpty() ? topic : merge(topic, responses);
+        StatusRuntimeException nodeFailure = null;
+        for (var response : responses.entrySet()) {
+            try {
+                var offsets = response.getValue().get();
+                topic.getPartitionsBuilder(response.getKey())
+                        .setLogStartOffset(offsets.getLogStartOffset())
+                        .setHighWatermark(offsets.getHighWatermark());
+            } catch (ExecutionException e) {
+                if (e.getCause() instanceof StatusRuntimeException failure
+                        && GrpcErrorMapper.isNodeFailure(GrpcErrorMapper.toException(failure))) {
+                    nodeFailure = failure;
+                }
+            } catch (InterruptedException e) {
+                Thread.currentThread().interrupt();
+            }
+        }
+        if (nodeFailure != null) {
+            throw nodeFailure;
+        }
+        return topic.build();
     }
 
-    private ListenableFuture<ListOffsetsResponse> listOffsets(
-            TopicDescription topic, PartitionDescription partition) {
+    private static ListenableFuture<ListOffsetsResponse> listOffsets(
+            Channel channel, String topic, PartitionDescription partition) {
         var request =
                 ListOffsetsRequest.newBuilder()
-                        .setTopic(ProtoConverter.topicRef(topic.getName()))
+                        .setTopic(ProtoConverter.topicRef(topic))
                         .setPartition(partition.getPartition())
                         .setPosition(StartPosition.newBuilder().setLatest(true))
                         .setIsolationLevel(
                                 ProtoConverter.isolationLevel(IsolationLevel.READ_UNCOMMITTED))
                         .build();
-        var address = nodes.route(partition.getLeaderAddress());
-        return FetchServiceGrpc.newFutureStub(nodes.channel(address))
-                .withDeadlineAfter(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
-                .listOffsets(request);
-    }
-
-    private static TopicDescription merge(
-            TopicDescription topic, Map<Integer, ListenableFuture<ListOffsetsResponse>> responses) {
-        var merged = topic.toBuilder();
-        long deadlineNs = System.nanoTime() + TIMEOUT.toNanos();
-        responses.forEach(
-                (index, response) -> {
-                    try {
-                        var offsets =
-                                response.get(
-                                        Math.max(0, deadlineNs - System.nanoTime()),
-                                        TimeUnit.NANOSECONDS);
-                        merged.getPartitionsBuilder(index)
-                                .setLogStartOffset(offsets.getLogStartOffset())
-                                .setHighWatermark(offsets.getHighWatermark());
-                    } catch (ExecutionException | TimeoutException e) {
-                        // The leader did not respond, so the offsets stay unset.
-                        response.cancel(false);
-                    } catch (InterruptedException e) {
-                        Thread.currentThread().interrupt();
-                    }
-                });
-        return merged.build();
+        return FetchServiceGrpc.newFutureStub(channel).listOffsets(request);
     }
 }

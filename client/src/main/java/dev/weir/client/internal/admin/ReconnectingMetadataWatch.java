@@ -6,6 +6,7 @@ import dev.weir.api.v1.WatchMetadataRequest;
 import dev.weir.api.v1.WatchMetadataResponse;
 import dev.weir.client.ClientException;
 import dev.weir.client.MetadataWatch;
+import dev.weir.client.RetryPolicy;
 import dev.weir.client.internal.connection.GrpcErrorMapper;
 import dev.weir.client.internal.core.RetryBackoff;
 import dev.weir.client.internal.rpc.RetryingRpcClient;
@@ -33,7 +34,7 @@ final class ReconnectingMetadataWatch implements MetadataWatch {
             RetryBackoff.forStreams(ThreadLocalRandom.current().nextLong());
     private OptionalLong afterOffset;
     private @Nullable WatchStream stream;
-    private boolean isClosed;
+    private volatile boolean isClosed;
 
     ReconnectingMetadataWatch(RetryingRpcClient rpc, OptionalLong afterOffset) {
         this.rpc = rpc;
@@ -57,13 +58,15 @@ final class ReconnectingMetadataWatch implements MetadataWatch {
                 }
                 case Event.Ended(ClientException failure) -> {
                     stream = null;
-                    if (isClosed || !GrpcErrorMapper.isRetriable(failure)) {
+                    if (isClosed || !RetryPolicy.isRetriable(failure)) {
                         throw failure;
                     }
+                    long delayMs =
+                            Math.max(backoff.nextDelayMs(), GrpcErrorMapper.retryDelayMs(failure));
                     sleep(
                             Math.min(
-                                    TimeUnit.MILLISECONDS.toNanos(backoff.nextDelayMs()),
-                                    Math.max(0, remainingNs)));
+                                    TimeUnit.MILLISECONDS.toNanos(delayMs),
+                                    timeout.toNanos() - (System.nanoTime() - startNs)));
                 }
             }
         }
@@ -161,8 +164,8 @@ final class ReconnectingMetadataWatch implements MetadataWatch {
         @Override
         public void onError(Throwable t) {
             var failure = GrpcErrorMapper.toException(t);
-            if (failure instanceof ClientException.Unreachable) {
-                rpc.nodes().markUnreachable(address);
+            if (!isClosed) {
+                rpc.nodes().onFailure(address, failure);
             }
             events.add(new Event.Ended(failure));
         }

@@ -3,6 +3,7 @@ package dev.weir.client.internal.connection;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 
+import dev.weir.client.RetryPolicy;
 import dev.weir.client.net.ClusterIdHeader;
 
 import io.grpc.Metadata;
@@ -143,6 +144,8 @@ final class ClusterIdVerifier {
         if (hasClusterId
                 || verified.contains(address)
                 || TRANSPORT_CODES.contains(status.getCode())
+                // A proxy in front of this cluster sends its own errors without the id.
+                || (everVerified.contains(address) && RetryPolicy.isTransportFailure(status))
                 || trailers.containsKey(DETAILS)
                 || ClasspathCheck.localError(status) != null
                 || ClasspathCheck.causeOf(status) != null) {

@@ -6,6 +6,7 @@ import com.google.rpc.Status;
 
 import dev.weir.client.ClientException;
 import dev.weir.client.ErrorReasons;
+import dev.weir.client.RetryPolicy;
 import dev.weir.client.TopicPartition;
 
 import io.grpc.protobuf.StatusProto;
@@ -17,7 +18,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 
-/// Converts gRPC errors to [ClientException]s and classifies them, for example as retriable.
+/// Converts gRPC errors to [ClientException]s and classifies them by their cause.
 public final class GrpcErrorMapper {
 
     private GrpcErrorMapper() {}
@@ -27,40 +28,29 @@ public final class GrpcErrorMapper {
         if (failure instanceof ClientException known) {
             return known;
         }
-        if (io.grpc.Status.fromThrowable(failure).getCause() instanceof ClientException local) {
+        var transport = io.grpc.Status.fromThrowable(failure);
+        if (transport.getCause() instanceof ClientException local) {
             return local;
         }
         var status = StatusProto.fromThrowable(failure);
-        var code = io.grpc.Status.fromThrowable(failure).getCode();
         if (status != null && status.getDetailsCount() > 0) {
             return toException(status);
         }
-        var classpathError = ClasspathCheck.causeOf(io.grpc.Status.fromThrowable(failure));
+        var classpathError = ClasspathCheck.causeOf(transport);
         if (classpathError != null) {
             return new ClientException.IncompatibleClasspath(classpathError);
         }
-        // gRPC reports a connection that a node has closed for too many stream resets as
-        // RESOURCE_EXHAUSTED. The calls on it were not rejected, and can use a new connection.
-        boolean isConnectionClosed =
-                String.valueOf(failure.getMessage()).contains("ENHANCE_YOUR_CALM");
-        return switch (isConnectionClosed ? io.grpc.Status.Code.UNAVAILABLE : code) {
-            // An INTERNAL status from a node always has details. Without them, the stream failed in
-            // transit.
-            case UNAVAILABLE, DEADLINE_EXCEEDED, CANCELLED, UNKNOWN, INTERNAL ->
-                    new ClientException.Unreachable(
-                            describe(io.grpc.Status.fromThrowable(failure)), failure);
-            default ->
-                    new ClientException.Rejected(
-                            code,
-                            code.name(),
-                            String.valueOf(failure.getMessage()),
-                            Map.of(),
-                            Optional.empty());
-        };
+        if (RetryPolicy.isTransportFailure(transport)) {
+            return new ClientException.Unreachable(describe(transport), failure);
+        }
+        var code = transport.getCode();
+        return new ClientException.Rejected(
+                code, code.name(), describe(transport), Map.of(), Optional.empty());
     }
 
     /// Describes a transport failure. For an I/O error, gRPC's own description is only "io
-    /// exception"; the address and the cause are in the exception.
+    /// exception"; the address and the cause are in the exception. For an HTTP error, only the
+    /// first line is kept, because the others contain the proxy's headers and its HTML page.
     private static String describe(io.grpc.Status status) {
         var error = ClasspathCheck.localError(status);
         if (error != null) {
@@ -68,40 +58,16 @@ public final class GrpcErrorMapper {
         }
         var cause = status.getCause();
         var isGeneric = "io exception".equals(status.getDescription());
-        return status.getCode()
-                + ": "
-                + (isGeneric && cause != null && cause.getMessage() != null
+        var text =
+                isGeneric && cause != null && cause.getMessage() != null
                         ? cause.getMessage()
-                        : status.getDescription());
+                        : status.getDescription();
+        return status.getCode() + (text == null ? "" : ": " + text.lines().findFirst().orElse(""));
     }
 
     /// Converts the status of one request, as embedded in a response.
     public static ClientException.Rejected toException(Status status) {
         return ClientException.Rejected.of(status);
-    }
-
-    /// Returns whether the failure is transient, so that the request may succeed later or on
-    /// another node.
-    public static boolean isRetriable(ClientException failure) {
-        return switch (failure) {
-            case ClientException.Unreachable ignored -> true;
-            case ClientException.Rejected rejected ->
-                    rejected.retryDelay().isPresent()
-                            || rejected.code() == io.grpc.Status.Code.UNAVAILABLE
-                            || rejected.code() == io.grpc.Status.Code.DEADLINE_EXCEEDED
-                            || rejected.reason().equals(ErrorReasons.NOT_LEADER)
-                            || rejected.reason().equals(ErrorReasons.FENCED_LEADER_EPOCH)
-                            || rejected.reason().equals(ErrorReasons.OUTCOME_UNKNOWN);
-            case ClientException.HandshakeFailed ignored -> false;
-            case ClientException.DeliveryTimeout ignored -> false;
-            case ClientException.OutcomeUnknown ignored -> false;
-            case ClientException.BufferExhausted ignored -> false;
-            case ClientException.RecordTooLarge ignored -> false;
-            case ClientException.CorruptBatch ignored -> false;
-            case ClientException.NoOffsetForPartition ignored -> false;
-            case ClientException.IncompatibleClasspath ignored -> false;
-            case ClientException.Closed ignored -> false;
-        };
     }
 
     /// Returns whether the client and the node cannot authenticate each other until the

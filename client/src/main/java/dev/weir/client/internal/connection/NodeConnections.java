@@ -78,6 +78,7 @@ public final class NodeConnections implements AutoCloseable {
     private final PendingAttempts pendingAttempts = new PendingAttempts();
     private final AdaptiveLookupTimeout lookupTimeout = new AdaptiveLookupTimeout();
     private final ClusterIdVerifier verifier;
+    private final RecentTopicChanges recentChanges;
     private volatile List<String> knownAddresses;
     private volatile int currentIndex;
     private volatile boolean isClosed;
@@ -89,7 +90,12 @@ public final class NodeConnections implements AutoCloseable {
             ConnectionConfig config,
             Function<String, ManagedChannel> connect,
             Predicate<String> isUnreachable) {
-        this(config, connect, isUnreachable, new ClusterIdVerifier(config.bootstrapServers()));
+        this(
+                config,
+                connect,
+                isUnreachable,
+                new ClusterIdVerifier(config.bootstrapServers()),
+                new RecentTopicChanges());
         // Resolve all bootstrap hosts now. Most are first needed during a failover, when DNS may be
         // down too.
         for (var address : bootstrap) {
@@ -101,7 +107,9 @@ public final class NodeConnections implements AutoCloseable {
             ConnectionConfig config,
             Function<String, ManagedChannel> connect,
             Predicate<String> isUnreachable,
-            ClusterIdVerifier verifier) {
+            ClusterIdVerifier verifier,
+            RecentTopicChanges recentChanges) {
+        this.recentChanges = recentChanges;
         this.verifier = verifier;
         this.config = config;
         this.isUnreachable = isUnreachable;
@@ -112,12 +120,17 @@ public final class NodeConnections implements AutoCloseable {
     }
 
     /// Returns a pool with separate channels that starts with this pool's known addresses and
-    /// shares its cluster ID verifier.
+    /// shares its cluster ID verifier and its recent topic changes.
     public NodeConnections withChannelFactory(Function<String, ManagedChannel> channelFactory) {
-        var nodes = new NodeConnections(config, channelFactory, isUnreachable, verifier);
+        var nodes =
+                new NodeConnections(config, channelFactory, isUnreachable, verifier, recentChanges);
         nodes.knownAddresses = knownAddresses;
         nodes.currentIndex = currentIndex;
         return nodes;
+    }
+
+    public RecentTopicChanges recentChanges() {
+        return recentChanges;
     }
 
     public PendingAttempts pendingAttempts() {
@@ -179,7 +192,7 @@ public final class NodeConnections implements AutoCloseable {
         return knownAddresses.stream()
                 .filter(address -> !unreachable.contains(address))
                 .findFirst()
-                .orElse(leaderAddress);
+                .orElseGet(this::anyAddress);
     }
 
     /// Remembers brokers as fallbacks, so that the client survives the loss of a node that is both
@@ -202,6 +215,16 @@ public final class NodeConnections implements AutoCloseable {
         }
         rotateFrom(address);
         warnIfAllUnreachable(address);
+    }
+
+    /// Selects another node for later calls if a failure is specific to the node at `address`. Must
+    /// not be called for a call that the client has cancelled.
+    public void onFailure(String address, ClientException failure) {
+        if (failure instanceof ClientException.Unreachable) {
+            markUnreachable(address);
+        } else if (GrpcErrorMapper.isNodeFailure(failure)) {
+            rotateFrom(address);
+        }
     }
 
     /// Handles a short call that did not reach a node or got no response. Calls [#markUnreachable]

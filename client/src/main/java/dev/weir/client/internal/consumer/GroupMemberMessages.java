@@ -17,6 +17,7 @@ import dev.weir.client.Assignor;
 import dev.weir.client.ClientException;
 import dev.weir.client.ConsumerConfig;
 import dev.weir.client.ErrorReasons;
+import dev.weir.client.RetryPolicy;
 import dev.weir.client.TopicPartition;
 import dev.weir.client.internal.connection.GrpcErrorMapper;
 import dev.weir.client.internal.core.CommitOutcome;
@@ -150,7 +151,7 @@ final class GroupMemberMessages {
             return new CommitOutcome.Stored();
         }
         var failure = GrpcErrorMapper.toException(result.getError());
-        if (GrpcErrorMapper.isRetriable(failure)) {
+        if (RetryPolicy.isRetriable(failure)) {
             return new CommitOutcome.Retry(GrpcErrorMapper.retryDelayMs(failure));
         }
         var names =
@@ -176,7 +177,7 @@ final class GroupMemberMessages {
         // No other consumer has this member id, so the conflict is with one of its own abandoned
         // streams that a node delivered late.
         boolean isOwnStaleStream = failure.reason().equals(ErrorReasons.MEMBER_MOVED);
-        return isOwnStaleStream || GrpcErrorMapper.isRetriable(failure)
+        return isOwnStaleStream || RetryPolicy.isRetriable(failure)
                 ? new MembershipEndReason.Disconnected(GrpcErrorMapper.retryDelayMs(failure))
                 : new MembershipEndReason.Rejected(failure);
     }

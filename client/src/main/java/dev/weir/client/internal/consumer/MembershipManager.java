@@ -435,11 +435,7 @@ final class MembershipManager {
                 return;
             }
             var failure = GrpcErrorMapper.toException(t);
-            if (failure instanceof ClientException.Unreachable) {
-                nodes.markUnreachable(node);
-            } else if (GrpcErrorMapper.isNodeFailure(failure)) {
-                nodes.rotateFrom(node);
-            }
+            nodes.onFailure(node, failure);
             onEnded(failure);
         }
 
@@ -453,7 +449,13 @@ final class MembershipManager {
 
         void onEnded(ClientException failure) {
             ended.countDown();
-            MembershipEndReason end = GroupMemberMessages.endReason(failure);
+            boolean isNodeLagging =
+                    GrpcErrorMapper.isUnknownTopic(failure)
+                            && config.topics().stream().anyMatch(nodes.recentChanges()::contains);
+            MembershipEndReason end =
+                    isNodeLagging
+                            ? new MembershipEndReason.Disconnected(0)
+                            : GroupMemberMessages.endReason(failure);
             events.add((core, nowNs) -> core.onStreamEnded(streamId, end, nowNs));
         }
     }

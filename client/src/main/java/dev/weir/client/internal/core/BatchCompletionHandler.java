@@ -36,7 +36,11 @@ final class BatchCompletionHandler<C> {
                 }
             }
             case ProduceAttemptResult.Retry retry -> {
-                queue.retry(entry, retry.isMaybeStored(), retry.delayMs(), retry.cause(), nowNs);
+                if (retry.isMaybeStored()) {
+                    onUnknownOutcome(queue, entry, retry.delayMs(), retry.cause(), nowNs);
+                } else {
+                    queue.retry(entry, false, retry.delayMs(), retry.cause(), nowNs);
+                }
                 if (retry.isWrongNode()) {
                     queue.setLeader(null);
                 }
@@ -60,6 +64,22 @@ final class BatchCompletionHandler<C> {
                     reject(queue, entry, cause);
         }
         return null;
+    }
+
+    /// Handles an attempt that may have stored its batch. Only a batch with a sequence number is
+    /// retried, because a node cannot recognize any other as a duplicate.
+    void onUnknownOutcome(
+            PartitionSendQueue<C> queue,
+            PartitionSendQueue.Entry<C> entry,
+            long delayMs,
+            RuntimeException cause,
+            long nowNs) {
+        if (entry.identity == null) {
+            queue.drop(entry);
+            failWithUnknownOutcome(queue, List.of(entry), cause);
+        } else {
+            queue.retry(entry, true, delayMs, cause, nowNs);
+        }
     }
 
     /// Fails all pending batches of a partition.

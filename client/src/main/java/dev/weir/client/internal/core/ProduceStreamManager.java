@@ -28,6 +28,7 @@ final class ProduceStreamManager<C> {
 
     private final ProducerCore.Settings settings;
     private final ProducerIdManager identity;
+    private final BatchCompletionHandler<C> completions;
     private final List<ProducerEffect<C>> effects;
     private final Map<String, ProduceStreamState<C>> nodes = new LinkedHashMap<>();
     private final Set<String> reservedNodes = new HashSet<>();
@@ -39,7 +40,9 @@ final class ProduceStreamManager<C> {
     ProduceStreamManager(
             ProducerCore.Settings settings,
             ProducerIdManager identity,
+            BatchCompletionHandler<C> completions,
             List<ProducerEffect<C>> effects) {
+        this.completions = completions;
         this.settings = settings;
         this.identity = identity;
         this.effects = effects;
@@ -94,7 +97,7 @@ final class ProduceStreamManager<C> {
             if (!stream.isOpen() || reservedNodes.contains(node)) {
                 return isSent;
             }
-            if (!stream.tryCharge(maxBytes)) {
+            if (!stream.tryCharge(maxBytes, nowNs)) {
                 if (maxBytes > RESERVATION_THRESHOLD_BYTES && stream.canEverCharge(maxBytes)) {
                     reservedNodes.add(node);
                 }
@@ -126,7 +129,7 @@ final class ProduceStreamManager<C> {
         }
     }
 
-    /// Closes a failed stream and requeues its in-flight batches.
+    /// Closes a failed stream and requeues or fails its in-flight batches.
     ///
     /// @return the partitions of those batches
     Set<PartitionSendQueue<C>> onStreamLost(
@@ -134,7 +137,7 @@ final class ProduceStreamManager<C> {
         var lost = stream.onClosed(true, nowNs);
         Set<PartitionSendQueue<C>> affected = new HashSet<>();
         for (var request : lost.values()) {
-            request.partition().retry(request.entry(), true, 0, cause, nowNs);
+            completions.onUnknownOutcome(request.partition(), request.entry(), 0, cause, nowNs);
             affected.add(request.partition());
         }
         return affected;
@@ -157,7 +160,7 @@ final class ProduceStreamManager<C> {
             } else if (queue.node() != null) {
                 stream.abandon(overdue.getKey());
                 var cause = new IllegalStateException("no response from " + stream.node());
-                queue.retry(overdue.getValue().entry(), true, 0, cause, nowNs);
+                completions.onUnknownOutcome(queue, overdue.getValue().entry(), 0, cause, nowNs);
             }
         }
         return topics;

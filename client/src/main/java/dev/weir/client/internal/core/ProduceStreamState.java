@@ -11,7 +11,21 @@ import java.util.Map;
 ///
 /// Invariant: `creditBytes >= 0`. A request's maximum size is deducted before it is sent, and the
 /// excess is returned once its actual size is known.
+///
+/// After a stream has failed with requests in flight, the next one has a *slow start*, during which
+/// it uses only a part of its credit. Some proxies reset a stream after a number of bytes, such as
+/// nginx after 1 MiB. Resending everything at once could reach that limit before the first
+/// acknowledgement arrives, on every attempt.
 final class ProduceStreamState<C> {
+
+    /// The number of bytes after which a slow start ends.
+    private static final long SLOW_START_BYTES = 2 << 20;
+
+    /// The limit on the bytes in flight during a slow start. A single request may exceed it.
+    private static final long SLOW_START_WINDOW_BYTES = 512 << 10;
+
+    /// How long a slow start waits for a response, so that one partition cannot block the others.
+    private static final long SLOW_START_WAIT_NS = 500_000_000;
 
     /// A request that is waiting for its response.
     record InFlightRequest<C>(
@@ -30,6 +44,7 @@ final class ProduceStreamState<C> {
     private long streamId;
     private long creditBytes;
     private long windowBytes;
+    private long slowStartLeftBytes;
     private long openAtNs;
     private long openingSinceNs;
     private boolean isBackingOff;
@@ -82,6 +97,9 @@ final class ProduceStreamState<C> {
         if (isFailure) {
             openAtNs = nowNs + backoff.nextDelayMs() * 1_000_000;
         }
+        if (!inFlight.isEmpty()) {
+            slowStartLeftBytes = SLOW_START_BYTES;
+        }
         var lost = new LinkedHashMap<>(inFlight);
         inFlight.clear();
         return lost;
@@ -89,9 +107,17 @@ final class ProduceStreamState<C> {
 
     /// Deducts credit for a request of at most `maxBytes`, and returns `false` if there is not
     /// enough.
-    boolean tryCharge(long maxBytes) {
+    boolean tryCharge(long maxBytes, long nowNs) {
         if (creditBytes < maxBytes) {
             return false;
+        }
+        if (slowStartLeftBytes > 0) {
+            if (!inFlight.isEmpty()
+                    && windowBytes - creditBytes + maxBytes > SLOW_START_WINDOW_BYTES
+                    && overdue(nowNs, SLOW_START_WAIT_NS).isEmpty()) {
+                return false;
+            }
+            slowStartLeftBytes -= maxBytes;
         }
         creditBytes -= maxBytes;
         return true;

@@ -83,7 +83,7 @@ public final class ProducerCore<C> {
         this.lookups = new LeaderLookupThrottle(settings.seed());
         this.identity = new ProducerIdManager(RetryBackoff.forStreams(settings.seed()));
         this.completions = new BatchCompletionHandler<>(identity, effects);
-        this.streams = new ProduceStreamManager<>(settings, identity, effects);
+        this.streams = new ProduceStreamManager<>(settings, identity, completions, effects);
     }
 
     /// Returns whether a partition's next batch may be passed to [#onBatch].
@@ -205,8 +205,8 @@ public final class ProducerCore<C> {
         return drainEffects();
     }
 
-    /// Handles a stream that ended or could not be opened. Its in-flight batches are retried and
-    /// count as possibly stored.
+    /// Handles a stream that ended or could not be opened. Its in-flight batches count as possibly
+    /// stored, and are retried if the producer is idempotent.
     public List<ProducerEffect<C>> onStreamEnded(
             long streamId, RuntimeException cause, long nowNs) {
         var stream = streams.find(streamId);

@@ -4,7 +4,6 @@ package dev.weir.client.internal.producer;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 
-import dev.weir.api.v1.DescribeTopicRequest;
 import dev.weir.api.v1.DescribeTopicResponse;
 import dev.weir.api.v1.GetServerInfoRequest;
 import dev.weir.api.v1.GetServerInfoResponse;
@@ -18,6 +17,7 @@ import dev.weir.api.v1.TopicPartitions;
 import dev.weir.client.Acks;
 import dev.weir.client.ClientException;
 import dev.weir.client.ErrorReasons;
+import dev.weir.client.RetryPolicy;
 import dev.weir.client.SendCallback;
 import dev.weir.client.TopicPartition;
 import dev.weir.client.internal.connection.GrpcErrorMapper;
@@ -25,6 +25,7 @@ import dev.weir.client.internal.connection.NodeConnections;
 import dev.weir.client.internal.core.ProducerEffect;
 import dev.weir.client.internal.core.ProducerIdAndEpoch;
 import dev.weir.client.internal.rpc.ProtoConverter;
+import dev.weir.client.internal.rpc.RetryingRpcClient;
 
 import io.grpc.stub.AbstractStub;
 import io.grpc.stub.ClientCallStreamObserver;
@@ -199,8 +200,7 @@ final class GrpcProducerTransport implements SenderLoop.Transport {
         var address = nodes.anyAddress();
         var channel = nodes.channel(address);
         channel.resetConnectBackoff();
-        var request =
-                DescribeTopicRequest.newBuilder().setTopic(ProtoConverter.topicRef(topic)).build();
+        var request = RetryingRpcClient.describeTopicRequest(nodes, topic);
         MetadataServiceGrpc.newStub(channel)
                 .withInterceptors(nodes.lookupDeadline(requestTimeout))
                 .describeTopic(
@@ -283,15 +283,18 @@ final class GrpcProducerTransport implements SenderLoop.Transport {
         } else if (GrpcErrorMapper.isNodeFailure(failure)) {
             nodes.rotateFrom(address);
         }
-        return GrpcErrorMapper.isRetriable(failure) ? null : failure;
+        return RetryPolicy.isRetriable(failure) ? null : failure;
     }
 
     private <S extends AbstractStub<S>> S withDeadline(S stub) {
         return stub.withDeadlineAfter(requestTimeout.toNanos(), TimeUnit.NANOSECONDS);
     }
 
-    /// Reports the result of a unary call as either a response or a [ClientException].
+    /// Reports the result of a unary call as either a response or a [ClientException]. It waits for
+    /// the status, because a proxy can lose the trailers that follow a response.
     private abstract static class UnaryCallback<T> implements StreamObserver<T> {
+
+        private @Nullable T received;
 
         abstract void onSuccess(T response);
 
@@ -299,7 +302,7 @@ final class GrpcProducerTransport implements SenderLoop.Transport {
 
         @Override
         public void onNext(T value) {
-            onSuccess(value);
+            received = value;
         }
 
         @Override
@@ -309,7 +312,12 @@ final class GrpcProducerTransport implements SenderLoop.Transport {
 
         @Override
         public void onCompleted() {
-            // The response was handled in onNext.
+            if (received == null) {
+                onFailure(
+                        new ClientException.Unreachable("the call ended without a response", null));
+            } else {
+                onSuccess(received);
+            }
         }
     }
 

@@ -5,6 +5,7 @@ import dev.weir.api.v1.ProduceResponse;
 import dev.weir.client.ClientException;
 import dev.weir.client.ErrorReasons;
 import dev.weir.client.Receipt;
+import dev.weir.client.RetryPolicy;
 import dev.weir.client.internal.connection.GrpcErrorMapper;
 import dev.weir.client.internal.core.ProduceAck;
 import dev.weir.client.internal.core.ProduceAttemptResult;
@@ -52,7 +53,7 @@ final class ProduceResponseParser {
             case ErrorReasons.OUTCOME_UNKNOWN ->
                     new ProduceAttemptResult.Retry(true, false, delayMs, failure);
             default ->
-                    GrpcErrorMapper.isRetriable(failure)
+                    RetryPolicy.isRetriable(failure)
                             ? new ProduceAttemptResult.Retry(false, false, delayMs, failure)
                             : new ProduceAttemptResult.Rejected(failure);
         };

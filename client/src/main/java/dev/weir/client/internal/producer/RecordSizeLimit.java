@@ -12,7 +12,7 @@ import dev.weir.client.internal.rpc.RetryingRpcClient;
 import dev.weir.record.Compression;
 import dev.weir.record.RecordBatchBuilder;
 
-import io.grpc.ManagedChannel;
+import io.grpc.Channel;
 
 import java.util.Optional;
 
@@ -93,7 +93,7 @@ record RecordSizeLimit(Bound uncompressed, Bound compressed) {
         return builder.build().remaining();
     }
 
-    private static Bound ofTopic(RetryingRpcClient rpc, ManagedChannel leader, String topic) {
+    private static Bound ofTopic(RetryingRpcClient rpc, Channel leader, String topic) {
         long bytes =
                 rpc.describeTopic(leader, topic).getTopic().getConfigsList().stream()
                         .filter(entry -> entry.getName().equals(TOPIC_LIMIT))
@@ -103,10 +103,9 @@ record RecordSizeLimit(Bound uncompressed, Bound compressed) {
         return of(bytes, TOPIC_LIMIT + " of topic " + topic);
     }
 
-    private static Bound ofNode(
-            RetryingRpcClient rpc, ManagedChannel leader, Compression compression) {
+    private static Bound ofNode(RetryingRpcClient rpc, Channel leader, Compression compression) {
         var limits =
-                rpc.withAttemptDeadline(MetadataServiceGrpc.newBlockingStub(leader))
+                MetadataServiceGrpc.newBlockingStub(leader)
                         .getServerInfo(GetServerInfoRequest.getDefaultInstance())
                         .getLimits();
         long creditBytes = limits.getInitialProduceCreditBytes();

@@ -14,6 +14,7 @@ import dev.weir.client.FetchedBatch;
 import dev.weir.client.IsolationLevel;
 import dev.weir.client.Reader;
 import dev.weir.client.ReaderConfig;
+import dev.weir.client.RetryPolicy;
 import dev.weir.client.StartPosition;
 import dev.weir.client.TopicPartition;
 import dev.weir.client.internal.connection.GrpcErrorMapper;
@@ -256,7 +257,7 @@ public final class DefaultReader implements Reader {
                                 FetchStreamCall stream,
                                 ClientException failure) -> {
                     subscriptions.onStreamEnded(stream, failure);
-                    if (!GrpcErrorMapper.isRetriable(failure)) {
+                    if (!RetryPolicy.isRetriable(failure)) {
                         throw failure;
                     }
                 }
@@ -332,7 +333,7 @@ public final class DefaultReader implements Reader {
         return rpc.queryLeader(
                         partition,
                         leader ->
-                                rpc.withAttemptDeadline(FetchServiceGrpc.newBlockingStub(leader))
+                                FetchServiceGrpc.newBlockingStub(leader)
                                         .listOffsets(request.build()))
                 .getOffset();
     }

@@ -58,9 +58,7 @@ public final class DefaultStoredBatchReader implements StoredBatchReader {
         var response =
                 rpc.queryLeader(
                         partition,
-                        channel ->
-                                rpc.withAttemptDeadline(FetchServiceGrpc.newBlockingStub(channel))
-                                        .listOffsets(request));
+                        channel -> FetchServiceGrpc.newBlockingStub(channel).listOffsets(request));
         return new BoundsImpl(
                 response.getLogStartOffset(),
                 response.getHighWatermark(),

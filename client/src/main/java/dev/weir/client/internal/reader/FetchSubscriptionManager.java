@@ -3,7 +3,6 @@ package dev.weir.client.internal.reader;
 
 import com.google.protobuf.ByteString;
 
-import dev.weir.api.v1.DescribeTopicRequest;
 import dev.weir.api.v1.DescribeTopicResponse;
 import dev.weir.api.v1.MetadataServiceGrpc;
 import dev.weir.api.v1.PreferredReadReplica;
@@ -11,6 +10,7 @@ import dev.weir.api.v1.TopicPartitions;
 import dev.weir.client.ClientException;
 import dev.weir.client.ErrorReasons;
 import dev.weir.client.ReaderConfig;
+import dev.weir.client.RetryPolicy;
 import dev.weir.client.StartPosition;
 import dev.weir.client.TopicPartition;
 import dev.weir.client.internal.connection.GrpcErrorMapper;
@@ -246,7 +246,7 @@ final class FetchSubscriptionManager {
         nodes.pendingAttempts().onFailure(assignment, failure);
         boolean isFromLeader = assignment.replica.address().isEmpty();
         scheduleRetry(assignment, failure);
-        if (!isFromLeader || GrpcErrorMapper.isRetriable(failure)) {
+        if (!isFromLeader || RetryPolicy.isRetriable(failure)) {
             return;
         }
         boolean isUnknown = GrpcErrorMapper.isUnknownTopic(failure);
@@ -282,11 +282,7 @@ final class FetchSubscriptionManager {
 
     /// Handles the end of a node's fetch stream by scheduling retries for its partitions.
     void onStreamEnded(FetchStreamCall stream, ClientException failure) {
-        if (failure instanceof ClientException.Unreachable) {
-            nodes.markUnreachable(stream.node());
-        } else if (GrpcErrorMapper.isNodeFailure(failure)) {
-            nodes.rotateFrom(stream.node());
-        }
+        nodes.onFailure(stream.node(), failure);
         streamsByNode.remove(stream.node(), stream);
         if (stream.hasResponded()) {
             streamBackoff.onServed(stream.node());
@@ -378,10 +374,7 @@ final class FetchSubscriptionManager {
     private DescribeTopicResponse describeTopic(Channel node, String name) {
         return MetadataServiceGrpc.newBlockingStub(node)
                 .withInterceptors(nodes.lookupDeadline())
-                .describeTopic(
-                        DescribeTopicRequest.newBuilder()
-                                .setTopic(ProtoConverter.topicRef(name))
-                                .build());
+                .describeTopic(RetryingRpcClient.describeTopicRequest(nodes, name));
     }
 
     /// Returns whether the description is of the topic being read, and not of another with the same

@@ -8,13 +8,20 @@ import dev.weir.api.v1.MetadataServiceGrpc;
 import dev.weir.api.v1.PartitionDescription;
 import dev.weir.api.v1.TopicDescription;
 import dev.weir.client.ClientException;
+import dev.weir.client.RetryPolicy;
 import dev.weir.client.TopicPartition;
 import dev.weir.client.internal.connection.GrpcErrorMapper;
 import dev.weir.client.internal.connection.NodeConnections;
 import dev.weir.client.internal.core.RetryBackoff;
 
+import io.grpc.CallOptions;
 import io.grpc.Channel;
-import io.grpc.ManagedChannel;
+import io.grpc.ClientCall;
+import io.grpc.ClientInterceptor;
+import io.grpc.ClientInterceptors;
+import io.grpc.Context;
+import io.grpc.Deadline;
+import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.grpc.stub.AbstractStub;
 
@@ -27,10 +34,21 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 
 /// Makes blocking unary gRPC calls, retrying with backoff and failing over to other nodes until a
-/// timeout expires. Thread-safe.
+/// timeout expires. [RetryPolicy] decides which failures are retried. Retries also end when the
+/// calling thread is interrupted or its gRPC [Context] is cancelled. Thread-safe.
 public final class RetryingRpcClient {
 
     private static final long ATTEMPT_TIMEOUT_NS = TimeUnit.SECONDS.toNanos(5);
+
+    /// No retry starts in the last tenth of the timeout, up to this time. It would probably time
+    /// out, and so replace a definite error with an unknown outcome.
+    private static final long MIN_ATTEMPT_NS = TimeUnit.SECONDS.toNanos(1);
+
+    private enum CallKind {
+        READ,
+        IDEMPOTENT_CHANGE,
+        CHANGE
+    }
 
     private final NodeConnections nodes;
     private final Duration timeout;
@@ -57,69 +75,59 @@ public final class RetryingRpcClient {
         return timeout;
     }
 
-    /// Sets the deadline for one attempt of a read-only call. If there are other nodes to try, it
-    /// is at most 5 seconds, so that an unresponsive node cannot use up the whole timeout.
-    public <S extends AbstractStub<S>> S withAttemptDeadline(S stub) {
-        long ns =
-                nodes.count() > 1
-                        ? Math.min(timeout.toNanos(), ATTEMPT_TIMEOUT_NS)
-                        : timeout.toNanos();
-        return stub.withDeadlineAfter(ns, TimeUnit.NANOSECONDS);
-    }
-
     /// Makes a read-only call, retrying until it succeeds, fails with a non-retriable error, or
-    /// times out.
-    public <T> T query(Function<ManagedChannel, T> call) {
-        return callWithRetries(call, true);
+    /// times out. The channel sets the deadline of each call that has none.
+    public <T> T query(Function<Channel, T> call) {
+        return callWithRetries(call, CallKind.READ, newDeadline());
     }
 
-    /// Like [#query(Function)], with a stub that has the deadline of one attempt.
+    /// Like [#query(Function)], with a stub.
     public <S extends AbstractStub<S>, T> T query(
             Function<Channel, S> newStub, Function<S, T> call) {
-        return query(channel -> call.apply(withAttemptDeadline(newStub.apply(channel))));
+        return query(newStub.andThen(call));
     }
 
     /// Finds a responsive node and sends a mutation to it. Retries only after an error response
     /// that guarantees that nothing was changed.
+    ///
+    /// @throws ClientException.OutcomeUnknown if the mutation got no response from a node
     public <S extends AbstractStub<S>, T> T mutate(
             Function<Channel, S> newStub, Function<S, T> call) {
-        return mutate(newStub, call, false);
+        return change(newStub.andThen(call), CallKind.CHANGE);
     }
 
-    /// Like [#mutate], but also retries after a connection failure. The mutation must be harmless
-    /// if it is applied twice.
+    /// Like [#mutate], but also retries after a transport failure. The mutation must be harmless if
+    /// it is applied twice.
     public <S extends AbstractStub<S>, T> T mutateIdempotently(
             Function<Channel, S> newStub, Function<S, T> call) {
-        return mutate(newStub, call, true);
+        return change(newStub.andThen(call), CallKind.IDEMPOTENT_CHANGE);
     }
 
-    /// Gives each attempt the full timeout, because a mutation is not retried after a timeout.
-    private <S extends AbstractStub<S>, T> T mutate(
-            Function<Channel, S> newStub, Function<S, T> call, boolean retryIfNoResponse) {
-        findResponsiveNode();
-        return callWithRetries(
-                channel ->
-                        call.apply(
-                                newStub.apply(channel)
-                                        .withDeadlineAfter(
-                                                timeout.toNanos(), TimeUnit.NANOSECONDS)),
-                retryIfNoResponse);
-    }
-
-    private void findResponsiveNode() {
-        query(
-                MetadataServiceGrpc::newBlockingStub,
-                stub -> stub.getServerInfo(GetServerInfoRequest.getDefaultInstance()));
+    private <T> T change(Function<Channel, T> call, CallKind kind) {
+        var deadline = newDeadline();
+        var unused =
+                callWithRetries(
+                        channel ->
+                                MetadataServiceGrpc.newBlockingStub(channel)
+                                        .getServerInfo(GetServerInfoRequest.getDefaultInstance()),
+                        CallKind.READ,
+                        deadline);
+        return callWithRetries(call, kind, deadline);
     }
 
     /// Fetches a topic's description in a single attempt.
     ///
-    /// @param anyChannel a channel to any node
-    public DescribeTopicResponse describeTopic(ManagedChannel anyChannel, String topic) {
-        var request =
-                DescribeTopicRequest.newBuilder().setTopic(ProtoConverter.topicRef(topic)).build();
-        return withAttemptDeadline(MetadataServiceGrpc.newBlockingStub(anyChannel))
-                .describeTopic(request);
+    /// @param anyChannel a channel that [#query(Function)] has supplied
+    public DescribeTopicResponse describeTopic(Channel anyChannel, String topic) {
+        return MetadataServiceGrpc.newBlockingStub(anyChannel)
+                .describeTopic(describeTopicRequest(nodes, topic));
+    }
+
+    /// Returns a request for a description that reflects this client's own changes of the topic.
+    public static DescribeTopicRequest describeTopicRequest(NodeConnections nodes, String topic) {
+        var request = DescribeTopicRequest.newBuilder().setTopic(ProtoConverter.topicRef(topic));
+        nodes.recentChanges().metadataOffset(topic).ifPresent(request::setMinMetadataOffset);
+        return request.build();
     }
 
     /// Returns the address of a partition's leader from a topic description, or an empty string if
@@ -149,7 +157,7 @@ public final class RetryingRpcClient {
     /// @param anyChannel a channel to any node
     /// @throws ClientException if the partition does not exist
     /// @throws io.grpc.StatusRuntimeException `UNAVAILABLE` if the partition has no leader
-    public String leaderAddress(ManagedChannel anyChannel, TopicPartition partition) {
+    private String leaderAddress(Channel anyChannel, TopicPartition partition) {
         var cached = leaders == null ? Optional.<String>empty() : leaders.get(partition);
         if (cached.isPresent()) {
             return cached.get();
@@ -175,19 +183,27 @@ public final class RetryingRpcClient {
 
     /// Like [#query], but calls the partition's leader, or a node that forwards to it. The leader
     /// is looked up for each attempt, unless it is cached. A failure removes it from the cache.
-    public <T> T queryLeader(TopicPartition partition, Function<ManagedChannel, T> call) {
-        return query(
+    public <T> T queryLeader(TopicPartition partition, Function<Channel, T> call) {
+        var deadline = newDeadline();
+        return callWithRetries(
                 anyChannel -> {
                     var leader = nodes.route(leaderAddress(anyChannel, partition));
                     try {
-                        return call.apply(nodes.channel(leader));
+                        return call.apply(channel(leader, CallKind.READ, deadline));
                     } catch (io.grpc.StatusRuntimeException e) {
                         if (leaders != null) {
                             leaders.remove(partition.topic());
                         }
-                        throw new NodeCallException(leader, e);
+                        var failure = GrpcErrorMapper.toException(e);
+                        boolean isLagging =
+                                GrpcErrorMapper.isUnknownTopic(failure)
+                                        && nodes.recentChanges().contains(partition.topic());
+                        throw new NodeCallException(
+                                leader, isLagging ? GrpcErrorMapper.noLeader(partition) : failure);
                     }
-                });
+                },
+                CallKind.READ,
+                deadline);
     }
 
     /// Attributes a failure to the leader that was called, instead of the node that served the
@@ -196,63 +212,110 @@ public final class RetryingRpcClient {
 
         private static final long serialVersionUID = 1;
         private final String address;
-        private final io.grpc.StatusRuntimeException failure;
+        private final ClientException failure;
 
-        NodeCallException(String address, io.grpc.StatusRuntimeException failure) {
+        NodeCallException(String address, ClientException failure) {
             super(failure);
             this.address = address;
             this.failure = failure;
         }
     }
 
-    private <T> T callWithRetries(Function<ManagedChannel, T> call, boolean retryIfNoResponse) {
+    private <T> T callWithRetries(Function<Channel, T> call, CallKind kind, Deadline deadline) {
         var attemptKey = new Object();
         try {
-            return callWithRetries(call, retryIfNoResponse, attemptKey);
+            return callWithRetries(call, kind, deadline, attemptKey);
         } finally {
             nodes.pendingAttempts().end(attemptKey);
         }
     }
 
     private <T> T callWithRetries(
-            Function<ManagedChannel, T> call, boolean retryIfNoResponse, Object attemptKey) {
+            Function<Channel, T> call, CallKind kind, Deadline deadline, Object attemptKey) {
         var backoff = RetryBackoff.forCalls(ThreadLocalRandom.current().nextLong());
-        long startNs = System.nanoTime();
         int untriedNodes = nodes.count() - 1;
+        ClientException reported = null;
         while (true) {
             var address = nodes.anyAddress();
+            ClientException failure;
             try {
                 nodes.pendingAttempts().begin(attemptKey, address);
-                return call.apply(nodes.channel(address));
-            } catch (io.grpc.StatusRuntimeException | NodeCallException e) {
-                if (e instanceof NodeCallException nodeFailure) {
-                    address = nodeFailure.address;
-                }
-                var failure =
-                        GrpcErrorMapper.toException(
-                                e instanceof NodeCallException nodeFailure
-                                        ? nodeFailure.failure
-                                        : e);
-                boolean isUnreachable = failure instanceof ClientException.Unreachable;
-                boolean isNodeFailure = GrpcErrorMapper.isNodeFailure(failure);
-                // Fail over to an untried node immediately, but back off before retrying a node.
-                long delayMs = isNodeFailure && untriedNodes-- > 0 ? 0 : delayMs(failure, backoff);
-                boolean canRetry =
-                        isUnreachable ? retryIfNoResponse : GrpcErrorMapper.isRetriable(failure);
-                long remainingNs = timeout.toNanos() - (System.nanoTime() - startNs);
-                if (!canRetry || TimeUnit.MILLISECONDS.toNanos(delayMs) >= remainingNs) {
-                    throw failure;
-                }
-                nodes.pendingAttempts().onFailure(attemptKey, failure);
-                if (isUnreachable) {
-                    nodes.markUnreachable(address);
-                } else if (isNodeFailure) {
-                    nodes.rotateFrom(address);
-                }
-                sleep(delayMs);
-                nodes.channel(nodes.anyAddress()).resetConnectBackoff();
+                return call.apply(channel(address, kind, deadline));
+            } catch (io.grpc.StatusRuntimeException e) {
+                failure = GrpcErrorMapper.toException(e);
+            } catch (NodeCallException e) {
+                address = e.address;
+                failure = e.failure;
             }
+            if (kind == CallKind.CHANGE && failure instanceof ClientException.Unreachable) {
+                throw new ClientException.OutcomeUnknown(
+                        "the change may or may not have been applied, because the call to "
+                                + address
+                                + " failed ("
+                                + failure.getMessage()
+                                + "): check the current state before repeating it",
+                        failure);
+            }
+            if (!RetryPolicy.isRetriable(failure) || isCancelledByCaller()) {
+                throw failure;
+            }
+            // The timeout of a read must not hide the error that caused its retries, and a
+            // rejection must not hide that an earlier attempt may have applied a change.
+            boolean keepsEarlier =
+                    kind == CallKind.READ
+                            ? deadline.isExpired()
+                            : reported instanceof ClientException.Unreachable;
+            if (reported == null || !keepsEarlier) {
+                reported = failure;
+            }
+            // Fail over to an untried node immediately, but back off before retrying a node.
+            long delayMs =
+                    GrpcErrorMapper.isNodeFailure(failure) && untriedNodes-- > 0
+                            ? 0
+                            : delayMs(failure, backoff);
+            long neededNs =
+                    TimeUnit.MILLISECONDS.toNanos(delayMs)
+                            + Math.min(timeout.toNanos() / 10, MIN_ATTEMPT_NS);
+            if (neededNs >= deadline.timeRemaining(TimeUnit.NANOSECONDS)) {
+                throw reported;
+            }
+            nodes.pendingAttempts().onFailure(attemptKey, failure);
+            nodes.onFailure(address, failure);
+            sleep(delayMs);
+            nodes.channel(nodes.anyAddress()).resetConnectBackoff();
         }
+    }
+
+    private Deadline newDeadline() {
+        return Deadline.after(timeout.toNanos(), TimeUnit.NANOSECONDS);
+    }
+
+    /// Returns the channel for one attempt. If there are other nodes to try, a read gets at most 5
+    /// seconds, so that an unresponsive node cannot use up the whole timeout.
+    private Channel channel(String address, CallKind kind, Deadline deadline) {
+        var limit =
+                kind == CallKind.READ && nodes.count() > 1
+                        ? deadline.minimum(Deadline.after(ATTEMPT_TIMEOUT_NS, TimeUnit.NANOSECONDS))
+                        : deadline;
+        return ClientInterceptors.intercept(nodes.channel(address), new DefaultDeadline(limit));
+    }
+
+    private record DefaultDeadline(Deadline deadline) implements ClientInterceptor {
+        @Override
+        public <Q, R> ClientCall<Q, R> interceptCall(
+                MethodDescriptor<Q, R> method, CallOptions options, Channel next) {
+            return next.newCall(
+                    method,
+                    options.getDeadline() == null ? options.withDeadline(deadline) : options);
+        }
+    }
+
+    private static boolean isCancelledByCaller() {
+        var context = Context.current();
+        var deadline = context.getDeadline();
+        return Thread.currentThread().isInterrupted()
+                || context.isCancelled()
+                || (deadline != null && deadline.isExpired());
     }
 
     private static long delayMs(ClientException failure, RetryBackoff backoff) {

@@ -4,10 +4,10 @@ package dev.weir.client.internal.transaction;
 import dev.weir.client.ClientException;
 import dev.weir.client.ConnectionConfig;
 import dev.weir.client.ErrorReasons;
+import dev.weir.client.RetryPolicy;
 import dev.weir.client.TransactionBody;
 import dev.weir.client.TransactionConfig;
 import dev.weir.client.Transactions;
-import dev.weir.client.internal.connection.GrpcErrorMapper;
 import dev.weir.client.internal.core.RetryBackoff;
 import dev.weir.client.internal.producer.DefaultProducer;
 import dev.weir.client.internal.producer.ProducerConnections;
@@ -123,7 +123,7 @@ public final class DefaultTransactions implements Transactions, TransactionStats
             try {
                 producer.beginTransaction(session.begin());
             } catch (ClientException e) {
-                return new TransactionOutcome.Aborted(e, GrpcErrorMapper.isRetriable(e));
+                return new TransactionOutcome.Aborted(e, RetryPolicy.isRetriable(e));
             }
             return complete(new DefaultTransaction(producer, session), body);
         } finally {

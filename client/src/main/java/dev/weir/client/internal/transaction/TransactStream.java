@@ -5,6 +5,7 @@ import dev.weir.api.v1.TransactRequest;
 import dev.weir.api.v1.TransactResponse;
 import dev.weir.api.v1.TransactionServiceGrpc;
 import dev.weir.client.ClientException;
+import dev.weir.client.RetryPolicy;
 import dev.weir.client.internal.connection.GrpcErrorMapper;
 import dev.weir.client.internal.connection.NodeConnections;
 
@@ -125,7 +126,7 @@ final class TransactStream implements ClientResponseObserver<TransactRequest, Tr
         var cause = GrpcErrorMapper.toException(t);
         if (cause instanceof ClientException.Unreachable) {
             nodes.markUnreachable(node);
-        } else if (GrpcErrorMapper.isRetriable(cause)) {
+        } else if (RetryPolicy.isRetriable(cause)) {
             // The node may be the one that cannot reach the coordinator.
             nodes.rotateFrom(node);
         }

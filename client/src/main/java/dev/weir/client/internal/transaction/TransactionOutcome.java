@@ -3,7 +3,7 @@ package dev.weir.client.internal.transaction;
 
 import dev.weir.client.ClientException;
 import dev.weir.client.ErrorReasons;
-import dev.weir.client.internal.connection.GrpcErrorMapper;
+import dev.weir.client.RetryPolicy;
 
 import java.util.Set;
 
@@ -36,8 +36,7 @@ public sealed interface TransactionOutcome {
         static Aborted of(ClientException cause) {
             return new Aborted(
                     cause,
-                    GrpcErrorMapper.isRetriable(cause)
-                            || TRANSIENT_REASONS.contains(cause.reason()));
+                    RetryPolicy.isRetriable(cause) || TRANSIENT_REASONS.contains(cause.reason()));
         }
     }
 

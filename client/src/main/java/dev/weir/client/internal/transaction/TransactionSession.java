@@ -13,6 +13,7 @@ import dev.weir.api.v1.TransactionOffsets;
 import dev.weir.api.v1.TransactionStart;
 import dev.weir.client.ClientException;
 import dev.weir.client.ErrorReasons;
+import dev.weir.client.RetryPolicy;
 import dev.weir.client.TransactionConfig;
 import dev.weir.client.internal.connection.GrpcErrorMapper;
 import dev.weir.client.internal.connection.NodeConnections;
@@ -204,7 +205,7 @@ public final class TransactionSession {
                 long timeoutNs = Math.min(attemptTimeoutNs, deadlineNs - startNs);
                 return new Exchange(stream, stream.call(request, timeoutNs));
             } catch (ClientException e) {
-                if (!GrpcErrorMapper.isRetriable(e) || !backOff(backoff, e, deadlineNs)) {
+                if (!RetryPolicy.isRetriable(e) || !backOff(backoff, e, deadlineNs)) {
                     throw e;
                 }
                 if (System.nanoTime() - startNs >= attemptTimeoutNs) {

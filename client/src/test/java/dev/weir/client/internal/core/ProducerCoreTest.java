@@ -29,7 +29,7 @@ class ProducerCoreTest {
     private static final long CREDIT_BYTES = 1_000_000;
     private static final RuntimeException CAUSE = new IllegalStateException("a cause");
 
-    private final ProducerCore<String> core =
+    private ProducerCore<String> core =
             new ProducerCore<>(new ProducerCore.Settings(true, true, 5, 10 * SECOND_NS, 1));
     private final List<ProducerEffect<String>> effects = new ArrayList<>();
     private long nowNs = SECOND_NS;
@@ -113,6 +113,47 @@ class ProducerCoreTest {
         collect(core.onStreamOpened(opened().getFirst().streamId(), CREDIT_BYTES, nowNs));
 
         assertThat(sequences(sends())).containsExactly(1, 3);
+    }
+
+    @Test
+    void withoutIdempotenceRetriesOnlyBatchesThatWereNotStored() {
+        core = new ProducerCore<>(new ProducerCore.Settings(false, true, 5, 10 * SECOND_NS, 1));
+        connect();
+        for (int i = 0; i < 3; i++) {
+            submit(batch(1));
+        }
+        reopen();
+        var sends = sends();
+
+        respond(sends.get(0), new ProduceAttemptResult.Retry(false, false, 0, CAUSE));
+        respond(sends.get(1), new ProduceAttemptResult.Retry(true, false, 0, CAUSE));
+        collect(core.onStreamEnded(streamId, CAUSE, nowNs));
+        advanceSeconds(1);
+        reopen();
+
+        var unknown = new BatchFailure.OutcomeUnknown(CAUSE);
+        assertThat(failed())
+                .containsExactly(
+                        new Failed<>(P, sends.get(1).batch(), unknown),
+                        new Failed<>(P, sends.get(2).batch(), unknown));
+        assertThat(sends()).extracting(Send::batch).containsExactly(sends.get(0).batch());
+    }
+
+    @Test
+    void limitsBytesInFlightAfterStreamLossUntilAResponseIsOverdue() {
+        open();
+        for (int i = 0; i < 4; i++) {
+            submit(batch(1, 200_000));
+        }
+        assertThat(sends()).hasSize(4);
+
+        collect(core.onStreamEnded(streamId, CAUSE, nowNs));
+        advanceSeconds(1);
+        reopen();
+        assertThat(sequences(sends())).containsExactly(1, 2);
+
+        advanceSeconds(1);
+        assertThat(sequences(sends())).containsExactly(3, 4);
     }
 
     @Test
@@ -547,13 +588,18 @@ class ProducerCoreTest {
     }
 
     private ProducerBatch<String> batch(int records) {
+        return batch(records, 10);
+    }
+
+    private ProducerBatch<String> batch(int records, int valueBytes) {
+        int batchBytes = Math.max(4_096, 2 * valueBytes);
         var accumulator =
                 new PartitionAccumulator<String>(
                         new PartitionAccumulator.Settings(
-                                Compression.NONE, 4_096, 0, 5 * SECOND_NS));
+                                Compression.NONE, batchBytes, 0, 5 * SECOND_NS));
         for (int i = 0; i < records; i++) {
-            while (!accumulator.tryAppend(1, null, new byte[10], List.of(), "")) {
-                accumulator.offerBuffer(new byte[4_096], 100, nowNs, 0);
+            while (!accumulator.tryAppend(1, null, new byte[valueBytes], List.of(), "")) {
+                accumulator.offerBuffer(new byte[batchBytes], valueBytes + 90, nowNs, 0);
             }
         }
         return accumulator.poll(nowNs, true);
