@@ -8,7 +8,9 @@ import dev.weir.client.net.ClusterIdHeader;
 import dev.weir.client.net.TransferProgress;
 
 import io.grpc.CallOptions;
+import io.grpc.Channel;
 import io.grpc.ClientCall;
+import io.grpc.ClientInterceptors;
 import io.grpc.ConnectivityState;
 import io.grpc.ForwardingClientCall.SimpleForwardingClientCall;
 import io.grpc.ForwardingClientCallListener.SimpleForwardingClientCallListener;
@@ -26,7 +28,8 @@ import java.util.function.Predicate;
 ///
 /// A node of another cluster rejects such calls without processing them, even if the address was
 /// taken over only a moment ago. The call then fails with `UNAVAILABLE`, so that the caller retries
-/// on another node. The same applies to a failed TLS handshake, unless no other node is left.
+/// on another node. The same applies to a failed TLS handshake, unless no other node is left. A
+/// stream also fails that way if its node stops responding ([StreamKeepaliveMonitor]).
 ///
 /// Thread-safe.
 public final class NodeChannel extends ManagedChannel {
@@ -38,6 +41,8 @@ public final class NodeChannel extends ManagedChannel {
     private final ChannelSecurity security;
     private final Predicate<String> isLastCandidate;
     private final ActivityInterceptor connection = new ActivityInterceptor();
+    private final StreamKeepaliveMonitor keepalives;
+    private final Channel monitored;
 
     /// @param onClusterMismatch called with the address and a description of the mismatch
     /// @param isLastCandidate tests whether all nodes other than the given one are unreachable
@@ -54,6 +59,9 @@ public final class NodeChannel extends ManagedChannel {
         this.onClusterMismatch = onClusterMismatch;
         this.isLastCandidate = isLastCandidate;
         security = new ChannelSecurity(address, channel, config);
+        keepalives =
+                new StreamKeepaliveMonitor(address, () -> connection.activity().receivedBytes());
+        monitored = ClientInterceptors.intercept(channel, keepalives, connection);
     }
 
     /// Returns whether any byte has arrived after `sinceNs`, a value of [System#nanoTime].
@@ -71,7 +79,7 @@ public final class NodeChannel extends ManagedChannel {
     @Override
     public <Q, A> ClientCall<Q, A> newCall(MethodDescriptor<Q, A> method, CallOptions options) {
         return new SimpleForwardingClientCall<>(
-                connection.interceptCall(method, security.prepare(options), channel)) {
+                monitored.newCall(method, security.prepare(options))) {
             @Override
             public void start(Listener<A> listener, Metadata headers) {
                 var id = verifier.clusterId();
@@ -98,6 +106,12 @@ public final class NodeChannel extends ManagedChannel {
         public void onHeaders(Metadata headers) {
             hasClusterId = verifier.onResponseMetadata(address, headers);
             super.onHeaders(headers);
+        }
+
+        @Override
+        public void onMessage(A response) {
+            keepalives.onResponse();
+            super.onMessage(response);
         }
 
         @Override
