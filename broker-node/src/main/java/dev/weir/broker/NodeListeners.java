@@ -28,6 +28,7 @@ import dev.weir.broker.grpc.ParsedRequestLimiter;
 import dev.weir.broker.grpc.ResponseSizeLimiter;
 import dev.weir.broker.monitoring.MetricsEndpoint;
 import dev.weir.broker.monitoring.MetricsGate;
+import dev.weir.broker.grpc.StreamKeepaliveInterceptor;
 
 import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
@@ -77,10 +78,14 @@ record NodeListeners(
             var budget = services.budgets().clients().requests();
             var buffers = services.budgets().received();
             var responses = new ResponseSizeLimiter(services.budgets().clients().responses());
+            var keepalives =
+                    new StreamKeepaliveInterceptor(
+                            config.get(BrokerConfigKey.GRPC_STREAM_KEEPALIVE_MS));
             var guarded =
                     services.services().stream()
                             .map(service -> ServerInterceptors.intercept(service, responses))
                             .map(service -> ParsedRequestLimiter.wrap(service, budget, buffers))
+                            .map(service -> ServerInterceptors.intercept(service, keepalives))
                             .toList();
             return start(
                     ComponentConfigs.listener(config, authentication), guarded, services, console);

@@ -277,6 +277,11 @@ final class CallReceiveBuffer {
         }
     }
 
+    /// Returns whether responses of the call wait for the client to read. Event loop only.
+    boolean hasUnsentResponses() {
+        return http2.encoder().flowController().hasFlowControlled(stream);
+    }
+
     /// Resets a rejected call whose status is queued behind responses that the client does not
     /// read. Its handler has been cancelled, and no longer charges them. Call it after closing the
     /// call.
@@ -286,8 +291,7 @@ final class CallReceiveBuffer {
                 .execute(
                         () -> {
                             var ctx = channel.pipeline().context(http2);
-                            if (ctx != null
-                                    && http2.encoder().flowController().hasFlowControlled(stream)) {
+                            if (ctx != null && hasUnsentResponses()) {
                                 http2.onError(
                                         ctx,
                                         false,

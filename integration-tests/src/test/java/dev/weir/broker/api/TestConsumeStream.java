@@ -36,7 +36,10 @@ final class TestConsumeStream implements StreamObserver<ConsumeResponse> {
 
     @Override
     public void onNext(ConsumeResponse delivery) {
-        received.add(delivery);
+        boolean isKeepalive = delivery.equals(ConsumeResponse.getDefaultInstance());
+        if (!isKeepalive) {
+            received.add(delivery);
+        }
     }
 
     @Override

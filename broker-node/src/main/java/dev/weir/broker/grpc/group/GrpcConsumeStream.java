@@ -4,6 +4,7 @@ package dev.weir.broker.grpc.group;
 import dev.weir.api.v1.ConsumeRequest;
 import dev.weir.api.v1.ConsumeResponse;
 import dev.weir.api.v1.ConsumeStart;
+import dev.weir.api.v1.DeliveryResult;
 import dev.weir.broker.cluster.routing.wire.IsolationLevelProtos;
 import dev.weir.broker.foundation.error.ApiError;
 import dev.weir.broker.foundation.error.ApiException;
@@ -104,18 +105,30 @@ final class GrpcConsumeStream implements StreamObserver<ConsumeRequest>, Consume
             switch (request.getRequestCase()) {
                 case START -> stream.fail(ApiError.badField("start", "must be sent only once"));
                 case PROCESSED -> stream.onProcessed(request.getProcessed());
-                case RESULT -> {
-                    var result = request.getResult();
-                    stream.onResult(
-                            result.getDeliveryId(),
-                            result.getOutputsList().stream().map(TransactMessages::write).toList());
-                }
+                case RESULT -> dispatchResult(request.getResult(), stream);
                 case HEARTBEAT, REQUEST_NOT_SET ->
                         stream.fail(
                                 ApiError.badField("request", "must be start, processed or result"));
             }
         } catch (ApiException e) {
             stream.fail(e.error());
+        }
+    }
+
+    /// A client's loop also sends a result for a keepalive message, whose delivery id is 0. Its
+    /// outputs are not decoded, because they can be derived from the message's empty topic name.
+    private static void dispatchResult(DeliveryResult result, ConsumeStream stream) {
+        var outputs = result.getOutputsList().stream();
+        if (result.getDeliveryId() != 0) {
+            stream.onResult(result.getDeliveryId(), outputs.map(TransactMessages::write).toList());
+        } else if (outputs.allMatch(output -> output.getRecords().getRecordsCount() == 0)) {
+            stream.onProcessed(0);
+        } else {
+            stream.fail(
+                    ApiError.badField(
+                            "result.delivery_id",
+                            "must not be 0 in a result with records; a response with delivery_id 0"
+                                    + " is a keepalive message, so skip it"));
         }
     }
 

@@ -620,6 +620,16 @@ public record BrokerConfigKey<T>(
                     "600000",
                     "How long a stream may have no activity and no pending responses before the"
                             + " node closes it with `IDLE_STREAM`.");
+    public static final BrokerConfigKey<Integer> GRPC_STREAM_KEEPALIVE_MS =
+            optional(
+                    "grpc.stream.keepalive.ms",
+                    ConfigValueType.integer(0, 3_600_000),
+                    "ms",
+                    "20000",
+                    "How long the node may send nothing on a client's gRPC stream before it sends"
+                        + " an empty keepalive message. Keep it below half the idle timeout of any"
+                        + " proxy. Streams other than `Consume` must request these messages. Set to"
+                        + " 0 to disable them.");
     public static final BrokerConfigKey<Integer> METADATA_WATCHES_MAX =
             optional(
                     "metadata.watches.max",

@@ -173,8 +173,13 @@ public final class ConsumeStream implements OpenStreamRegistry.Stream {
     }
 
     /// Reports that the client has processed all deliveries up to and including `deliveryId`. Ends
-    /// the stream with `INVALID_REQUEST` if the client has sent a result before.
+    /// the stream with `INVALID_REQUEST` if the client has sent a result before. The id 0 precedes
+    /// all deliveries, so it commits nothing and is always allowed.
     public void onProcessed(long deliveryId) {
+        if (deliveryId == 0) {
+            responder.requestNext();
+            return;
+        }
         try {
             results.onProcessed();
             markProcessed(deliveryId);
