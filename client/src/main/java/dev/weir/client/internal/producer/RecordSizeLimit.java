@@ -69,7 +69,7 @@ record RecordSizeLimit(Bound uncompressed, Bound compressed) {
                 partition,
                 leader ->
                         new RecordSizeLimit(
-                                ofNode(rpc, leader, config.compression()).min(memory),
+                                ofNode(leader, config.compression()).min(memory),
                                 ofTopic(rpc, leader, partition.topic())));
     }
 
@@ -103,7 +103,7 @@ record RecordSizeLimit(Bound uncompressed, Bound compressed) {
         return of(bytes, TOPIC_LIMIT + " of topic " + topic);
     }
 
-    private static Bound ofNode(RetryingRpcClient rpc, Channel leader, Compression compression) {
+    private static Bound ofNode(Channel leader, Compression compression) {
         var limits =
                 MetadataServiceGrpc.newBlockingStub(leader)
                         .getServerInfo(GetServerInfoRequest.getDefaultInstance())

@@ -170,7 +170,7 @@ public final class TransactionSession {
                 ApiError.of(
                         ErrorReason.TRANSACTION_ABORTED,
                         "the open transaction was aborted because the stream was half-closed; send"
-                            + " commit or abort first"));
+                                + " commit or abort first"));
     }
 
     private void handle(SessionRequest request) {
