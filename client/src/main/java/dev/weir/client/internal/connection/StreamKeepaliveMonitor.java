@@ -108,7 +108,7 @@ final class StreamKeepaliveMonitor implements ClientInterceptor {
         public ClientStreamTracer newClientStreamTracer(
                 ClientStreamTracer.StreamInfo info, Metadata headers) {
             return new ClientStreamTracer() {
-                /// gRPC also reports the parts of an incomplete message.
+                // gRPC also reports the parts of an incomplete message.
                 @Override
                 public void inboundWireSize(long bytes) {
                     if (bytes > 0) {
