@@ -1,6 +1,7 @@
 apiVersion: v2
 name: weir
 description: A replicated log that serves gRPC and the Kafka protocol.
+keywords: [kafka, grpc, streaming, messaging]
 type: application
 version: 0.1.0
 appVersion: 0.1.0-SNAPSHOT

@@ -1,10 +1,10 @@
-{{- /* With --reuse-values, a release of an earlier chart has no networkPolicy. */}}
 {{- if (.Values.networkPolicy).enabled }}
-{{- $console := get (include "weir.config" . | fromYaml) "console.address" | regexFind "[0-9]+$" | default 9404 }}
+{{- $console := include "weir.variables" . | fromYaml | dig "WEIR_CONSOLE_ADDRESS" "value" "" | regexFind "[0-9]+$" | default 9404 }}
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
-  name: {{ .Release.Name }}
+  name: {{ include "weir.fullname" . }}
+  namespace: {{ include "weir.namespace" . | quote }}
   labels: {{- include "weir.labels" . | nindent 4 }}
 spec:
   podSelector:
@@ -23,4 +23,7 @@ spec:
     - from: {{ toJson .Values.networkPolicy.metricsFrom }}
       ports:
         - {port: 9403}
+    {{- with .Values.networkPolicy.extraIngress }}
+    {{- toYaml . | nindent 4 }}
+    {{- end }}
 {{- end }}

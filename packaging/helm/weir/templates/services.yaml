@@ -1,8 +1,10 @@
 apiVersion: v1
 kind: Service
 metadata:
-  name: {{ .Release.Name }}
+  name: {{ include "weir.fullname" . }}
+  namespace: {{ include "weir.namespace" . | quote }}
   labels: {{- include "weir.labels" . | nindent 4 }}
+    weir.dev/service: headless
 spec:
   clusterIP: None
   # The nodes must find each other before any of them is ready.
@@ -17,13 +19,23 @@ spec:
 apiVersion: v1
 kind: Service
 metadata:
-  name: {{ .Release.Name }}-bootstrap
+  name: {{ include "weir.fullname" . }}-bootstrap
+  namespace: {{ include "weir.namespace" . | quote }}
   labels: {{- include "weir.labels" . | nindent 4 }}
   annotations: {{ toJson .Values.service.annotations }}
 spec:
   type: {{ .Values.service.type }}
+  {{- range $key, $value := pick .Values.service "loadBalancerSourceRanges" "loadBalancerClass" "externalTrafficPolicy" }}
+  {{- if $value }}
+  {{ $key }}: {{ toJson $value }}
+  {{- end }}
+  {{- end }}
   # A node that is not ready usually still serves clients. One offline partition must not empty this service.
   publishNotReadyAddresses: true
   selector: {{- include "weir.selectorLabels" . | nindent 4 }}
   ports:
-    - {name: client, port: 9400}
+    - name: client
+      port: 9400
+      {{- with .Values.service.nodePort }}
+      nodePort: {{ . }}
+      {{- end }}

@@ -1,25 +1,24 @@
-{{- if lt (int .Values.replicas) (int .Values.initialVoters) }}
-{{- fail (printf "replicas=%v is less than initialVoters=%v: raise replicas, or set initialVoters=1" .Values.replicas .Values.initialVoters) }}
-{{- end }}
-{{- $config := include "weir.config" . | fromYaml }}
-{{- range $key, $value := $config }}
-{{- if regexMatch "://[^/]*@" (toString $value) }}
-{{- fail (printf "config.%s contains credentials, which everyone who can read the pod would see: use secretConfig" $key) }}
-{{- end }}
-{{- end }}
-{{- $scheme := regexMatch "true|metrics" (get $config "insecure.listeners") | ternary "HTTP" "HTTPS" }}
+{{- $scheme := include "weir.metricsScheme" . | upper }}
 {{- $zones := .Values.zones | default dict }}
-{{- $hasRack := or (hasKey $config "broker.rack") (hasKey (.Values.secretConfig | default dict) "broker.rack") }}
-{{- range .Values.env }}
-{{- $hasRack = or $hasRack (eq .name "WEIR_BROKER_RACK") }}
+{{- $affinity := .Values.affinity | default dict | deepCopy }}
+{{- if .Values.requireSeparateHosts }}
+  {{- $selector := dict "matchLabels" (include "weir.selectorLabels" . | fromYaml) }}
+  {{- $term := dict "topologyKey" "kubernetes.io/hostname" "labelSelector" $selector }}
+  {{- $rules := $affinity.podAntiAffinity | default dict }}
+  {{- $required := "requiredDuringSchedulingIgnoredDuringExecution" }}
+  {{- $_ := set $affinity "podAntiAffinity" (set $rules $required (append (get $rules $required | default list) $term)) }}
 {{- end }}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
-  name: {{ .Release.Name }}
+  name: {{ include "weir.fullname" . }}
+  namespace: {{ include "weir.namespace" . | quote }}
   labels: {{- include "weir.labels" . | nindent 4 }}
+  {{- with .Values.statefulSetAnnotations }}
+  annotations: {{ toJson . }}
+  {{- end }}
 spec:
-  serviceName: {{ .Release.Name }}
+  serviceName: {{ include "weir.fullname" . }}
   replicas: {{ .Values.replicas }}
   ordinals:
     start: 1
@@ -31,11 +30,14 @@ spec:
     matchLabels: {{- include "weir.selectorLabels" . | nindent 6 }}
   template:
     metadata:
-      labels: {{- merge (include "weir.labels" . | fromYaml) .Values.podLabels | toYaml | nindent 8 }}
+      {{- /* A new version of the chart alone must not replace the pods. */}}
+      {{- $labels := omit (include "weir.labels" . | fromYaml) "helm.sh/chart" }}
+      labels: {{- merge (include "weir.selectorLabels" . | fromYaml) .Values.podLabels $labels | toYaml | nindent 8 }}
       annotations: {{ toJson .Values.podAnnotations }}
     spec:
-      automountServiceAccountToken: false
-      terminationGracePeriodSeconds: {{ .Values.maintenance | ternary 1 60 }}
+      serviceAccountName: {{ include "weir.serviceAccountName" . }}
+      automountServiceAccountToken: {{ (.Values.serviceAccount).automountToken | default false }}
+      terminationGracePeriodSeconds: {{ .Values.maintenance | ternary 1 (.Values.terminationGracePeriodSeconds | default 60) }}
       securityContext: {{- toYaml .Values.podSecurityContext | nindent 8 }}
       imagePullSecrets: {{ toJson .Values.image.pullSecrets }}
       priorityClassName: {{ .Values.priorityClassName | quote }}
@@ -51,45 +53,19 @@ spec:
           labelSelector:
             matchLabels: {{- include "weir.selectorLabels" . | nindent 14 }}
       {{- end }}
-      {{- if .Values.requireSeparateHosts }}
-      affinity:
-        podAntiAffinity:
-          requiredDuringSchedulingIgnoredDuringExecution:
-            - topologyKey: kubernetes.io/hostname
-              labelSelector:
-                matchLabels: {{- include "weir.selectorLabels" . | nindent 18 }}
+      affinity: {{- toYaml $affinity | nindent 8 }}
+      {{- with .Values.initContainers }}
+      initContainers: {{- toYaml . | nindent 8 }}
       {{- end }}
       containers:
         - name: weir
-          image: "{{ .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}"
+          image: "{{ .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}{{ with .Values.image.digest }}@{{ . }}{{ end }}"
           imagePullPolicy: {{ .Values.image.pullPolicy }}
           terminationMessagePolicy: FallbackToLogsOnError
-          env:
-            - name: WEIR_NODE_ID
-              valueFrom:
-                fieldRef:
-                  fieldPath: metadata.labels['apps.kubernetes.io/pod-index']
-            {{- if and $zones.rackLabel (not $hasRack) }}
-            # Empty if the pod lacks the label, which a node treats as unset.
-            - name: WEIR_BROKER_RACK
-              valueFrom:
-                fieldRef:
-                  fieldPath: metadata.labels['{{ $zones.rackLabel }}']
-            {{- end }}
-            {{- with .Values.env }}
-            {{- toYaml . | nindent 12 }}
-            {{- end }}
-            {{- range $key, $value := $config }}
-            {{- if not (hasKey ($.Values.secretConfig | default dict) $key) }}
-            - name: WEIR_{{ $key | upper | replace "." "_" }}
-              value: {{ $value | quote }}
-            {{- end }}
-            {{- end }}
-            {{- range $key, $reference := .Values.secretConfig }}
-            - name: WEIR_{{ $key | upper | replace "." "_" }}
-              valueFrom:
-                secretKeyRef: {{ toJson $reference }}
-            {{- end }}
+          env: {{- include "weir.env" . | nindent 12 }}
+          {{- with .Values.envFrom }}
+          envFrom: {{- toYaml . | nindent 12 }}
+          {{- end }}
           ports:
             - {name: client, containerPort: 9400}
             - {name: quorum, containerPort: 9401}
@@ -98,35 +74,39 @@ spec:
           {{- if .Values.maintenance }}
           command: [sleep, infinity]
           {{- else }}
-          # The kubelet's gRPC probes cannot use TLS.
+          # These two probes restart the container, so neither may depend on other nodes, as readiness does.
+          # They use HTTP because the kubelet's gRPC probes cannot use TLS.
           startupProbe:
             httpGet: {path: /health/startup, port: metrics, scheme: {{ $scheme }}}
-            periodSeconds: 2
-            timeoutSeconds: 5
-            failureThreshold: 900
+            periodSeconds: {{ (.Values.startupProbe).periodSeconds | default 2 }}
+            timeoutSeconds: {{ (.Values.startupProbe).timeoutSeconds | default 5 }}
+            failureThreshold: {{ (.Values.startupProbe).failureThreshold | default 900 }}
           livenessProbe:
             httpGet: {path: /health/liveness, port: metrics, scheme: {{ $scheme }}}
-            periodSeconds: 10
-            timeoutSeconds: 5
-            failureThreshold: 6
+            periodSeconds: {{ (.Values.livenessProbe).periodSeconds | default 10 }}
+            timeoutSeconds: {{ (.Values.livenessProbe).timeoutSeconds | default 5 }}
+            failureThreshold: {{ (.Values.livenessProbe).failureThreshold | default 6 }}
           {{- end }}
           readinessProbe:
             httpGet: {path: /health/readiness, port: metrics, scheme: {{ $scheme }}}
-            periodSeconds: 3
-            timeoutSeconds: 5
-            failureThreshold: 1
+            periodSeconds: {{ (.Values.readinessProbe).periodSeconds | default 3 }}
+            timeoutSeconds: {{ (.Values.readinessProbe).timeoutSeconds | default 5 }}
+            failureThreshold: {{ (.Values.readinessProbe).failureThreshold | default 1 }}
           resources: {{- toYaml .Values.resources | nindent 12 }}
-          securityContext:
-            allowPrivilegeEscalation: false
-            readOnlyRootFilesystem: true
-            capabilities:
-              drop: [ALL]
+          {{- $restricted := dict "allowPrivilegeEscalation" false "readOnlyRootFilesystem" true "capabilities" (dict "drop" (list "ALL")) }}
+          securityContext: {{- mergeOverwrite $restricted (.Values.securityContext | default dict) | toYaml | nindent 12 }}
           volumeMounts:
             - {name: data, mountPath: /var/lib/weir}
             - {name: tmp, mountPath: /tmp}
             {{- if .Values.tls.enabled }}
             - {name: tls, mountPath: /etc/weir/tls, readOnly: true}
             {{- end }}
+            {{- with .Values.extraVolumeMounts }}
+            {{- toYaml . | nindent 12 }}
+            {{- end }}
+        {{- with .Values.extraContainers }}
+        {{- toYaml . | nindent 8 }}
+        {{- end }}
       volumes:
         - name: tmp
           emptyDir: {}
@@ -138,7 +118,7 @@ spec:
             sources:
               {{- range $index := until (int .Values.replicas) }}
               - secret:
-                  name: {{ $.Release.Name }}-{{ add1 $index }}-tls
+                  name: {{ include "weir.fullname" $ }}-{{ add1 $index }}-tls
                   # A missing secret must stop only its own node.
                   optional: true
                   items:
@@ -147,9 +127,16 @@ spec:
                     {{- end }}
               {{- end }}
         {{- end }}
+        {{- with .Values.extraVolumes }}
+        {{- toYaml . | nindent 8 }}
+        {{- end }}
+  # Immutable, so it has none of the labels that can change.
   volumeClaimTemplates:
     - metadata:
         name: data
+        {{- with .Values.storage.annotations }}
+        annotations: {{ toJson . }}
+        {{- end }}
       spec:
         accessModes: [ReadWriteOnce]
         {{- with .Values.storage.className }}

@@ -15,18 +15,15 @@ import org.junit.jupiter.api.Test;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.Map;
-import java.util.regex.Pattern;
 
 /// Validates the Helm chart and the Compose file with `helm` and `docker-compose`. Also checks that
 /// the environment variables that these files set for a node form a valid broker configuration.
 @Tag("artifacts")
 class DeploymentFilesIT {
-    private static final String CHART = "../packaging/helm/weir";
-    private static final Pattern VARIABLE = Pattern.compile("name: (WEIR_\\w+)\\s+value: \"(.*)\"");
 
     @Test
     void chartStartsAllPodsOfThisVersionTogetherAndPublishesUnreadyOnes() throws IOException {
-        ShellCommand.run("helm", "lint", "--strict", CHART);
+        ShellCommand.run("helm", "lint", "--strict", RenderedChart.DIRECTORY);
 
         assertThat(render("{}"))
                 .contains(
@@ -120,17 +117,11 @@ class DeploymentFilesIT {
     }
 
     private static String render(String valuesJson) {
-        return ShellCommand.run(
-                "helm", "template", "weir", CHART, "--namespace=default", "--set-json", valuesJson);
+        return RenderedChart.of(valuesJson).text();
     }
 
     private static BrokerConfig configOf(int nodeId, String valuesJson) {
-        var id = String.valueOf(nodeId);
-        var environment = new HashMap<>(Map.of("WEIR_NODE_ID", id));
-        VARIABLE.matcher(render(valuesJson).replace("$(WEIR_NODE_ID)", id))
-                .results()
-                .forEach(variable -> environment.put(variable.group(1), variable.group(2)));
-        return load(environment);
+        return load(RenderedChart.of(valuesJson).environment(nodeId));
     }
 
     private static BrokerConfig load(Map<String, String> environment) {
