@@ -56,6 +56,12 @@ public final class ContainerSpec {
         return this;
     }
 
+    /// Replaces the image's entry point and its arguments.
+    public ContainerSpec command(List<String> command) {
+        process.add("args", json(command));
+        return this;
+    }
+
     /// Sets or replaces an environment variable.
     public ContainerSpec env(String name, String value) {
         var variables = process.getAsJsonArray("env");

@@ -49,6 +49,12 @@ public final class RunningContainer implements AutoCloseable {
         return runc.isAlive();
     }
 
+    /// Waits until the container's process exists, so that [#exec] can be used.
+    public void awaitStarted() {
+        awaitCluster(id + " has started").until(() -> Files.exists(pidFile) || !isRunning());
+        assertThat(isRunning()).as(this::logs).isTrue();
+    }
+
     /// Waits for the line that `weir server` and `weir dev` print when they are ready.
     public void awaitReady() {
         var ready = "\"ready\":true";
