@@ -51,6 +51,14 @@ final class Payload {
     private static final String SERVICES = "META-INF/services/";
     private static final String VERSIONS = "META-INF/versions/";
 
+    /// Of Google's common protos, Weir and gRPC use only `google.rpc`.
+    private static final String UNUSED_PROTOS =
+            "(com/)?google/(api|apps|cloud|geo|logging|longrunning|shopping|type)/.*";
+
+    /// Entries up to this size are not compressed in the jar, which compresses each entry alone.
+    /// They become much smaller when `pack.sh` compresses them together with their neighbors.
+    private static final int MAX_STORED_BYTES = 2048;
+
     /// The prefixes of file names that many libraries use, each with different contents.
     private static final List<String> LEGAL_FILE_PREFIXES =
             List.of("LICENSE", "NOTICE", "DEPENDENCIES", "COPYING");
@@ -69,8 +77,7 @@ final class Payload {
         }
         // Ratis bundles 3 MB of BoringSSL, which Weir never loads.
         merged.keySet().removeIf(name -> name.contains("tcnative") && name.endsWith(".so"));
-        // Of Google's common protos, Weir and gRPC use only google.rpc.
-        merged.keySet().removeIf(name -> name.matches("com/google/(apps|cloud|longrunning)/.*"));
+        merged.keySet().removeIf(name -> name.matches(UNUSED_PROTOS));
         moveNatives(merged, natives);
         OldClasses.addStackMaps(merged);
         try (var out =
@@ -78,8 +85,15 @@ final class Payload {
             for (var entry : merged.entrySet()) {
                 var zipEntry = new ZipEntry(entry.getKey());
                 zipEntry.setTimeLocal(ENTRY_TIME);
+                var bytes = entry.getValue();
+                if (bytes.length <= MAX_STORED_BYTES) {
+                    zipEntry.setMethod(ZipEntry.STORED);
+                    zipEntry.setSize(bytes.length);
+                    zipEntry.setCrc(
+                            Integer.toUnsignedLong(crc(ByteBuffer.wrap(bytes), 0, bytes.length)));
+                }
                 out.putNextEntry(zipEntry);
-                out.write(entry.getValue());
+                out.write(bytes);
             }
         }
     }

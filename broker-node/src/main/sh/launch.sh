@@ -147,6 +147,29 @@ size_dev_heap() {
     fi
 }
 
+# withhold_agents VARIABLE VALUE   removes Java agents and JMX options from a variable. A command often runs in the
+# environment of a node, and would fail to open the ports that the node's agents use. The removed options are kept in
+# _WEIR_AGENT_OPTS, for a command that starts a node itself.
+withhold_agents() {
+    case $2 in *-javaagent:* | *-Dcom.sun.management.*) ;; *) return 0 ;; esac
+    kept=
+    option=
+    set -f
+    for word in $2; do
+        option=${option:+$option }$word
+        # An option continues until its closing quote.
+        case $option in *\"*\"* | *\'*\'*) ;; *[\"\']*) continue ;; esac
+        case ${option#[\"\']} in
+            -javaagent:* | -Dcom.sun.management.*) export _WEIR_AGENT_OPTS="${_WEIR_AGENT_OPTS-} $option" ;;
+            *) kept="$kept$option " ;;
+        esac
+        option=
+    done
+    set +f
+    # The JVM prints a notice even for an empty variable.
+    if [ -n "$kept$option" ]; then export "$1=$kept$option"; else unset "$1"; fi
+}
+
 case ${1-} in
     server)
         kind=server
@@ -170,6 +193,12 @@ case ${1-} in
         jvm="-Dio.netty.allocator.type=unpooled -Dio.grpc.netty.useCustomAllocator=false"
         ;;
 esac
+if [ $kind = cli ]; then
+    withhold_agents JAVA_TOOL_OPTIONS "${JAVA_TOOL_OPTIONS-}"
+    withhold_agents JDK_JAVA_OPTIONS "${JDK_JAVA_OPTIONS-}"
+    withhold_agents WEIR_JVM_OPTS "${WEIR_JVM_OPTS-}"
+    withhold_agents _JAVA_OPTIONS "${_JAVA_OPTIONS-}"
+fi
 heap=${WEIR_HEAP:-$heap}
 initial_heap=
 parse_heap

@@ -16,6 +16,8 @@ modules=java.base,java.logging,java.management,java.naming,java.xml,java.securit
 modules=$modules,jdk.httpserver,jdk.jcmd,jdk.jfr,jdk.management,jdk.net,jdk.unsupported
 # For Kerberos in 'weir migrate'.
 modules=$modules,jdk.security.auth,jdk.security.jgss
+# For Java agents, many of which refer to java.sql, and for a JMX port.
+modules=$modules,java.instrument,java.sql,jdk.management.agent
 
 cd "$target"
 sbom=weir.sbom.json
@@ -50,6 +52,9 @@ cp -a "$runtime" "$image/runtime"
 cp "$module/../LICENSE" "$image/LICENSE"
 if [ -n "$sbom" ]; then cp $sbom "$image/sbom.json"; fi
 cp "$options"/*.jvm "$image"
+# A JMX option adds this module, and the JVM ignores an AOT cache that was built with other modules. java.instrument is
+# deliberately not added: a Java agent could not transform the classes that the cache loads before the agent starts.
+echo --add-modules=jdk.management.agent >>"$image/server.jvm"
 cp "$module/src/main/sh/launch.sh" "$image/weir"
 chmod 755 "$image/weir"
 cp weir.jar "$image/lib/weir.jar"

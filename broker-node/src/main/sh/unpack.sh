@@ -137,7 +137,7 @@ main() {
         fail "$reason, and $fallback is not a directory owned by this user; set WEIR_CACHE_DIR"
     if ! is_unpacked "$fallback"; then
         unpack "$fallback" ||
-            fail "$reason, and cannot unpack into $fallback either; set WEIR_CACHE_DIR to a writable directory that has 300 MB free and is not mounted noexec"
+            fail "$reason, and cannot unpack into $fallback either; set WEIR_CACHE_DIR to a writable directory that has 400 MB free and is not mounted noexec"
         echo "weir: $reason, so Weir was unpacked into $fallback; set WEIR_CACHE_DIR to choose another directory" >&2
     fi
     start "$fallback" "$@"

@@ -65,7 +65,7 @@ public final class LocalCluster {
     ///   running
     public void start(PrintWriter err) {
         settings.values().forEach(DevClusterDirectory::checkPortsAreFree);
-        configs.forEach((id, config) -> nodes.put(id, LocalNodeProcess.start(config, jvmOptions)));
+        configs.keySet().forEach(this::restart);
         try (var client = WeirClient.connect(bootstrap())) {
             new ClusterStartupWaiter(err, System::nanoTime).await(() -> pendingStart(client));
         }
@@ -86,9 +86,10 @@ public final class LocalCluster {
                 : Optional.of("all nodes have started, but some are not serving requests yet");
     }
 
-    /// Restarts one node without waiting for it to become ready.
+    /// Starts or restarts one node without waiting for it to become ready.
     public void restart(int id) {
-        nodes.put(id, LocalNodeProcess.start(config(id), jvmOptions));
+        // Only one process can open the port of an agent.
+        nodes.put(id, LocalNodeProcess.start(config(id), jvmOptions, id == configs.firstKey()));
     }
 
     /// Waits until every started node is registered and unfenced.

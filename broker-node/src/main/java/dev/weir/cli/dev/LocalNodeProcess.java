@@ -30,21 +30,22 @@ public final class LocalNodeProcess {
     private final Path config;
     private final Path log;
     private final Process process;
-    private final CompletableFuture<String> firstLine;
+    private final CompletableFuture<String> readyLine;
 
     private LocalNodeProcess(
-            Path config, Path log, Process process, CompletableFuture<String> firstLine) {
+            Path config, Path log, Process process, CompletableFuture<String> readyLine) {
         this.config = config;
         this.log = log;
         this.process = process;
-        this.firstLine = firstLine;
+        this.readyLine = readyLine;
     }
 
     /// Starts a node, which shuts itself down when this process exits.
     ///
     /// @param config the node's configuration file
     /// @param jvmOptions the node's JVM options, including the heap size
-    static LocalNodeProcess start(Path config, List<String> jvmOptions) {
+    /// @param hasAgents whether the node runs the user's Java agents and JMX port
+    static LocalNodeProcess start(Path config, List<String> jvmOptions, boolean hasAgents) {
         var log = config.resolveSibling("server.log");
         // From plain jars, the codecs unpack native libraries, which a node does not delete.
         var temporary = config.toAbsolutePath().resolveSibling("native-libraries");
@@ -66,17 +67,20 @@ public final class LocalNodeProcess {
                                         "--stop-with",
                                         String.valueOf(ProcessHandle.current().pid())))
                         .redirectError(Redirect.appendTo(log.toFile()));
+        if (hasAgents) {
+            SelfLauncher.addAgents(builder);
+        }
         try {
             var process = builder.start();
-            return new LocalNodeProcess(config, log, process, readFirstLine(process));
+            return new LocalNodeProcess(config, log, process, readReadyLine(process));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
     }
 
     /// Returns a future for the line that the node prints when it is ready. The rest of its output
-    /// is discarded.
-    private static CompletableFuture<String> readFirstLine(Process process) {
+    /// is discarded, including what a Java agent prints before that line.
+    private static CompletableFuture<String> readReadyLine(Process process) {
         var line = new CompletableFuture<String>();
         // Use a platform thread: a virtual thread would permanently pin one of the few carrier
         // threads.
@@ -86,12 +90,13 @@ public final class LocalNodeProcess {
                 .start(
                         () -> {
                             try (var reader = new BufferedReader(process.inputReader(UTF_8))) {
-                                var first = reader.readLine();
-                                if (first != null) {
-                                    line.complete(first);
-                                }
-                                while (reader.readLine() != null) {
-                                    // Drain the pipe, because a full pipe would block the node.
+                                // Read to the end, because a full pipe would block the node.
+                                for (var next = reader.readLine();
+                                        next != null;
+                                        next = reader.readLine()) {
+                                    if (next.contains("\"ready\":true")) {
+                                        line.complete(next);
+                                    }
                                 }
                             } catch (IOException e) {
                                 line.completeExceptionally(e);
@@ -104,7 +109,7 @@ public final class LocalNodeProcess {
 
     /// Returns whether the node has reported that it is ready.
     boolean isReady() {
-        return firstLine.state() == Future.State.SUCCESS;
+        return readyLine.state() == Future.State.SUCCESS;
     }
 
     /// Checks that a starting node is still alive. Does not block.

@@ -30,6 +30,10 @@ public final class SelfLauncher {
     /// them to the defaults.
     private static final String JVM_OPTIONS = "WEIR_JVM_OPTS";
 
+    /// The environment variable in which `launch.sh` keeps the Java agents and JMX options that it
+    /// has withheld from this process, in the syntax of `JAVA_TOOL_OPTIONS`.
+    private static final String AGENT_OPTIONS = "_WEIR_AGENT_OPTS";
+
     /// Matches the options that set the heap size. It mirrors the check in `launch.sh`.
     private static final Pattern HEAP_SIZES = Pattern.compile("-Xm[sx]|HeapSize=|RAMPercentage=");
 
@@ -97,6 +101,16 @@ public final class SelfLauncher {
                 .entrySet()
                 .removeIf(each -> ConfigEnvironment.isSetting(each.getKey(), each.getValue()));
         return builder;
+    }
+
+    /// Gives a node the Java agents and JMX options that `launch.sh` has withheld from this
+    /// process.
+    static void addAgents(ProcessBuilder node) {
+        var agents = node.environment().remove(AGENT_OPTIONS);
+        if (agents != null) {
+            node.environment()
+                    .merge("JAVA_TOOL_OPTIONS", agents, (others, _) -> others + " " + agents);
+        }
     }
 
     /// Builds the command that `launch.sh` would run, for use when Weir runs from a class path.

@@ -58,6 +58,17 @@ class LaunchScriptTest {
     }
 
     @Test
+    void onlyTheServerGetsAgentsAndJmxOptions() throws Exception {
+        var agents = "-javaagent:\"/a b/c.jar\" '-Dcom.sun.management.jmxremote.port=1'";
+        var options = "-Da='x * y' " + agents + " -Db";
+        environment.put("JAVA_TOOL_OPTIONS", options);
+        java("printf '%s\\n' \"$JAVA_TOOL_OPTIONS\" \"$_WEIR_AGENT_OPTS\"");
+
+        assertThat(launch("server")).containsExactly(options, "");
+        assertThat(launch("topic")).map(String::strip).containsExactly("-Da='x * y' -Db", agents);
+    }
+
+    @Test
     void cliCommandUsesCliOptionsAndPreservesArguments() throws Exception {
         assertThat(launch("produce", "a b", "", "*"))
                 .contains(
