@@ -158,7 +158,8 @@ class ChartProceduresIT {
         pods.stop(3);
         pods.start(3);
         pods.exec(3, "weir recover-quorum; weir recover-quorum --execute");
-        pods.kill(3);
+        // The other nodes would exit when they reach the recovered one, and be restarted.
+        List.of(1, 2, 3).forEach(pods::kill);
         pods.apply(VALUES);
         weir("cluster voters 1,2,3");
         weir("cluster acknowledge-loss --yes");
@@ -168,6 +169,7 @@ class ChartProceduresIT {
     private void shrinkToOneNode() throws IOException {
         weir("topic alter orders --replication-factor 1 --wait");
         weir("cluster decommission 3 --shrink-internal-topics");
+        pods.stop(3);
         weir("cluster decommission 2 --shrink-internal-topics");
         pods.apply(ONE_NODE);
         writeAndVerify();
