@@ -13,12 +13,10 @@ import dev.weir.broker.foundation.net.ProtocolDetector;
 import dev.weir.broker.foundation.security.authn.AuthenticationService;
 import dev.weir.client.net.LargeHttp2Frames;
 
-import io.grpc.BindableService;
 import io.grpc.InsecureServerCredentials;
 import io.grpc.Server;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.netty.NettyServerBuilder;
-import io.grpc.protobuf.services.ProtoReflectionServiceV1;
 import io.netty.channel.ChannelOption;
 
 import org.slf4j.LoggerFactory;
@@ -187,7 +185,7 @@ public final class GrpcServer implements AutoCloseable {
                                         listener.peerType() == PeerType.NODES))
                         .addStreamTracerFactory(new StandardServiceLimiter.WireSizeTracers())
                         .addService(StandardServiceLimiter.wrap(health, healthStreams));
-        for (var reflection : List.of(ProtoReflectionServiceV1.newInstance(), legacyReflection())) {
+        for (var reflection : GrpcReflection.services()) {
             builder.addService(StandardServiceLimiter.wrap(reflection, MAX_REFLECTION_STREAMS));
         }
         if (listener.peerType() == PeerType.CLIENTS) {
@@ -290,12 +288,6 @@ public final class GrpcServer implements AutoCloseable {
             Thread.currentThread().interrupt();
             return false;
         }
-    }
-
-    /// Returns the v1alpha reflection service, which many tools still use.
-    @SuppressWarnings("deprecation")
-    private static BindableService legacyReflection() {
-        return io.grpc.protobuf.services.ProtoReflectionService.newInstance();
     }
 
     /// Returns the limiter of this listener's connections.

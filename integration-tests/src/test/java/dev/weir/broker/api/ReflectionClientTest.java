@@ -26,22 +26,32 @@ import io.grpc.reflection.v1.ServiceResponse;
 import io.grpc.stub.ClientCalls;
 
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 
 /// Tests a client without generated code, which discovers the API through gRPC server reflection
 /// and builds its requests from JSON.
 class ReflectionClientTest {
 
+    private static final List<String> ERROR_DETAILS =
+            List.of(
+                    "google.rpc.ErrorInfo",
+                    "google.rpc.RetryInfo",
+                    "google.rpc.BadRequest",
+                    "google.rpc.QuotaFailure");
+
     @SharedCluster private static TestNode node;
 
     @Test
     void appendsAndReadsUsingOnlyReflectionAndJson() throws Exception {
-        var client = new ReflectionClient(node.channel());
+        var client = new ReflectionClient(node.channel(), "v1");
         var value =
                 Base64.getEncoder().encodeToString("h\u00e9llo".getBytes(StandardCharsets.UTF_8));
 
@@ -69,12 +79,44 @@ class ReflectionClientTest {
         assertThat(read).contains("\"value\":\"" + value + "\"");
     }
 
+    /// Covers https://github.com/fullstorydev/grpcurl/issues/547.
+    @ParameterizedTest
+    @ValueSource(strings = {"v1", "v1alpha"})
+    void describesErrorDetailsAndEveryListedService(String version) {
+        var client = new ReflectionClient(node.channel(), version);
+
+        for (var symbol :
+                Stream.concat(ERROR_DETAILS.stream(), client.services().stream()).toList()) {
+            var response =
+                    client.query(
+                            ServerReflectionRequest.newBuilder().setFileContainingSymbol(symbol));
+            assertThat(response.hasFileDescriptorResponse()).as(symbol).isTrue();
+        }
+    }
+
+    /// Covers https://github.com/connectrpc/grpcreflect-go/issues/51.
+    @ParameterizedTest
+    @ValueSource(strings = {"v1", "v1alpha"})
+    void listsNoExtensionsForErrorDetailsInsteadOfFailing(String version) {
+        var client = new ReflectionClient(node.channel(), version);
+        var request = ServerReflectionRequest.newBuilder();
+
+        for (var type : ERROR_DETAILS) {
+            var response = client.query(request.setAllExtensionNumbersOfType(type));
+            assertThat(response.getAllExtensionNumbersResponse().getBaseTypeName()).isEqualTo(type);
+        }
+        var unknown = client.query(request.setAllExtensionNumbersOfType("google.rpc.Missing"));
+        assertThat(unknown.hasErrorResponse()).isTrue();
+    }
+
     private static final class ReflectionClient {
 
         private final Channel channel;
+        private final String version;
         private final Map<String, FileDescriptorProto> protos = new HashMap<>();
 
-        ReflectionClient(Channel channel) {
+        ReflectionClient(Channel channel, String version) {
+            this.version = version;
             this.channel = channel;
         }
 
@@ -155,10 +197,16 @@ class ReflectionClientTest {
         }
 
         private ServerReflectionResponse query(ServerReflectionRequest.Builder request) {
-            var stub = ServerReflectionGrpc.newStub(channel);
+            // Both versions have the same messages.
+            var name = "grpc.reflection." + version + ".ServerReflection/ServerReflectionInfo";
+            var method =
+                    ServerReflectionGrpc.getServerReflectionInfoMethod().toBuilder()
+                            .setFullMethodName(name)
+                            .build();
+            var call = channel.newCall(method, CallOptions.DEFAULT);
             var stream =
                     RecordedStream.<ServerReflectionRequest, ServerReflectionResponse>open(
-                            stub::serverReflectionInfo);
+                            responses -> ClientCalls.asyncBidiStreamingCall(call, responses));
             stream.send(request.build());
             var response = stream.next();
             stream.complete();
