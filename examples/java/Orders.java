@@ -15,14 +15,32 @@ import io.grpc.Metadata;
 final Metadata.Key<String> REASON =
         Metadata.Key.of("weir-reason", Metadata.ASCII_STRING_MARSHALLER);
 final List<ManagedChannel> nodes = new ArrayList<>();
+final Sequence.Builder sequence = Sequence.newBuilder();
 
-/// Sends an order and returns once it is on the disks of all in-sync replicas.
-AppendResponse produce(String topic, String customer, String order) throws Exception {
+/// Sends an order and returns once it is on the disks of all in-sync replicas. Retries have the
+/// same sequence, so they store it once.
+void produce(String topic, String customer, String order) throws Exception {
     var request = AppendRequest.newBuilder();
     request.getTopicBuilder().setName(topic);
-    var record = request.getRecordsBuilder().addRecordsBuilder();
+    var record = request.getRecordsBuilder().setSequence(nextSequence()).addRecordsBuilder();
     record.setKey(copyFromUtf8(customer)).setValue(copyFromUtf8(order));
-    return ProduceServiceGrpc.newBlockingV2Stub(nodes.getFirst()).append(request.build());
+    onAnyNode(() -> producer().append(request.build()));
+}
+
+/// Each order has its own epoch, so its sequence starts at 0 in whichever partition it goes to.
+Sequence nextSequence() throws Exception {
+    if (sequence.getProducerEpoch() == 0) {
+        var request = InitProducerRequest.getDefaultInstance();
+        sequence.setProducerId(onAnyNode(() -> producer().initProducer(request)).getProducerId());
+    }
+    var next = sequence.build();
+    sequence.setProducerEpoch((next.getProducerEpoch() + 1) % 32_767);
+    return next;
+}
+
+ProduceServiceGrpc.ProduceServiceBlockingV2Stub producer() {
+    var stub = ProduceServiceGrpc.newBlockingV2Stub(nodes.getFirst());
+    return stub.withDeadlineAfter(30, TimeUnit.SECONDS);
 }
 
 /// Passes every order to `process` at least once, in order for each customer.
@@ -32,22 +50,24 @@ Void consume(String topic, String group, Consumer<String> process) throws Except
     var stream = GroupServiceGrpc.newBlockingV2Stub(nodes.getFirst()).consume();
     while (true) {
         stream.write(request.build());
-        var delivery = stream.read();
+        var delivery = stream.read(); // A keepalive delivery has no records.
         delivery.getRecordsList()
                 .forEach(record -> process.accept(record.getValue().toStringUtf8()));
         request.setProcessed(delivery.getDeliveryId()); // The next write commits this.
     }
 }
 
-/// Runs a call, retrying on the next node after a retriable error. Any node accepts any call.
+/// Retries a failed call on the next node. It may have taken effect, so it must be safe to repeat.
 <T> T onAnyNode(Callable<T> call) throws Exception {
     while (true) {
         try {
             return call.call();
         } catch (StatusException e) {
-            var mayBeRepeated = Set.of(UNAVAILABLE, ABORTED, DEADLINE_EXCEEDED);
-            if (!mayBeRepeated.contains(e.getStatus().getCode())) throw e;
             var reason = e.getTrailers() == null ? null : e.getTrailers().get(REASON);
+            var retriable = EnumSet.of(UNAVAILABLE, ABORTED, DEADLINE_EXCEEDED);
+            // A status without a reason comes from a proxy or the transport.
+            if (reason == null) retriable.addAll(Set.of(CANCELLED, INTERNAL, UNKNOWN));
+            if (!retriable.contains(e.getStatus().getCode())) throw e;
             System.err.println("retrying after " + reason + " " + e.getMessage());
             Collections.rotate(nodes, -1);
             nodes.getFirst().resetConnectBackoff(); // Reconnect quickly after a restart.
@@ -75,6 +95,6 @@ void main(String... args) throws Exception {
     if (args[0].equals("consume")) onAnyNode(() -> consume(args[2], args[3], IO::println));
     for (var in = new Scanner(System.in); in.hasNextLine(); ) {
         var order = in.nextLine();
-        onAnyNode(() -> produce(args[2], order.split(" ")[0], order));
+        produce(args[2], order.split(" ")[0], order);
     }
 }

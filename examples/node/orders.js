@@ -16,10 +16,19 @@ const loaderOptions = { includeDirs, defaults: true, oneofs: true, longs: Number
 const protos = loadSync(["weir/v1/produce.proto", "weir/v1/group.proto"], loaderOptions);
 const { ProduceService, GroupService } = loadPackageDefinition(protos).weir.v1;
 
-// Returns once all in-sync replicas have the order on disk.
-async function produce({ producer }, topic, customer, order) {
+// Yields a sequence for each order. Each has its own epoch, so it starts at 0 in whichever partition it goes to.
+async function* sequences(nodes) {
+  const init = ({ producer }) => promisify(producer.initProducer).call(producer, {}, { deadline: Date.now() + 30_000 });
+  while (true) {
+    const { producerId } = await onAnyNode(nodes, init);
+    for (let producerEpoch = 0; producerEpoch < 32_767; producerEpoch++) yield { producerId, producerEpoch };
+  }
+}
+
+// Returns once all in-sync replicas have the order on disk. Calls with the same sequence store it once.
+async function produce({ producer }, topic, sequence, customer, order) {
   const record = { key: Buffer.from(customer), value: Buffer.from(order) };
-  const request = { topic: { name: topic }, records: { records: [record] } };
+  const request = { topic: { name: topic }, records: { records: [record], sequence } };
   await promisify(producer.append).call(producer, request, { deadline: Date.now() + 30_000 });
 }
 
@@ -28,20 +37,22 @@ async function consume({ groups }, topic, group, handle) {
   const stream = groups.consume();
   stream.write({ start: { group, subscription: { topics: [topic] } } });
   for await (const delivery of stream) {
-    for (const record of delivery.records) await handle(record.value.toString());
+    for (const record of delivery.records) await handle(record.value.toString()); // A keepalive delivery has none.
     stream.write({ processed: delivery.deliveryId }); // Commits the offsets.
   }
 }
 
-// Retries a failed call on the next node. Any node accepts any call.
+// Retries a failed call on the next node. It may have taken effect, so it must be safe to repeat.
 async function onAnyNode(nodes, call, ...rest) {
   while (true) {
     try {
       return await call(nodes[0], ...rest);
     } catch (error) {
+      const reason = error.metadata?.get("weir-reason")[0];
       const retriable = [status.UNAVAILABLE, status.ABORTED, status.DEADLINE_EXCEEDED];
+      if (!reason) retriable.push(status.CANCELLED, status.INTERNAL, status.UNKNOWN); // From a proxy or the transport.
       if (!retriable.includes(error.code)) throw error;
-      console.error("retrying after", error.metadata.get("weir-reason")[0] ?? "", error.message);
+      console.error("retrying after", reason ?? "", error.message);
       nodes.push(nodes.shift());
       await sleep(200);
     }
@@ -65,8 +76,9 @@ async function main([command, addresses, topic, group]) {
     groups: new GroupService(address, security(), options),
   }));
   if (command === "consume") await onAnyNode(nodes, consume, topic, group, console.log);
+  const unused = sequences(nodes);
   for await (const line of createInterface({ input: process.stdin }))
-    await onAnyNode(nodes, produce, topic, line.split(" ")[0], line);
+    await onAnyNode(nodes, produce, topic, (await unused.next()).value, line.split(" ")[0], line);
 }
 
 main(process.argv.slice(2));

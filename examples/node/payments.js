@@ -19,38 +19,67 @@ async function bill(groups, orders, invoices, group) {
   stream.write({ start: { group, subscription: { topics: [orders] } } });
   for await (const delivery of stream) {
     const records = delivery.records.map(({ key, value }) => ({ key, value: Buffer.from(`invoice for ${value}`) }));
-    const outputs = [{ topic: { name: invoices }, records: { records } }];
+    // A keepalive delivery has no records.
+    const outputs = records.length ? [{ topic: { name: invoices }, records: { records } }] : [];
     stream.write({ result: { deliveryId: delivery.deliveryId, outputs } });
   }
 }
 
-// If the stream fails, the transfer may or may not have been made, but never half of it.
-async function transfer(transactions, topic, source, target, amount) {
+// Makes the transfer once. After a broken stream, it first finds out whether the commit took effect.
+async function transfer(nodes, topic, source, target, amount) {
   const entries = [[source, `-${amount}`], [target, `+${amount}`]];
   const records = entries.map(([account, change]) => ({ key: Buffer.from(account), value: Buffer.from(change) }));
-  const stream = transactions.transact({ deadline: Date.now() + 60_000 });
-  stream.write({ start: { transactionalId: `transfers-${source}` } });
-  stream.write({ write: { topic: { name: topic }, records: { records } } });
-  stream.end({ commit: {} });
-  const [, { ended }] = await stream.toArray();
-  if (!ended.committed) throw new Error(`aborted: ${ended.error.message}`);
-  console.log("committed");
+  const transactionalId = `transfers-${source}`;
+  let inDoubt = null; // The identity of the transaction whose outcome is not known yet.
+
+  async function attempt(transactions) {
+    const stream = transactions.transact({ deadline: Date.now() + 60_000 });
+    const responses = stream.iterator();
+    async function send(request) {
+      stream.write(request);
+      return (await responses.next()).value;
+    }
+    let outcome = inDoubt && (await send({ commit: { transactionalId, producer: inDoubt } }));
+    if (!outcome?.ended.committed) {
+      inDoubt = null;
+      inDoubt = (await send({ start: { transactionalId } })).started.producer;
+      stream.write({ write: { topic: { name: topic }, records: { records } } });
+      outcome = await send({ commit: {} });
+    }
+    inDoubt = null;
+    stream.end();
+    return outcome.ended;
+  }
+
+  while (true) {
+    const { committed, error } = await onAnyNode(nodes, attempt);
+    if (committed) return console.log("committed");
+    if (error.code !== status.ABORTED) throw new Error(`aborted: ${error.message}`);
+  }
+}
+
+// Retries a failed call on the next node. It may have taken effect, so it must be safe to repeat.
+async function onAnyNode(nodes, call, ...rest) {
+  while (true) {
+    try {
+      return await call(nodes[0], ...rest);
+    } catch (error) {
+      const reason = error.metadata?.get("weir-reason")[0];
+      const retriable = [status.UNAVAILABLE, status.ABORTED, status.DEADLINE_EXCEEDED];
+      if (!reason) retriable.push(status.CANCELLED, status.INTERNAL, status.UNKNOWN); // From a proxy or the transport.
+      if (!retriable.includes(error.code)) throw error;
+      console.error("retrying after", reason ?? "", error.message);
+      nodes.push(nodes.shift());
+      await sleep(200);
+    }
+  }
 }
 
 async function main([command, addresses, ...rest]) {
   const Service = command === "transfer" ? TransactionService : GroupService;
   const nodes = addresses.split(",").map((address) => new Service(address, credentials.createInsecure(), options));
-  if (command === "transfer") return transfer(nodes[0], ...rest);
-  // A new stream, on any node, resumes after the last committed result.
-  for (let attempt = 0; ; attempt++) {
-    try {
-      await bill(nodes[attempt % nodes.length], ...rest);
-    } catch (error) {
-      if (![status.UNAVAILABLE, status.ABORTED, status.DEADLINE_EXCEEDED].includes(error.code)) throw error;
-      console.error("retrying after", error.message);
-      await sleep(200);
-    }
-  }
+  if (command === "transfer") await transfer(nodes, ...rest);
+  else await onAnyNode(nodes, bill, ...rest); // A new stream resumes after the last committed result.
 }
 
 main(process.argv.slice(2));

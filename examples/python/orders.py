@@ -6,15 +6,22 @@ consume NODES TOPIC GROUP    prints orders; consumers in the same group share th
 """
 import os, pathlib, queue, sys, time
 import grpc
-from weir.v1 import common_pb2, group_pb2, group_pb2_grpc, produce_pb2, produce_pb2_grpc
+from weir.v1 import group_pb2, group_pb2_grpc, produce_pb2, produce_pb2_grpc
 
 
-def produce(node, topic, customer, order):
-    """Returns once all in-sync replicas have the order on disk."""
-    record = produce_pb2.NewRecord(key=customer.encode(), value=order.encode())
-    request = produce_pb2.AppendRequest(
-        topic=common_pb2.TopicRef(name=topic), records=produce_pb2.RecordSet(records=[record])
-    )
+def sequences():
+    """Yields a sequence for each order. Each has its own epoch, so it starts at 0 in whichever partition it goes to."""
+    request = produce_pb2.InitProducerRequest()
+    while True:
+        producer = on_any_node(lambda node: produce_pb2_grpc.ProduceServiceStub(node).InitProducer(request, timeout=30))
+        for epoch in range(32_767):
+            yield {"producer_id": producer.producer_id, "producer_epoch": epoch}
+
+
+def produce(node, topic, sequence, customer, order):
+    """Returns once all in-sync replicas have the order on disk. Calls with the same sequence store it once."""
+    record = {"key": customer.encode(), "value": order.encode()}
+    request = produce_pb2.AppendRequest(topic={"name": topic}, records={"records": [record], "sequence": sequence})
     produce_pb2_grpc.ProduceServiceStub(node).Append(request, timeout=30)
 
 
@@ -26,7 +33,7 @@ def consume(node, topic, group, process):
     requests.put(group_pb2.ConsumeRequest(start=start))
     try:
         for delivery in group_pb2_grpc.GroupServiceStub(node).Consume(iter(requests.get, None)):
-            for record in delivery.records:
+            for record in delivery.records:  # A keepalive delivery has none.
                 process(record.value.decode())
             requests.put(group_pb2.ConsumeRequest(processed=delivery.delivery_id))  # Commits the offsets.
     finally:
@@ -34,15 +41,16 @@ def consume(node, topic, group, process):
 
 
 def on_any_node(call, *arguments):
-    """Retries a failed call on the next node. Any node accepts any call."""
+    """Retries a failed call on the next node. It may have taken effect, so it must be safe to repeat."""
     while True:
         try:
             return call(nodes[0], *arguments)
         except grpc.RpcError as error:
-            if error.code().name not in ("UNAVAILABLE", "ABORTED", "DEADLINE_EXCEEDED"):
+            code, reason = error.code().name, dict(error.trailing_metadata() or ()).get("weir-reason")
+            interrupted = not reason and code in ("CANCELLED", "INTERNAL", "UNKNOWN")  # By a proxy or the transport.
+            if not interrupted and code not in ("UNAVAILABLE", "ABORTED", "DEADLINE_EXCEEDED"):
                 raise
-            reason = dict(error.trailing_metadata() or ()).get("weir-reason", error.code().name)
-            print("retrying after", reason, error.details(), file=sys.stderr)
+            print("retrying after", reason or code, error.details(), file=sys.stderr)
             nodes.append(nodes.pop(0))
             time.sleep(0.2)
 
@@ -63,6 +71,6 @@ options = [
 nodes = [connect(address) for address in sys.argv[2].split(",")]
 if sys.argv[1] == "consume":
     on_any_node(consume, *sys.argv[3:5], lambda order: print(order, flush=True))
-for line in sys.stdin:
+for line, sequence in zip(sys.stdin, sequences()):
     order = line.rstrip("\n")
-    on_any_node(produce, sys.argv[3], order.split(" ")[0], order)
+    on_any_node(produce, sys.argv[3], sequence, order.split(" ")[0], order)

@@ -28,6 +28,7 @@ final class ExampleProcess implements AutoCloseable {
 
     /// The language of an example, with the command that runs it.
     enum Language {
+        GO("../examples/go/orders"),
         JAVA(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                 "-jar",
@@ -67,7 +68,7 @@ final class ExampleProcess implements AutoCloseable {
             List<String> application, String profile, String... arguments) {
         var command = new ArrayList<>(application);
         command.set(0, TestTools.find(command.getFirst()));
-        if (command.get(1).endsWith(".js") && !Files.isDirectory(NODE_MODULES)) {
+        if (command.getLast().endsWith(".js") && !Files.isDirectory(NODE_MODULES)) {
             throw TestTools.missing(NODE_MODULES.toString());
         }
         command.addAll(List.of(arguments));
@@ -99,9 +100,14 @@ final class ExampleProcess implements AutoCloseable {
 
     /// Closes standard input, waits for the process to exit, and asserts that it succeeded.
     void finish() {
+        assertThat(awaitExitCode()).isZero();
+    }
+
+    /// Closes standard input, and waits for the process to exit.
+    int awaitExitCode() {
         CliRunner.close(process.getOutputStream());
         awaitExit();
-        assertThat(process.exitValue()).isZero();
+        return process.exitValue();
     }
 
     /// Returns the distinct lines printed so far, in order of first occurrence.

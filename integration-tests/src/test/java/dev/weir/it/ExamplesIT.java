@@ -91,6 +91,8 @@ class ExamplesIT {
                 consumer.awaitPrinted(orders.size());
                 assertThat(byCustomer(consumer.printed())).isEqualTo(byCustomer(orders));
                 awaitCommitted(cluster);
+                var stored = cluster.run("consume", TOPIC, "--from-beginning", "--until-end");
+                assertThat(stored.assertSucceeded().outText()).hasLineCount(orders.size());
             }
             assertResumesFromCommittedOffsets(language, nodes);
         }

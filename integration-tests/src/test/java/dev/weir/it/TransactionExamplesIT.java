@@ -28,7 +28,7 @@ class TransactionExamplesIT {
     @TempDir Path directory;
 
     @ParameterizedTest
-    @EnumSource(names = "JAVA", mode = EnumSource.Mode.EXCLUDE)
+    @EnumSource(names = {"NODE", "PYTHON"})
     void transferCommitsAndEachOrderGetsOneInvoiceDespiteKills(Language language) {
         try (var cluster = ProcessCluster.start(directory, 3);
                 var client = cluster.connect()) {

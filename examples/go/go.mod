@@ -1,0 +1,8 @@
+module orders
+
+go 1.25.0
+
+require (
+	google.golang.org/grpc v1.83.1
+	google.golang.org/protobuf v1.36.11
+)
