@@ -109,6 +109,7 @@ record NodeListeners(
         if (listener.peerType() == GrpcServer.PeerType.CLIENTS) {
             setup.serveClients(wiring.quotas(), wiring.connections());
             setup.chargeMemory(wiring.budgets().received());
+            setup.resetStalledCalls(config.get(BrokerConfigKey.STREAM_IDLE_MS));
         }
         return GrpcServer.start(listener, loops, services, state, setup);
     }

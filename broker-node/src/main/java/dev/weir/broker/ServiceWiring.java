@@ -394,7 +394,8 @@ public final class ServiceWiring implements AutoCloseable {
                         budgets.consume(),
                         resources,
                         streams,
-                        Clock.SYSTEM);
+                        Clock.SYSTEM,
+                        dependencies.groups().sessionTimeoutMs());
         serveOnBothListeners(
                 new GroupGrpcHandler(groups, calls("group"), streams, consume).bindService());
         internalServices.add(

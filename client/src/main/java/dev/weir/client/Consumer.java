@@ -194,4 +194,11 @@ public interface Consumer extends AutoCloseable {
     /// @param timeout how long to wait for pending commits
     /// @return `false` if a commit was rejected or timed out
     boolean close(Duration timeout);
+
+    /// Closes the consumer as [#close(Duration)] does, except that a static member also leaves the
+    /// group. Use it for an instance that will not restart soon. Does nothing after a close.
+    ///
+    /// @param timeout how long to wait for pending commits
+    /// @return `false` if a commit was rejected or timed out
+    boolean closeAndLeave(Duration timeout);
 }

@@ -58,12 +58,14 @@ public final class ErrorReasons {
     public static final String OUT_OF_ORDER_SEQUENCE = "OUT_OF_ORDER_SEQUENCE";
     public static final String PARTITION_LIMIT = "PARTITION_LIMIT";
     public static final String POLICY_VIOLATION = "POLICY_VIOLATION";
+    public static final String PROCESSING_TIMED_OUT = "PROCESSING_TIMED_OUT";
     public static final String PRODUCER_FENCED = "PRODUCER_FENCED";
     public static final String QUORUM_AT_RISK = "QUORUM_AT_RISK";
     public static final String QUOTA_EXCEEDED = "QUOTA_EXCEEDED";
     public static final String REBALANCE_TIMED_OUT = "REBALANCE_TIMED_OUT";
     public static final String SALVAGE_FAILED = "SALVAGE_FAILED";
     public static final String SALVAGE_REQUIRED = "SALVAGE_REQUIRED";
+    public static final String SESSION_TIMED_OUT = "SESSION_TIMED_OUT";
     public static final String STORED_BATCH_CORRUPT = "STORED_BATCH_CORRUPT";
     public static final String SUBSCRIPTION_LIMIT = "SUBSCRIPTION_LIMIT";
     public static final String TOPIC_EXISTS = "TOPIC_EXISTS";

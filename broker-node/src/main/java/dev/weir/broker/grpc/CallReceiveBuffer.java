@@ -7,6 +7,8 @@ import dev.weir.broker.foundation.limits.OverloadErrors;
 import dev.weir.broker.foundation.limits.memory.MemoryBudget;
 import dev.weir.broker.foundation.limits.memory.ReceiveBufferAccount;
 import dev.weir.broker.foundation.limits.request.ArrivalMonitor;
+import dev.weir.broker.foundation.limits.memory.ReceiveBufferAccount;
+import dev.weir.time.Scheduler;
 
 import io.grpc.netty.GrpcHttp2ConnectionHandler;
 import io.netty.buffer.ByteBuf;
@@ -68,6 +70,7 @@ final class CallReceiveBuffer {
     private @Nullable Message message;
     private boolean isRejected;
     private boolean isEnded;
+    private volatile boolean allowsUnreadResponses;
     private Runnable endAction = () -> {};
 
     /// @param rest is charged for what neither the window nor the message covers
@@ -138,6 +141,38 @@ final class CallReceiveBuffer {
 
     long bufferedBytes() {
         return scanner.receivedBytes() - deliveredBytes;
+    }
+
+    long receivedBytes() {
+        return scanner.receivedBytes();
+    }
+
+    Scheduler scheduler() {
+        return Scheduler.of(channel.eventLoop());
+    }
+
+    /// Returns whether a request waits for the node: for its handler, its turn or memory.
+    boolean isWaitingForNode() {
+        return waitingBytes > 0
+                || (message != null && message.waiter != null)
+                || (!isReading && bufferedBytes() >= GrpcMessageScanner.PREFIX_BYTES);
+    }
+
+    /// Returns whether the node waits for the rest of a request. A unary request is complete only
+    /// when the client has half-closed the call.
+    boolean isWaitingForClient() {
+        return stream.state().remoteSideOpen()
+                && !isWaitingForNode()
+                && (bufferedBytes() > 0 || (charges != null && charges.isUnary()));
+    }
+
+    /// See [CallActivity#allowUnreadResponses]. Thread-safe.
+    void allowUnreadResponses(boolean isAllowed) {
+        allowsUnreadResponses = isAllowed;
+    }
+
+    boolean allowsUnreadResponses() {
+        return allowsUnreadResponses;
     }
 
     /// Must be called before gRPC gets a frame, because gRPC then refills the window.

@@ -44,6 +44,9 @@ public final class ListenerSetup implements ProtocolDetector.ConnectionSetup {
     /// Null if incomplete frames are not charged.
     private volatile @Nullable MemoryBudget receiveBuffers;
 
+    /// 0 if stalled calls are not reset.
+    private volatile long stallTimeoutMs;
+
     private record Clients(QuotaEnforcer quotas, ClientConnectionRegistry connections) {}
 
     private ListenerSetup(
@@ -108,6 +111,12 @@ public final class ListenerSetup implements ProtocolDetector.ConnectionSetup {
     public void chargeMemory(GrpcReceiveBudgets budgets) {
         receiveBuffers = budgets.buffers();
         admission.chargeMemory(budgets.connections(), tls != null);
+    }
+
+    /// Resets the calls that wait for their client for `timeoutMs`; see [StalledCallMonitor]. Call
+    /// it before the listener starts.
+    public void resetStalledCalls(long timeoutMs) {
+        stallTimeoutMs = timeoutMs;
     }
 
     @Override
@@ -176,6 +185,9 @@ public final class ListenerSetup implements ProtocolDetector.ConnectionSetup {
         if (limitsHttp2Abuse()) {
             var guard = new Http2AbuseGuard(detector.channel(), http2, refusals);
             detector.pipeline().addAfter(detector.name(), null, guard);
+        }
+        if (stallTimeoutMs > 0) {
+            StalledCallMonitor.install(detector.channel(), http2, stallTimeoutMs);
         }
         var budget = receiveBuffers;
         if (budget != null) {

@@ -87,9 +87,14 @@ final class PartialRequestLimiter extends ServerStreamTracer.Factory {
 
     /// Returns the bytes that are reserved for the window of a stream. Event loop only.
     static int reservedBytes(Channel channel, int streamId) {
-        var listener = channel.attr(LISTENER).get();
-        var buffer = listener == null ? null : listener.bufferOf(streamId);
+        var buffer = bufferOf(channel, streamId);
         return buffer == null ? 0 : buffer.reservedBytes();
+    }
+
+    /// Returns the buffer of a stream, or null if it has none. Event loop only.
+    static @Nullable CallReceiveBuffer bufferOf(Channel channel, int streamId) {
+        var listener = channel.attr(LISTENER).get();
+        return listener == null ? null : listener.bufferOf(streamId);
     }
 
     @Override

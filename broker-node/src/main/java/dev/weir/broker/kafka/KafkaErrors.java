@@ -83,7 +83,12 @@ public final class KafkaErrors {
             case INVALID_TRANSACTION_TIMEOUT -> Errors.INVALID_TRANSACTION_TIMEOUT;
             case NOT_COORDINATOR -> Errors.NOT_COORDINATOR;
             case UNKNOWN_GROUP -> Errors.GROUP_ID_NOT_FOUND;
-            case UNKNOWN_MEMBER, MEMBER_MOVED, REBALANCE_TIMED_OUT -> Errors.UNKNOWN_MEMBER_ID;
+            case UNKNOWN_MEMBER,
+                    MEMBER_MOVED,
+                    REBALANCE_TIMED_OUT,
+                    SESSION_TIMED_OUT,
+                    PROCESSING_TIMED_OUT ->
+                    Errors.UNKNOWN_MEMBER_ID;
             case FENCED_MEMBER_EPOCH -> Errors.FENCED_MEMBER_EPOCH;
             case INSTANCE_ID_IN_USE -> Errors.UNRELEASED_INSTANCE_ID;
             case GROUP_FULL -> Errors.GROUP_MAX_SIZE_REACHED;

@@ -95,6 +95,7 @@ class ForwardedJoinTest {
     private static final class Coordinator extends GroupServiceGrpc.GroupServiceImplBase {
 
         final LinkedBlockingQueue<StreamObserver<JoinResponse>> joins = new LinkedBlockingQueue<>();
+        final LinkedBlockingQueue<JoinRequest> requests = new LinkedBlockingQueue<>();
         final AtomicInteger deletions = new AtomicInteger();
         final CountDownLatch canceled = new CountDownLatch(1);
 
@@ -103,6 +104,7 @@ class ForwardedJoinTest {
             return new StreamObserver<>() {
                 @Override
                 public void onNext(JoinRequest request) {
+                    requests.add(request);
                     joins.add(responses);
                 }
 
@@ -176,7 +178,7 @@ class ForwardedJoinTest {
                         source,
                         new CoordinatorThreads(
                                 1, source, partitions, () -> true, ShardLoadLimiter.unlimited()),
-                        new GroupCoordinatorSettings(1, 1, 1, 1),
+                        new GroupCoordinatorSettings(1_600, 1, 1, 1),
                         new NodeGroupMemory(
                                 GroupCoordinator.OFFSETS_TOPIC.partitionCount(), 1 << 20),
                         TransactionChannel.NONE);
@@ -259,6 +261,22 @@ class ForwardedJoinTest {
         two.nextJoin().onNext(assigned());
         assertThat(member.awaitPartitions(0).getMemberId()).isEqualTo("m");
         assertThat(one.canceled.await(TIMEOUT_SECONDS, TimeUnit.SECONDS)).isTrue();
+    }
+
+    /// A coordinator of an older version would reject a heartbeat.
+    @Test
+    void forwardsNoHeartbeatAndLeavesForSilentMember() throws Exception {
+        var member = new TestGroupMember(self.channel, TestGroupMember.of("g", "t").build(), false);
+        one.nextJoin().onNext(assigned());
+        assertThat(member.awaitPartitions(0).getHeartbeatIntervalMs()).isEqualTo(3_000);
+
+        member.send(JoinRequest.newBuilder().setHeartbeat(true).build());
+        one.nextJoin().onCompleted();
+
+        assertThat(member.awaitError()).isEqualTo(ErrorReason.SESSION_TIMED_OUT);
+        assertThat(one.requests)
+                .extracting(JoinRequest::getRequestCase)
+                .containsExactly(JoinRequest.RequestCase.JOIN, JoinRequest.RequestCase.LEAVE);
     }
 
     @Test

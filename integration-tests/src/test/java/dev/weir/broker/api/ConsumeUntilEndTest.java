@@ -78,6 +78,18 @@ class ConsumeUntilEndTest {
     }
 
     @Test
+    void halfCloseSucceedsOnlyAtTheEnd() throws Exception {
+        create("half", 1);
+        send("half", 0, "a");
+        assertThat(open(start("half")).halfClose()).isEqualTo(ErrorReason.INVALID_REQUEST);
+
+        var stream = open(start("half"));
+        assertThat(stream.values(1)).containsExactly("a");
+
+        assertThat(stream.halfClose()).isEqualTo("completed");
+    }
+
+    @Test
     void commitsLatestPositionSoThatTheNextStreamSkipsNothing() throws Exception {
         create("latest", 2);
         send("latest", 0, "old");

@@ -71,6 +71,10 @@ final class TestConsumeStream implements StreamObserver<ConsumeResponse> {
         requests.onNext(ConsumeRequest.newBuilder().setResult(result).build());
     }
 
+    void heartbeat() {
+        requests.onNext(ConsumeRequest.newBuilder().setHeartbeat(true).build());
+    }
+
     void cancel() {
         requests.onError(new IllegalStateException("cancelled by the test"));
     }
@@ -87,11 +91,21 @@ final class TestConsumeStream implements StreamObserver<ConsumeResponse> {
     }
 
     void end() throws InterruptedException {
+        assertThat(halfClose()).isEqualTo("completed");
+    }
+
+    /// Half-closes the stream, and returns the result of [#awaitEnd].
+    Object halfClose() throws InterruptedException {
         requests.onCompleted();
+        return awaitEnd();
+    }
+
+    /// Skips all deliveries, and returns `completed` or the reason of the stream's error.
+    Object awaitEnd() throws InterruptedException {
         var last = next();
         while (last instanceof ConsumeResponse) {
             last = next();
         }
-        assertThat(last).isEqualTo("completed");
+        return last;
     }
 }

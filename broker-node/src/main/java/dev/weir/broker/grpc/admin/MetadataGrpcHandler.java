@@ -59,6 +59,7 @@ public final class MetadataGrpcHandler extends MetadataServiceGrpc.MetadataServi
     private static final List<String> FEATURES =
             List.of(
                     "consume-until-end",
+                    "group-heartbeats",
                     "idempotent-produce",
                     "replica-assignment",
                     "structured-records",

@@ -8,8 +8,10 @@ import dev.weir.api.v1.DeliveryResult;
 import dev.weir.broker.cluster.routing.wire.IsolationLevelProtos;
 import dev.weir.broker.foundation.error.ApiError;
 import dev.weir.broker.foundation.error.ApiException;
+import dev.weir.broker.foundation.limits.SilenceTimer;
 import dev.weir.broker.foundation.net.ApiErrorMapper;
 import dev.weir.broker.foundation.security.RequestContext;
+import dev.weir.broker.grpc.CallActivity;
 import dev.weir.broker.grpc.ExpiringStream;
 import dev.weir.broker.grpc.transaction.TransactMessages;
 import dev.weir.broker.service.consume.ConsumeDelivery;
@@ -36,6 +38,8 @@ final class GrpcConsumeStream implements StreamObserver<ConsumeRequest>, Consume
     private final ServerCallStreamObserver<ConsumeResponse> call;
     private final RequestContext caller;
     private final ConsumeService service;
+    private final CallActivity activity = CallActivity.ofCurrentCall();
+    private final SilenceTimer silence = activity.newSilenceTimer(() -> false);
 
     /// Null until a valid `start` request has arrived.
     private @Nullable ConsumeStream stream;
@@ -55,6 +59,7 @@ final class GrpcConsumeStream implements StreamObserver<ConsumeRequest>, Consume
 
     @Override
     public void onNext(ConsumeRequest request) {
+        silence.touch();
         if (stream == null) {
             open(request);
         } else {
@@ -67,7 +72,9 @@ final class GrpcConsumeStream implements StreamObserver<ConsumeRequest>, Consume
             if (!request.hasStart()) {
                 throw new ApiException(ApiError.badField("start", "must be sent first"));
             }
-            stream = service.openStream(caller, options(request.getStart()), this);
+            stream = service.openStream(caller, options(request.getStart()), silence, this);
+            // A client does not read the next deliveries while it processes one.
+            activity.allowUnreadResponses(true);
             ExpiringStream.register(stream);
             stream.start();
         } catch (ApiException e) {
@@ -87,6 +94,7 @@ final class GrpcConsumeStream implements StreamObserver<ConsumeRequest>, Consume
                 .maxRecords(start.getMaxRecords())
                 .maxDeliveries(start.getMaxDeliveries())
                 .untilEnd(start.getUntilEnd())
+                .processingTimeoutMs(start.getProcessingTimeoutMs())
                 .build();
     }
 
@@ -106,9 +114,12 @@ final class GrpcConsumeStream implements StreamObserver<ConsumeRequest>, Consume
                 case START -> stream.fail(ApiError.badField("start", "must be sent only once"));
                 case PROCESSED -> stream.onProcessed(request.getProcessed());
                 case RESULT -> dispatchResult(request.getResult(), stream);
-                case HEARTBEAT, REQUEST_NOT_SET ->
+                case HEARTBEAT -> stream.onHeartbeat();
+                case REQUEST_NOT_SET ->
                         stream.fail(
-                                ApiError.badField("request", "must be start, processed or result"));
+                                ApiError.badField(
+                                        "request",
+                                        "must be start, processed, result or heartbeat"));
             }
         } catch (ApiException e) {
             stream.fail(e.error());
@@ -153,6 +164,7 @@ final class GrpcConsumeStream implements StreamObserver<ConsumeRequest>, Consume
     }
 
     private void onCancelled() {
+        activity.allowUnreadResponses(false);
         if (stream != null) {
             stream.cancel();
         }
@@ -188,6 +200,7 @@ final class GrpcConsumeStream implements StreamObserver<ConsumeRequest>, Consume
 
     @Override
     public void end(@Nullable ApiError error) {
+        activity.allowUnreadResponses(false);
         if (error == null) {
             call.onCompleted();
         } else {

@@ -7,11 +7,14 @@ import dev.weir.broker.foundation.error.ApiError;
 import dev.weir.broker.foundation.error.ApiException;
 import dev.weir.broker.foundation.error.StreamErrors;
 import dev.weir.broker.foundation.limits.OpenStreamRegistry;
+import dev.weir.broker.foundation.limits.SilenceTimer;
 import dev.weir.broker.foundation.metrics.RequestMeters;
 import dev.weir.broker.foundation.net.ApiErrorMapper;
 import dev.weir.broker.foundation.security.RequestContext;
+import dev.weir.broker.grpc.CallActivity;
 import dev.weir.broker.grpc.ExpiringStream;
 import dev.weir.broker.service.group.GroupService;
+import dev.weir.broker.service.group.MemberLiveness;
 import dev.weir.broker.service.group.core.GroupEffect;
 import dev.weir.broker.service.group.model.MemberStream;
 import dev.weir.broker.service.group.wire.GroupMembershipMessages;
@@ -31,6 +34,8 @@ final class JoinStream
     private final OpenStreamRegistry streams;
     private final RequestMeters meters;
     private final MemberStream member;
+    private final SilenceTimer silence;
+    private final int heartbeatIntervalMs;
     private final AtomicBoolean isRequestDue = new AtomicBoolean();
     private volatile boolean isCancelled;
 
@@ -43,7 +48,9 @@ final class JoinStream
         this.call = call;
         this.streams = streams;
         this.meters = meters;
-        member = groups.openMemberStream(caller, this);
+        silence = CallActivity.ofCurrentCall().newSilenceTimer(() -> !call.isReady());
+        heartbeatIntervalMs = MemberLiveness.heartbeatIntervalMs(caller);
+        member = groups.openMemberStream(caller, silence, this);
         call.disableAutoRequest();
         call.setOnReadyHandler(this::readIfReady);
         call.setOnCancelHandler(this::cancel);
@@ -58,6 +65,7 @@ final class JoinStream
 
     @Override
     public void onNext(JoinRequest request) {
+        silence.touch();
         try {
             member.send(GroupMembershipMessages.fromMessage(request));
         } catch (ApiException e) {
@@ -99,7 +107,7 @@ final class JoinStream
 
     @Override
     public void onAssigned(GroupEffect.Assigned assignment) {
-        call.onNext(GroupMembershipMessages.response(assignment));
+        call.onNext(GroupMembershipMessages.response(assignment, heartbeatIntervalMs));
     }
 
     @Override

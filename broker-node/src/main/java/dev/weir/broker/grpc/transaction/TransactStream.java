@@ -7,9 +7,11 @@ import dev.weir.broker.foundation.error.ApiError;
 import dev.weir.broker.foundation.error.ApiException;
 import dev.weir.broker.foundation.error.StreamErrors;
 import dev.weir.broker.foundation.limits.OpenStreamRegistry;
+import dev.weir.broker.foundation.limits.SilenceTimer;
 import dev.weir.broker.foundation.metrics.RequestMeters;
 import dev.weir.broker.foundation.net.ApiErrorMapper;
 import dev.weir.broker.foundation.security.RequestContext;
+import dev.weir.broker.grpc.CallActivity;
 import dev.weir.broker.grpc.ExpiringStream;
 import dev.weir.broker.service.transaction.session.TransactService;
 import dev.weir.broker.service.transaction.session.TransactionSession;
@@ -24,6 +26,11 @@ import java.util.concurrent.atomic.AtomicBoolean;
 /// Translates between a gRPC `Transact` call and the [TransactionSession] that runs the client's
 /// transactions. For backpressure, the next request is read only when the session asks for it and
 /// the client is reading responses.
+///
+/// A stream that has carried many records has memory reserved for its flow-control window, which
+/// only the end of the stream can free. Such a stream ends with `IDLE_STREAM` if its client stays
+/// silent. Other streams stay open, because a client that sends its batches directly to the leaders
+/// can begin a transaction without a request.
 final class TransactStream
         implements StreamObserver<TransactRequest>,
                 TransactionSession.Listener,
@@ -36,6 +43,11 @@ final class TransactStream
     private final RequestMeters meters;
     private final TransactionSession session;
     private final AtomicBoolean isRequestDue = new AtomicBoolean();
+    private final CallActivity activity = CallActivity.ofCurrentCall();
+    private final SilenceTimer silence;
+    private final TransactService service;
+    private final RequestContext caller;
+    private int transactionTimeoutMs;
     private volatile boolean isCancelled;
 
     TransactStream(
@@ -45,6 +57,9 @@ final class TransactStream
             OpenStreamRegistry streams) {
         this.call = call;
         this.streams = streams;
+        this.service = service;
+        this.caller = caller;
+        silence = activity.newSilenceTimer(() -> !call.isReady());
         meters = service.meters(caller);
         session = service.openSession(caller, this);
         call.disableAutoRequest();
@@ -58,10 +73,23 @@ final class TransactStream
 
     @Override
     public void onNext(TransactRequest request) {
+        restartIdleTimeout(request);
         try {
             session.send(TransactMessages.request(request));
         } catch (ApiException e) {
             session.close(e.error());
+        }
+    }
+
+    private void restartIdleTimeout(TransactRequest request) {
+        if (request.hasStart()) {
+            transactionTimeoutMs = request.getStart().getTimeoutMs();
+        }
+        if (activity.hasReservedWindow()) {
+            long idleMs = service.idleTimeoutMs(caller, transactionTimeoutMs);
+            silence.start(idleMs, () -> session.close(StreamErrors.idle(idleMs)));
+        } else {
+            silence.stop();
         }
     }
 
@@ -116,6 +144,7 @@ final class TransactStream
 
     @Override
     public void onClosed(Optional<ApiError> error) {
+        silence.close();
         streams.remove(this);
         meters.streams(API, -1);
         if (isCancelled) {

@@ -278,7 +278,8 @@ class ForwardedMessagesTest {
                                 new MemberStream.Listener() {
                                     @Override
                                     public void onAssigned(GroupEffect.Assigned assignment) {
-                                        responses.add(GroupMembershipMessages.response(assignment));
+                                        responses.add(
+                                                GroupMembershipMessages.response(assignment, 0));
                                     }
 
                                     @Override
@@ -302,6 +303,10 @@ class ForwardedMessagesTest {
             var response = JoinResponse.newBuilder();
             set(response, field);
             peer.listener.onMessage(response.build());
+            if (response.hasAssignment()) {
+                // Heartbeats end at the forwarding node, so it sets their interval itself.
+                response.getAssignmentBuilder().clearHeartbeatIntervalMs();
+            }
             softly.assertThat(responses).containsExactly(response.build());
             responses.clear();
         }

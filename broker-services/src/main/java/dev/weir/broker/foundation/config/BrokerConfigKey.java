@@ -511,7 +511,8 @@ public record BrokerConfigKey<T>(
                     "How long a client may be unresponsive, including to keepalive pings, before"
                         + " its connection is closed and the partitions of its group members are"
                         + " reassigned. It is also how long a static member may be disconnected"
-                        + " without losing its partitions. Use the same value on every node.");
+                        + " without losing its partitions. A gRPC member whose heartbeats stop is"
+                        + " also removed within this time. Use the same value on every node.");
     public static final BrokerConfigKey<Integer> GROUP_INITIAL_REBALANCE_DELAY_MS =
             optional(
                     "group.initial.rebalance.delay.ms",
@@ -619,7 +620,8 @@ public record BrokerConfigKey<T>(
                     "ms",
                     "600000",
                     "How long a stream may have no activity and no pending responses before the"
-                            + " node closes it with `IDLE_STREAM`.");
+                        + " node closes it with `IDLE_STREAM`. A call whose client leaves a request"
+                        + " incomplete or responses unread for this long is reset.");
     public static final BrokerConfigKey<Integer> GRPC_STREAM_KEEPALIVE_MS =
             optional(
                     "grpc.stream.keepalive.ms",

@@ -322,6 +322,18 @@ public enum ErrorReason {
                     + " timeout. Its partitions have been reassigned.",
             "Rejoin without a member ID. Process fewer records at a time, or increase the rebalance"
                     + " timeout."),
+    SESSION_TIMED_OUT(
+            Retry.YES,
+            "The member used heartbeats, and then sent nothing within the session timeout. It was"
+                    + " removed from the group.",
+            "Open a new stream, without a member ID. Send heartbeats from a thread that processing"
+                    + " does not block."),
+    PROCESSING_TIMED_OUT(
+            Retry.YES,
+            "A `Consume` client without heartbeats sent nothing for its processing timeout while a"
+                    + " delivery was unprocessed. It was removed from the group.",
+            "Open a new stream. If processing takes this long, send heartbeats or raise"
+                    + " `processing_timeout_ms`."),
     FENCED_MEMBER_EPOCH(
             Retry.NO,
             "The member no longer owns the partitions in `rejected_partitions`, so their offsets"

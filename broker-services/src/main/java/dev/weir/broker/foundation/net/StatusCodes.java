@@ -87,7 +87,8 @@ public final class StatusCodes {
             case STORED_BATCH_CORRUPT -> Status.Code.DATA_LOSS;
             case OUTCOME_UNKNOWN, MEMBER_MOVED, CHANGE_OUTCOME_UNKNOWN, TRANSACTION_ABORTED ->
                     Status.Code.ABORTED;
-            case REBALANCE_TIMED_OUT, IDLE_STREAM -> Status.Code.DEADLINE_EXCEEDED;
+            case REBALANCE_TIMED_OUT, SESSION_TIMED_OUT, PROCESSING_TIMED_OUT, IDLE_STREAM ->
+                    Status.Code.DEADLINE_EXCEEDED;
             case UNAUTHENTICATED, CREDENTIALS_EXPIRED -> Status.Code.UNAUTHENTICATED;
             case ACL_DENIED -> Status.Code.PERMISSION_DENIED;
             case UNSUPPORTED -> Status.Code.UNIMPLEMENTED;

@@ -64,4 +64,7 @@ public interface ConsumeMember {
     /// Revokes all partitions and waits up to `timeout` for pending commits. The member then leaves
     /// the group, unless it is a static member.
     void close(Duration timeout);
+
+    /// Like [#close], but a static member also leaves the group.
+    void closeAndLeave(Duration timeout);
 }

@@ -24,17 +24,21 @@ public final class ConsumeOptions {
     private static final int MAX_RECORDS = 10_000;
     private static final int DEFAULT_DELIVERIES = 4;
     private static final int MAX_DELIVERIES = 1_000;
+    private static final int DEFAULT_PROCESSING_TIMEOUT_MS = 5 * 60 * 1000;
+    private static final int MAX_PROCESSING_TIMEOUT_MS = 24 * 60 * 60 * 1000;
 
     private final ConsumerConfig config;
     private final int maxRecords;
     private final int maxDeliveries;
     private final boolean untilEnd;
+    private final int processingTimeoutMs;
 
     private ConsumeOptions(Builder builder) {
         config = builder.config.build();
         maxRecords = builder.maxRecords;
         maxDeliveries = builder.maxDeliveries;
         untilEnd = builder.untilEnd;
+        processingTimeoutMs = builder.processingTimeoutMs;
     }
 
     /// Returns a builder with the default options.
@@ -60,6 +64,10 @@ public final class ConsumeOptions {
         return maxDeliveries;
     }
 
+    int processingTimeoutMs() {
+        return processingTimeoutMs;
+    }
+
     boolean untilEnd() {
         return untilEnd;
     }
@@ -79,6 +87,7 @@ public final class ConsumeOptions {
         private int maxRecords = DEFAULT_RECORDS;
         private int maxDeliveries = DEFAULT_DELIVERIES;
         private boolean untilEnd;
+        private int processingTimeoutMs = DEFAULT_PROCESSING_TIMEOUT_MS;
 
         private Builder(String group, GroupSubscription subscription) {
             config =
@@ -152,6 +161,20 @@ public final class ConsumeOptions {
         /// the stream starts. By default, it waits for new records.
         public Builder untilEnd(boolean isEnabled) {
             untilEnd = isEnabled;
+            return this;
+        }
+
+        /// Sets how long a client without heartbeats may send nothing while a delivery is
+        /// unprocessed.
+        ///
+        /// @param timeoutMs up to 24 hours, or 0 for the default of five minutes
+        public Builder processingTimeoutMs(int timeoutMs) {
+            processingTimeoutMs =
+                    valueOrDefault(
+                            "processing_timeout_ms",
+                            timeoutMs,
+                            DEFAULT_PROCESSING_TIMEOUT_MS,
+                            MAX_PROCESSING_TIMEOUT_MS);
             return this;
         }
 

@@ -6,6 +6,8 @@ import dev.weir.broker.foundation.limits.OpenStreamRegistry;
 import dev.weir.broker.foundation.limits.memory.FetchMemoryLimiter;
 import dev.weir.broker.foundation.limits.memory.MemoryBudget;
 import dev.weir.broker.foundation.limits.request.RequestResources;
+import dev.weir.broker.foundation.limits.request.RequestResources;
+import dev.weir.broker.foundation.limits.SilenceTimer;
 import dev.weir.broker.foundation.security.RequestContext;
 import dev.weir.broker.service.transaction.session.ResultCommitter;
 import dev.weir.broker.service.transaction.session.TransactService;
@@ -38,6 +40,7 @@ public final class ConsumeService {
     final FetchMemoryLimiter largeBatches;
     final RequestResources resources;
     final Clock clock;
+    final long sessionTimeoutMs;
 
     private final MemoryBudget readAheadMemory;
     private final OpenStreamRegistry streams;
@@ -46,6 +49,7 @@ public final class ConsumeService {
     /// @param readAheadMemory limits the read-ahead of all streams together
     /// @param largeBatches limits the batches that are larger than a stream's read-ahead
     /// @param streams ends the streams at shutdown
+    /// @param sessionTimeoutMs applies to the clients that send heartbeats
     public ConsumeService(
             Function<RequestContext, ConsumeBackend> backends,
             CommitterFactory committers,
@@ -53,7 +57,8 @@ public final class ConsumeService {
             FetchMemoryLimiter largeBatches,
             RequestResources resources,
             OpenStreamRegistry streams,
-            Clock clock) {
+            Clock clock,
+            long sessionTimeoutMs) {
         this.backends = backends;
         this.committers = committers;
         this.readAheadMemory = readAheadMemory;
@@ -61,12 +66,18 @@ public final class ConsumeService {
         this.resources = resources;
         this.streams = streams;
         this.clock = clock;
+        this.sessionTimeoutMs = sessionTimeoutMs;
     }
 
     /// Creates a stream, which holds no resources until [ConsumeStream#start].
+    ///
+    /// @param silence the stream's timer, to which the adapter reports every request
     public ConsumeStream openStream(
-            RequestContext caller, ConsumeOptions options, ConsumeStream.Responder responder) {
-        return new ConsumeStream(this, caller, options, responder);
+            RequestContext caller,
+            ConsumeOptions options,
+            SilenceTimer silence,
+            ConsumeStream.Responder responder) {
+        return new ConsumeStream(this, caller, options, silence, responder);
     }
 
     /// Counts a failed stream in the metrics. An adapter calls this only if it could not open a

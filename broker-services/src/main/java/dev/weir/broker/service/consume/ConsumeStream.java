@@ -10,8 +10,11 @@ import dev.weir.broker.foundation.error.StreamErrors;
 import dev.weir.broker.foundation.limits.OpenStreamRegistry;
 import dev.weir.broker.foundation.limits.memory.FetchMemoryLimiter;
 import dev.weir.broker.foundation.limits.quota.Throttle;
+import dev.weir.broker.foundation.limits.SilenceTimer;
+import dev.weir.broker.foundation.limits.quota.Throttle;
 import dev.weir.broker.foundation.net.ApiErrorMapper;
 import dev.weir.broker.foundation.security.RequestContext;
+import dev.weir.broker.service.group.MemberLiveness;
 import dev.weir.broker.service.transaction.session.SessionRequest;
 import dev.weir.client.ClientException;
 import dev.weir.client.ConsumerRebalanceListener;
@@ -31,6 +34,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -53,6 +57,8 @@ import java.util.function.Predicate;
 /// If the client sends results instead, each commit is a transaction that also writes them
 /// ([ConsumeResults]). A result cannot be split by partition, so the stream then ends with
 /// `TRANSACTION_ABORTED` whenever it gives up a partition that has uncommitted deliveries.
+///
+/// If the client hangs, the stream ends and the member leaves the group; see [MemberLiveness].
 ///
 /// Thread-safe. All blocking work runs on the stream's own virtual thread, which the public methods
 /// wake. The adapter passes one request for each [Responder#requestNext], and does not call
@@ -97,6 +103,7 @@ public final class ConsumeStream implements OpenStreamRegistry.Stream {
     private final RequestContext caller;
     private final Responder responder;
     private final ConsumeOptions options;
+    private final MemberLiveness liveness;
 
     /// The highest delivery id that the client has processed. Like `end`, it is written by other
     /// threads, which then release `signal`.
@@ -119,6 +126,9 @@ public final class ConsumeStream implements OpenStreamRegistry.Stream {
     private CompletableFuture<Void> commit = CompletableFuture.completedFuture(null);
     private final ConsumeResults results;
 
+    /// The offsets of the asynchronous commits that are in flight or have failed.
+    private final Map<TopicPartition, Long> unconfirmed = new ConcurrentHashMap<>();
+
     /// Completes when the latest result is accepted or rejected. Not used by the stream's thread.
     private CompletableFuture<Void> admission = CompletableFuture.completedFuture(null);
 
@@ -138,11 +148,19 @@ public final class ConsumeStream implements OpenStreamRegistry.Stream {
             ConsumeService service,
             RequestContext caller,
             ConsumeOptions options,
+            SilenceTimer silence,
             Responder responder) {
         this.service = service;
         this.caller = caller;
         this.responder = responder;
         this.options = options;
+        this.liveness =
+                new MemberLiveness(
+                        silence,
+                        service.sessionTimeoutMs,
+                        options.config().groupId(),
+                        caller.withClientId(options.config().clientId()),
+                        this::onTimeout);
         this.memory = service.largeBatches.lease(caller.owner(), this::revokeMemory);
         this.throttle =
                 service.resources
@@ -182,6 +200,7 @@ public final class ConsumeStream implements OpenStreamRegistry.Stream {
         }
         try {
             results.onProcessed();
+            liveness.onProcessed(deliveryId);
             markProcessed(deliveryId);
             responder.requestNext();
         } catch (ApiException e) {
@@ -196,6 +215,7 @@ public final class ConsumeStream implements OpenStreamRegistry.Stream {
     /// delivery has not been sent or already has a result.
     public void onResult(long deliveryId, List<SessionRequest.Write> outputs) {
         try {
+            liveness.onProcessed(deliveryId);
             admission =
                     results.add(deliveryId, outputs, lastDeliveryId)
                             .handle(
@@ -224,6 +244,16 @@ public final class ConsumeStream implements OpenStreamRegistry.Stream {
         wake();
     }
 
+    /// Reports a heartbeat. From the first one on, the session timeout applies to the stream.
+    public void onHeartbeat() {
+        liveness.onHeartbeat();
+        responder.requestNext();
+    }
+
+    private void onTimeout() {
+        end(liveness.timeout());
+    }
+
     /// Reports that [Responder#isReady] may have become true.
     public void onTransportReady() {
         wake();
@@ -236,8 +266,9 @@ public final class ConsumeStream implements OpenStreamRegistry.Stream {
     }
 
     /// Reports that the client sends no more requests. The stream commits the processed deliveries
-    /// and then ends normally.
+    /// and then ends: normally, unless the commit fails or `until_end` has not been reached.
     public void halfClose() {
+        liveness.close();
         var _ = admission.thenRun(() -> end(Optional.empty()));
     }
 
@@ -253,6 +284,7 @@ public final class ConsumeStream implements OpenStreamRegistry.Stream {
     }
 
     private void end(Optional<ApiError> error) {
+        liveness.close();
         end.compareAndSet(null, new EndReason(error));
         wake();
     }
@@ -284,9 +316,12 @@ public final class ConsumeStream implements OpenStreamRegistry.Stream {
                     new EndReason(
                             Optional.of(InternalErrors.logAndConvert("the Consume stream", e)));
         }
+        liveness.close();
         results.abort("the stream has ended");
         if (!responder.isCancelled()) {
-            reason.error().ifPresentOrElse(this::sendError, () -> responder.end(null));
+            liveness.timeout()
+                    .or(reason::error)
+                    .ifPresentOrElse(this::sendError, () -> responder.end(null));
         }
     }
 
@@ -314,7 +349,11 @@ public final class ConsumeStream implements OpenStreamRegistry.Stream {
             awaitAndCommit(member, _ -> true);
             throw corruption;
         } finally {
-            member.close(CLOSE_TIMEOUT);
+            if (liveness.timeout().isPresent()) {
+                member.closeAndLeave(CLOSE_TIMEOUT);
+            } else {
+                member.close(CLOSE_TIMEOUT);
+            }
         }
     }
 
@@ -331,7 +370,8 @@ public final class ConsumeStream implements OpenStreamRegistry.Stream {
                 return new EndReason(failure);
             }
             if (endReason != null) {
-                return endReason;
+                boolean isHalfClosed = endReason.error().isEmpty() && !responder.isCancelled();
+                return isHalfClosed ? new EndReason(finishHalfClosed(member)) : endReason;
             }
             if (endOffsets != null && endOffsets.isCheckDue() && isSettled()) {
                 if (endOffsets.checkReached()) {
@@ -359,6 +399,26 @@ public final class ConsumeStream implements OpenStreamRegistry.Stream {
             }
             countSkips(member);
         }
+    }
+
+    /// Makes sure that a half-closed stream has done all that its client asked for.
+    ///
+    /// @return the error if it has not
+    /// @throws ClientException if the processed deliveries cannot be committed
+    private Optional<ApiError> finishHalfClosed(ConsumeMember member) {
+        if (!results.isUsed()) {
+            uncommitted.putAll(unconfirmed);
+            commitRemaining(member);
+        }
+        if (endOffsets == null || endOffsets.checkReached()) {
+            return Optional.empty();
+        }
+        return Optional.of(
+                ApiError.badField(
+                        "start.until_end",
+                        "was not reached, because the client half-closed the stream first; keep the"
+                            + " stream open and acknowledge each delivery, or use FetchService.Read"
+                            + " to read without a group"));
     }
 
     /// Returns whether everything below the member's positions is processed, and no commit is
@@ -436,6 +496,7 @@ public final class ConsumeStream implements OpenStreamRegistry.Stream {
         }
         long deliveryId = lastDeliveryId + 1;
         lastDeliveryId = deliveryId;
+        liveness.onDelivery(deliveryId, options.processingTimeoutMs());
         unprocessed.add(new SentDelivery(deliveryId, partition, next.nextOffset()));
         responder.send(
                 new ConsumeDelivery(deliveryId, partition, next.records()), throttle::charge);
@@ -485,7 +546,10 @@ public final class ConsumeStream implements OpenStreamRegistry.Stream {
             startCommit(member);
             commit.exceptionally(_ -> null).join();
         } else if (!uncommitted.isEmpty()) {
-            member.commitSync(takeUncommitted(member));
+            var offsets = takeUncommitted(member);
+            unconfirmed.putAll(offsets);
+            member.commitSync(offsets);
+            offsets.forEach(unconfirmed::remove);
         }
     }
 
@@ -515,7 +579,10 @@ public final class ConsumeStream implements OpenStreamRegistry.Stream {
             commit = results.commit(member, collectedId, Map.copyOf(uncommitted));
             uncommitted.clear();
         } else {
-            commit = member.commitAsync(takeUncommitted(member));
+            var offsets = takeUncommitted(member);
+            unconfirmed.putAll(offsets);
+            commit =
+                    member.commitAsync(offsets).thenRun(() -> offsets.forEach(unconfirmed::remove));
         }
         var _ = commit.whenComplete((_, _) -> wake());
     }
@@ -531,6 +598,8 @@ public final class ConsumeStream implements OpenStreamRegistry.Stream {
 
         @Override
         public void onPartitionsAssigned(Set<TopicPartition> partitions) {
+            // Another member may have committed higher offsets in the meantime.
+            unconfirmed.keySet().removeAll(partitions);
             var member = joinedMember;
             if (member != null && isPaused) {
                 member.pause(partitions);

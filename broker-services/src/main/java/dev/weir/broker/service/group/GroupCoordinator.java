@@ -56,6 +56,7 @@ public final class GroupCoordinator implements AutoCloseable {
     private final ImageSubscription subscription;
 
     private final NodeGroupMemory memory;
+    private final long sessionTimeoutMs;
 
     /// Creates the coordinator and subscribes to metadata changes.
     ///
@@ -72,6 +73,7 @@ public final class GroupCoordinator implements AutoCloseable {
             TransactionChannel transactions) {
 
         this.memory = memory;
+        this.sessionTimeoutMs = settings.sessionTimeoutMs();
 
         var definition =
                 new CoordinatorRuntime.Definition<>(
@@ -95,6 +97,11 @@ public final class GroupCoordinator implements AutoCloseable {
                         _ -> definition,
                         this::sampleUsage);
         subscription = metadata.subscribe(pool);
+    }
+
+    /// Returns the value of `group.session.timeout.ms`.
+    public long sessionTimeoutMs() {
+        return sessionTimeoutMs;
     }
 
     private void sampleUsage() {

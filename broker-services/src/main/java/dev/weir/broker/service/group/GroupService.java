@@ -7,6 +7,7 @@ import dev.weir.broker.cluster.routing.OffsetLookupService;
 import dev.weir.broker.foundation.error.ApiException;
 import dev.weir.broker.foundation.error.ErrorReason;
 import dev.weir.broker.foundation.error.Failures;
+import dev.weir.broker.foundation.limits.SilenceTimer;
 import dev.weir.broker.foundation.net.PeerClient;
 import dev.weir.broker.foundation.security.Authorizer.Operation;
 import dev.weir.broker.foundation.security.Authorizer.Resource;
@@ -231,8 +232,11 @@ public final class GroupService {
     }
 
     /// Opens the stream of a member whose assignment the coordinator pushes.
-    public MemberStream openMemberStream(RequestContext caller, MemberStream.Listener listener) {
-        return new RoutedMemberStream(router, remote, validator, caller, listener);
+    ///
+    /// @param silence the stream's timer, to which the adapter reports every request
+    public MemberStream openMemberStream(
+            RequestContext caller, SilenceTimer silence, MemberStream.Listener listener) {
+        return new RoutedMemberStream(router, remote, validator, caller, silence, listener);
     }
 
     /// Handles a heartbeat of the consumer protocol (KIP-848), in which the coordinator assigns the

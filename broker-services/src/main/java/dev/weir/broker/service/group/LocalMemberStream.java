@@ -84,6 +84,9 @@ final class LocalMemberStream implements MemberStream, CoordinatorListener<Group
                                     router.mayDescribe(caller));
                     case Acknowledge(long epoch) -> new GroupEvent.Acknowledged(streamId, epoch);
                     case Commit commit -> commit(commit);
+                    case Heartbeat _ ->
+                            throw new IllegalArgumentException(
+                                    "heartbeats are not sent to the coordinator");
                     case Leave _ -> new GroupEvent.Left(streamId);
                 });
     }

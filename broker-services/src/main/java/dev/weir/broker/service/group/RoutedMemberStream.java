@@ -11,6 +11,7 @@ import dev.weir.broker.foundation.error.ErrorReason;
 import dev.weir.broker.foundation.error.Failures;
 import dev.weir.broker.foundation.error.StreamErrors;
 import dev.weir.broker.foundation.error.TopicErrors;
+import dev.weir.broker.foundation.limits.SilenceTimer;
 import dev.weir.broker.foundation.security.Authorizer.Operation;
 import dev.weir.broker.foundation.security.RequestContext;
 import dev.weir.broker.service.group.core.GroupEffect;
@@ -35,6 +36,9 @@ import java.util.function.BiConsumer;
 /// to the new coordinator. If it changes later, the stream ends with an error, and the member
 /// rejoins with its member id.
 ///
+/// Heartbeats are not passed on. If they stop, this class leaves the group on the member's behalf;
+/// see [MemberLiveness].
+///
 /// Thread-safe. Events are processed serially, on the threads that report them.
 final class RoutedMemberStream implements MemberStream, Route.Listener {
     /// The backoff between attempts to create the offsets topic.
@@ -44,6 +48,7 @@ final class RoutedMemberStream implements MemberStream, Route.Listener {
     private final RemoteGroupClient remote;
     private final CommittedOffsetValidator validator;
     private final RequestContext caller;
+    private final SilenceTimer silence;
     private final Listener listener;
     private final SerialExecutor executor = new SerialExecutor(Runnable::run);
 
@@ -54,6 +59,10 @@ final class RoutedMemberStream implements MemberStream, Route.Listener {
     private @Nullable Route route;
     private @Nullable MemberStream upstream;
     private Route.@Nullable Attempt attempt;
+
+    /// Null until the first heartbeat.
+    private @Nullable MemberLiveness liveness;
+
     private boolean hasResponded;
     private boolean isHalfClosed;
     private boolean isEnded;
@@ -63,11 +72,13 @@ final class RoutedMemberStream implements MemberStream, Route.Listener {
             RemoteGroupClient remote,
             CommittedOffsetValidator validator,
             RequestContext caller,
+            SilenceTimer silence,
             Listener listener) {
         this.router = router;
         this.remote = remote;
         this.validator = validator;
         this.caller = caller;
+        this.silence = silence;
         this.listener = listener;
     }
 
@@ -77,7 +88,10 @@ final class RoutedMemberStream implements MemberStream, Route.Listener {
                 () -> {
                     if (firstJoin == null) {
                         open(request);
-                    } else if (upstream != null) {
+                    } else if (request instanceof Heartbeat) {
+                        onHeartbeat(firstJoin);
+                        listener.onRequestHandled();
+                    } else if (upstream != null && timeout().isEmpty()) {
                         if (request instanceof Join join) {
                             authorize(join, firstJoin.group());
                         } else if (request instanceof Commit) {
@@ -89,11 +103,37 @@ final class RoutedMemberStream implements MemberStream, Route.Listener {
                 });
     }
 
+    private void onHeartbeat(Join join) {
+        if (liveness == null) {
+            liveness =
+                    new MemberLiveness(
+                            silence,
+                            router.coordinator().sessionTimeoutMs(),
+                            join.group(),
+                            caller.withClientId(join.client().id()),
+                            () -> run(this::leave));
+        }
+        liveness.onHeartbeat();
+    }
+
+    /// Removes the member without the grace period of a disconnect. The coordinator then ends the
+    /// stream. It ignores the request if the member has moved to another stream.
+    private void leave() {
+        if (upstream != null && !isHalfClosed) {
+            upstream.send(new Leave());
+        }
+    }
+
+    private Optional<ApiError> timeout() {
+        return liveness == null ? Optional.empty() : liveness.timeout();
+    }
+
     @Override
     public void halfClose() {
         run(
                 () -> {
                     isHalfClosed = true;
+                    silence.close();
                     if (firstJoin == null) {
                         end(Optional.empty());
                     } else {
@@ -255,10 +295,11 @@ final class RoutedMemberStream implements MemberStream, Route.Listener {
 
     private void end(Optional<ApiError> error) {
         isEnded = true;
+        silence.close();
         removeListener.run();
         closeRoute();
         closeUpstream();
-        listener.onEnded(error);
+        listener.onEnded(error.or(this::timeout));
     }
 
     private void closeRoute() {

@@ -5,8 +5,11 @@ import static dev.weir.testkit.Await.await;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.weir.broker.cluster.routing.ManualScheduler;
 import dev.weir.broker.foundation.error.ApiError;
 import dev.weir.broker.foundation.limits.OpenStreamRegistry;
+import dev.weir.broker.foundation.limits.request.RequestResources;
+import dev.weir.broker.foundation.limits.SilenceTimer;
 import dev.weir.broker.foundation.limits.TestResources;
 import dev.weir.broker.foundation.limits.memory.FetchMemoryLimiter;
 import dev.weir.broker.foundation.limits.memory.MemoryBudget;
@@ -21,6 +24,7 @@ import dev.weir.record.Record;
 
 import org.jspecify.annotations.Nullable;
 
+import java.time.Duration;
 import java.util.List;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
@@ -39,6 +43,7 @@ final class ConsumeFixture implements AutoCloseable {
     static final TopicPartition P0 = new TopicPartition("t", 0);
     static final TopicPartition P1 = new TopicPartition("t", 1);
     static final int MEMORY_BYTES = 1 << 20;
+    static final long SESSION_TIMEOUT_MS = 15_000;
 
     /// The encoded size that the responder reports for every delivery.
     static final int DELIVERY_BYTES = 1_000;
@@ -49,6 +54,9 @@ final class ConsumeFixture implements AutoCloseable {
     final FetchMemoryLimiter largeBatches = new FetchMemoryLimiter(MEMORY_BYTES);
     final OpenStreamRegistry streams = new OpenStreamRegistry();
     final RequestResources resources = TestResources.create(TestResources.LIMITS, new Meters());
+
+    /// Runs the liveness timeouts. Advance it only while the stream is idle.
+    final ManualScheduler timers = new ManualScheduler();
 
     /// Each delivery as `id: partition [offsets]`.
     final List<String> deliveries = new CopyOnWriteArrayList<>();
@@ -90,8 +98,13 @@ final class ConsumeFixture implements AutoCloseable {
                         largeBatches,
                         resources,
                         streams,
-                        backend);
-        return service.openStream(TestCallers.ANONYMOUS, options.build(), new RecordingResponder());
+                        backend,
+                        SESSION_TIMEOUT_MS);
+        return service.openStream(
+                TestCallers.ANONYMOUS,
+                options.build(),
+                new SilenceTimer(timers, timers, () -> false),
+                new RecordingResponder());
     }
 
     /// Starts a stream that is assigned these partitions, and waits until it is idle.
@@ -120,6 +133,16 @@ final class ConsumeFixture implements AutoCloseable {
         await("the end of the stream").until(() -> !thread.join().isAlive());
         assertThat(ends).hasSize(1);
         return ends.getFirst();
+    }
+
+    /// Lets `duration` pass on an idle stream, with a heartbeat every three seconds.
+    void sendHeartbeats(ConsumeStream stream, Duration duration) {
+        for (long elapsedMs = 0; elapsedMs < duration.toMillis(); elapsedMs += 3_000) {
+            stream.onHeartbeat();
+            timers.advance(3_000);
+        }
+        backend.advance(duration);
+        awaitIdle();
     }
 
     /// Cancels the stream as a disconnecting client does, and waits until it has ended.

@@ -15,6 +15,7 @@ import dev.weir.client.ClientException;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -44,6 +45,20 @@ class ConsumeResultsTest {
         assertThat(backend.transactionalCommits).containsExactly(Map.of(P0, 1L), Map.of(P0, 3L));
         assertThat(backend.commits).isEmpty();
         assertThat(fixture.requested).hasValue(4);
+    }
+
+    @Test
+    void resultAfterTenMinutesOfHeartbeatsIsCommittedOnce() {
+        var stream = startWithThreeDeliveries();
+
+        fixture.sendHeartbeats(stream, Duration.ofMinutes(10));
+        stream.onResult(3, oneRecord());
+        stream.halfClose();
+        transactions.initialize();
+        finishTransaction(0);
+
+        assertThat(fixture.awaitEnd()).isEqualTo("OK");
+        assertThat(backend.transactionalCommits).containsExactly(Map.of(P0, 3L));
     }
 
     @Test

@@ -97,6 +97,34 @@ class ConsumeStreamTest {
     }
 
     @Test
+    void halfCloseRepeatsCommitThatHasFailed() {
+        backend.append(P0, 1);
+        backend.commitResponse =
+                CompletableFuture.failedFuture(rejection(ErrorReason.NOT_COORDINATOR));
+        var stream = fixture.start(options(), P0);
+        stream.onProcessed(1);
+        fixture.awaitIdle();
+
+        stream.halfClose();
+
+        assertThat(fixture.awaitEnd()).isEqualTo("OK");
+        assertThat(backend.committed).isEqualTo(Map.of(P0, 1L));
+    }
+
+    @Test
+    void halfCloseFailsIfPendingCommitCannotBeConfirmed() {
+        backend.append(P0, 1);
+        backend.commitResponse = new CompletableFuture<>();
+        backend.groupFailure = rejection(ErrorReason.NOT_COORDINATOR);
+        var stream = fixture.start(options(), P0);
+
+        stream.onProcessed(1);
+        stream.halfClose();
+
+        assertThat(fixture.awaitEnd()).startsWith("NOT_COORDINATOR");
+    }
+
+    @Test
     void cancellationCommitsProcessedDeliveriesAndSendsNothing() {
         backend.append(P0, 2);
         var stream = fixture.start(options().maxRecords(1), P0);

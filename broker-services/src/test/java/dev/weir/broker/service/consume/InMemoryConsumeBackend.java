@@ -51,12 +51,14 @@ final class InMemoryConsumeBackend implements ConsumeBackend, Clock {
     /// Asynchronous commits complete together with this future.
     volatile CompletableFuture<Void> commitResponse = CompletableFuture.completedFuture(null);
 
-    /// If set, lookups of committed offsets and transactional commits fail with it.
+    /// If set, lookups of committed offsets, synchronous commits and transactional commits fail
+    /// with it.
     volatile @Nullable ClientException groupFailure;
 
     volatile long skippedBatches;
     volatile boolean hasJoined;
     volatile boolean hasLeft;
+    volatile boolean hasLeftPermanently;
     volatile boolean isClosed;
 
     private final Map<TopicPartition, List<RecordBatch>> logs = new HashMap<>();
@@ -345,6 +347,7 @@ final class InMemoryConsumeBackend implements ConsumeBackend, Clock {
 
         @Override
         public void commitSync(Map<TopicPartition, Long> offsets) {
+            throwGroupFailure();
             commits.add(offsets);
             committed.putAll(offsets);
         }
@@ -367,6 +370,12 @@ final class InMemoryConsumeBackend implements ConsumeBackend, Clock {
                 listener.onPartitionsRevoked(assignment());
             }
             hasLeft = true;
+        }
+
+        @Override
+        public void closeAndLeave(Duration timeout) {
+            close(timeout);
+            hasLeftPermanently = true;
         }
     }
 }

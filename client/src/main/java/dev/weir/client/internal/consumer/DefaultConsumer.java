@@ -369,6 +369,15 @@ public final class DefaultConsumer implements Consumer, ConsumerStats.Source {
 
     @Override
     public boolean close(Duration timeout) {
+        return shutDown(timeout, config.groupInstanceId().isEmpty());
+    }
+
+    @Override
+    public boolean closeAndLeave(Duration timeout) {
+        return shutDown(timeout, true);
+    }
+
+    private boolean shutDown(Duration timeout, boolean leavesGroup) {
         if (isClosed) {
             return true;
         }
@@ -380,7 +389,7 @@ public final class DefaultConsumer implements Consumer, ConsumerStats.Source {
                 last.orTimeout(timeout.toNanos(), TimeUnit.NANOSECONDS)
                         .handle((ignored, failure) -> failure == null)
                         .join();
-        membership.close(config.groupInstanceId().isEmpty(), LEAVE_TIMEOUT);
+        membership.close(leavesGroup, LEAVE_TIMEOUT);
         return isCommitted;
     }
 

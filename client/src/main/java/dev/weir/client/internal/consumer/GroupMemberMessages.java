@@ -68,6 +68,10 @@ final class GroupMemberMessages {
         return JoinRequest.newBuilder().setAcknowledgedEpoch(epoch).build();
     }
 
+    static JoinRequest heartbeat() {
+        return JoinRequest.newBuilder().setHeartbeat(true).build();
+    }
+
     static JoinRequest leave() {
         return JoinRequest.newBuilder().setLeave(true).build();
     }
@@ -185,6 +189,7 @@ final class GroupMemberMessages {
     /// Returns whether the failure means that the member was removed from its group.
     static boolean isRemoved(ClientException failure) {
         return failure.reason().equals(ErrorReasons.UNKNOWN_MEMBER)
+                || failure.reason().equals(ErrorReasons.SESSION_TIMED_OUT)
                 || failure.reason().equals(ErrorReasons.REBALANCE_TIMED_OUT);
     }
 

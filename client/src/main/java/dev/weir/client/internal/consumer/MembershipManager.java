@@ -40,8 +40,10 @@ import java.util.Set;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Executors;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 
@@ -50,7 +52,8 @@ import java.util.concurrent.TimeUnit;
 ///
 /// Thread-safe. Network events are queued to a background thread, which also runs the timers; calls
 /// from the consumer enter the [GroupMemberCore] directly. Commit futures are completed outside the
-/// monitor.
+/// monitor. Heartbeats have their own thread, because an application's callback on such a future
+/// can block the background thread.
 final class MembershipManager {
 
     /// An input to the [GroupMemberCore], which returns the effects to perform.
@@ -73,6 +76,11 @@ final class MembershipManager {
     private final GroupMemberCore<CompletableFuture<Void>> member;
 
     private final BlockingQueue<Event> events = new LinkedBlockingQueue<>();
+
+    /// Starts its thread only when a node asks for heartbeats.
+    private final ScheduledExecutorService heartbeats =
+            Executors.newSingleThreadScheduledExecutor(
+                    Thread.ofPlatform().name("weir-consumer-heartbeat").daemon(true).factory());
 
     @GuardedBy("this")
     private @Nullable JoinStream call;
@@ -195,6 +203,8 @@ final class MembershipManager {
             fail(
                     new ClientException.Closed(
                             "the consumer stopped because of an internal error: " + e));
+        } finally {
+            heartbeats.shutdownNow();
         }
     }
 
@@ -352,6 +362,9 @@ final class MembershipManager {
         private volatile boolean isHalfClosed;
         private volatile boolean isCancelled;
 
+        /// Used only by the background thread.
+        private boolean hasHeartbeats;
+
         /// The partitions of the commit in flight. There is at most one such commit.
         private volatile Set<GroupTopicPartition> inFlightCommit = Set.of();
 
@@ -364,6 +377,29 @@ final class MembershipManager {
             if (requests != null && !isHalfClosed && !isFinished()) {
                 requests.onNext(request);
             }
+        }
+
+        /// Starts the heartbeats, unless they have started or the node does not accept them.
+        private void startHeartbeats(int intervalMs) {
+            if (intervalMs > 0 && !hasHeartbeats) {
+                hasHeartbeats = true;
+                heartbeat(intervalMs);
+            }
+        }
+
+        /// Continues on an abandoned stream, which may still hold the membership.
+        private void heartbeat(int intervalMs) {
+            synchronized (MembershipManager.this) {
+                if (requests == null || isFinished()) {
+                    return;
+                }
+                if (requests.isReady()) {
+                    send(GroupMemberMessages.heartbeat());
+                }
+            }
+            var unused =
+                    heartbeats.schedule(
+                            () -> heartbeat(intervalMs), intervalMs, TimeUnit.MILLISECONDS);
         }
 
         void halfClose() {
@@ -407,7 +443,12 @@ final class MembershipManager {
             switch (response.getResponseCase()) {
                 case ASSIGNMENT -> {
                     var assignment = GroupMemberMessages.assignment(response.getAssignment());
-                    events.add((core, nowNs) -> core.onAssignment(streamId, assignment, nowNs));
+                    int intervalMs = response.getAssignment().getHeartbeatIntervalMs();
+                    events.add(
+                            (core, nowNs) -> {
+                                startHeartbeats(intervalMs);
+                                return core.onAssignment(streamId, assignment, nowNs);
+                            });
                 }
                 case COMMITTED -> onCommitResult(response.getCommitted());
                 case RESPONSE_NOT_SET -> {

@@ -154,5 +154,10 @@ public final class ClientConsumeBackend implements ConsumeBackend {
         public void close(Duration timeout) {
             consumer.close(timeout);
         }
+
+        @Override
+        public void closeAndLeave(Duration timeout) {
+            consumer.closeAndLeave(timeout);
+        }
     }
 }

@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.Optional;
 
 /// The stream between a group member and its coordinator, which pushes the member's assignments.
-/// The member stays in the group by keeping the stream open, instead of sending heartbeats.
+/// The member stays in the group by keeping the stream open.
 public interface MemberStream {
     /// A message from the member. Its fields have been validated.
     sealed interface Request {}
@@ -35,6 +35,9 @@ public interface MemberStream {
     ///
     /// @param epoch the epoch of the latest assignment that the member has received
     record Commit(long requestId, long epoch, List<OffsetToSet> offsets) implements Request {}
+
+    /// Reports that the member is alive. Only the node that the member is connected to sees it.
+    record Heartbeat() implements Request {}
 
     /// Leaves the group.
     record Leave() implements Request {}

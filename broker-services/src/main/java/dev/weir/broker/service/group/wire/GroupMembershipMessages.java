@@ -71,11 +71,13 @@ public final class GroupMembershipMessages {
                         commit.getRequestId(), commit.getMemberEpoch(), offsets);
             }
             case LEAVE -> new MemberStream.Leave();
-            case HEARTBEAT, REQUEST_NOT_SET ->
+            case HEARTBEAT -> new MemberStream.Heartbeat();
+            case REQUEST_NOT_SET ->
                     throw new ApiException(
                             ApiError.badField(
                                     "request",
-                                    "must be join, acknowledged_epoch, commit or leave"));
+                                    "must be join, acknowledged_epoch, commit, heartbeat or"
+                                            + " leave"));
         };
     }
 
@@ -110,6 +112,7 @@ public final class GroupMembershipMessages {
                     commit.addOffsets(offset(topic, each.partition().number(), each.offset()));
                 }
             }
+            case MemberStream.Heartbeat _ -> message.setHeartbeat(true);
             case MemberStream.Leave _ -> message.setLeave(true);
         }
         return message.build();
@@ -203,12 +206,13 @@ public final class GroupMembershipMessages {
         return message;
     }
 
-    public static JoinResponse response(GroupEffect.Assigned assigned) {
+    public static JoinResponse response(GroupEffect.Assigned assigned, int heartbeatIntervalMs) {
         var assignment =
                 Assignment.newBuilder()
                         .setMemberId(assigned.memberId())
                         .setMemberEpoch(assigned.epoch())
-                        .setStandby(assigned.isStandby());
+                        .setStandby(assigned.isStandby())
+                        .setHeartbeatIntervalMs(heartbeatIntervalMs);
         for (var assignedPartition : assigned.partitions()) {
             var partition =
                     AssignedPartition.newBuilder()

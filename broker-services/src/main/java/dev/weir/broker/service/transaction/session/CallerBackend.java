@@ -29,7 +29,7 @@ import java.util.concurrent.RejectedExecutionException;
 final class CallerBackend implements TransactionBackend {
 
     /// Kafka's default for `transaction.timeout.ms`.
-    private static final int DEFAULT_TIMEOUT_MS = 60_000;
+    static final int DEFAULT_TIMEOUT_MS = 60_000;
 
     private final TransactService services;
     private final RequestContext caller;

@@ -61,6 +61,17 @@ public record TransactService(
         return resources.meters(caller);
     }
 
+    /// Returns how long a stream that holds memory may be silent, in milliseconds. The time
+    /// includes the transaction timeout, so that an open transaction is not aborted early.
+    ///
+    /// @param transactionTimeoutMs as requested by the client; 0 for the default
+    public long idleTimeoutMs(RequestContext caller, int transactionTimeoutMs) {
+        return resources.limits(caller).streamIdleMs()
+                + (transactionTimeoutMs > 0
+                        ? transactionTimeoutMs
+                        : CallerBackend.DEFAULT_TIMEOUT_MS);
+    }
+
     private SessionLimiter limiter(RequestContext caller, String clientId) {
         var budget = resources.memory(caller).produce().forOwner(caller.owner());
         return new SessionLimiter(
