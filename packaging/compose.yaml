@@ -19,9 +19,11 @@ x-node: &node
   mem_limit: 1g
   restart: unless-stopped
   stop_grace_period: 60s
+  # The node's own readiness. Compose does not restart an unhealthy container.
   healthcheck:
-    test: [CMD, weir, cluster, health, --via-bootstrap]
-    interval: 10s
+    test: [CMD, weir-ready]
+    interval: 5s
+    timeout: 5s
     start_period: 60s
 
 services:

@@ -34,6 +34,7 @@ final class ImageBuild {
     private static final Path BINARY = Path.of("../broker-node/target/weir");
     private static final AbsoluteUnixPath HOME = AbsoluteUnixPath.get("/opt/weir");
     private static final AbsoluteUnixPath COMMAND = AbsoluteUnixPath.get("/usr/local/bin/weir");
+    private static final AbsoluteUnixPath PROBE = AbsoluteUnixPath.get("/usr/local/bin/weir-ready");
     private static final AbsoluteUnixPath VOLUME = AbsoluteUnixPath.get("/var/lib/weir");
     private static final String PATH =
             "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
@@ -107,6 +108,7 @@ final class ImageBuild {
         return FileEntriesLayer.builder()
                 .setName("command and volume")
                 .addEntry(entry(Path.of("image/weir"), COMMAND, "755", ROOT))
+                .addEntry(entry(Path.of("image/weir-ready"), PROBE, "755", ROOT))
                 // The entry of a directory does not include its contents.
                 .addEntry(entry(Path.of("image"), VOLUME, "775", USER))
                 .build();

@@ -6,12 +6,14 @@ import static dev.weir.testkit.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.broker.foundation.limits.NodeProbes;
+import dev.weir.it.ShellCommand;
 import dev.weir.testkit.FreePorts;
 
 import io.grpc.health.v1.HealthCheckRequest;
 import io.grpc.health.v1.HealthCheckResponse.ServingStatus;
 import io.grpc.health.v1.HealthGrpc;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -46,6 +48,57 @@ class NodeProbesTest {
 
             assertProbe(cluster, "readiness", true);
         }
+    }
+
+    @Test
+    @Tag("long")
+    void imageCheckFollowsTheQuorumAndIgnoresProxyVariables(@TempDir Path directory)
+            throws IOException {
+        assertThat(imageCheck()).contains("cannot connect").endsWith("exit 1\n");
+        try (var cluster =
+                TestCluster.builder(directory)
+                        .nodes(3)
+                        .settings(id -> Map.of("metrics.address", "127.0.0.1:" + ports.get(id - 1)))
+                        .format()) {
+            cluster.start(1, 2);
+            await("readiness").until(() -> imageCheck().equals("ready\nexit 0\n"));
+
+            cluster.stopWithoutTransfers(2);
+
+            await("no readiness")
+                    .until(
+                            () ->
+                                    imageCheck()
+                                            .equals(
+                                                    "not ready: the metadata quorum has no leader\n"
+                                                        + "exit 1\n"));
+            assertProbe(cluster, "liveness", true);
+        }
+    }
+
+    @Test
+    @Tag("long")
+    void imageCheckNamesTheSettingThatItNeedsWithTls(@TempDir Path directory) {
+        try (var _ =
+                TestCluster.builder(directory)
+                        .tls(new TestCertificates())
+                        .settings(Map.of("metrics.address", "127.0.0.1:" + ports.getFirst()))
+                        .start()) {
+            assertThat(imageCheck()).contains("insecure.listeners").endsWith("exit 1\n");
+        }
+    }
+
+    /// Runs the health check of the container image, without access to other programs.
+    private String imageCheck() {
+        return ShellCommand.run(
+                "env",
+                "WEIR_METRICS_ADDRESS=0.0.0.0:" + ports.getFirst(),
+                "http_proxy=http://127.0.0.1:1",
+                "no_proxy=",
+                "PATH=/nonexistent",
+                "/bin/sh",
+                "-c",
+                "../packaging/image/weir-ready; echo exit $?");
     }
 
     private static void awaitReadiness(TestCluster cluster) {
