@@ -5,6 +5,7 @@ import com.sun.net.httpserver.HttpHandler;
 
 import dev.weir.broker.console.BrowserProtocol;
 import dev.weir.broker.console.ConsoleServer;
+import dev.weir.broker.console.Http1Rejection;
 import dev.weir.broker.console.HttpListener;
 import dev.weir.broker.foundation.config.BrokerConfig;
 import dev.weir.broker.foundation.config.BrokerConfigKey;
@@ -121,10 +122,14 @@ record NodeListeners(
         boolean isClient = listener.peerType() == GrpcServer.PeerType.CLIENTS;
         var name = isClient ? Listener.CLIENT : Listener.INTERNAL;
         var maxPerAddress = isClient ? config.find(BrokerConfigKey.MAX_CONNECTIONS_PER_IP) : null;
+        var all = new ArrayList<>(protocols);
         if (tls == null) {
             var refusals = new ConnectionRefusals(metrics, name.label());
+            if (isClient) {
+                all.add(Http1Rejection.withoutConsole(refusals));
+            }
             return ListenerSetup.plaintext(
-                    listener.newAdmission(refusals, metrics), refusals, maxPerAddress, protocols);
+                    listener.newAdmission(refusals, metrics), refusals, maxPerAddress, all);
         }
         var acceptor =
                 new TlsAcceptor(
@@ -133,9 +138,10 @@ record NodeListeners(
                         name,
                         listener.maxConnections(),
                         console != null);
-        var all = new ArrayList<>(protocols);
         if (console != null) {
             all.add(new BrowserProtocol(console, TlsAcceptor::sessionOf, acceptor.refusals()));
+        } else if (isClient) {
+            all.add(Http1Rejection.withoutConsole(acceptor.refusals()));
         }
         return ListenerSetup.tls(
                 listener.newAdmission(acceptor.refusals(), metrics), acceptor, maxPerAddress, all);

@@ -23,6 +23,7 @@ public final class ErrorReasons {
     public static final String GROUP_FULL = "GROUP_FULL";
     public static final String GROUP_NOT_EMPTY = "GROUP_NOT_EMPTY";
     public static final String HIGH_WATERMARK_NOT_READY = "HIGH_WATERMARK_NOT_READY";
+    public static final String HTTP2_REQUIRED = "HTTP2_REQUIRED";
     public static final String IDLE_STREAM = "IDLE_STREAM";
     public static final String INSTANCE_ID_IN_USE = "INSTANCE_ID_IN_USE";
     public static final String INSUFFICIENT_DISK_SPACE = "INSUFFICIENT_DISK_SPACE";

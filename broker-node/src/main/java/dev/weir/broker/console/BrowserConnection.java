@@ -177,10 +177,19 @@ final class BrowserConnection extends ChannelDuplexHandler {
     }
 
     /// Waits for the next request. The body of the previous one must have been read.
+    ///
+    /// @throws IOException if the connection has ended, or has carried a gRPC call, which is
+    ///   [rejected][GrpcOverHttp1]
     HttpRequest nextRequest() throws IOException {
         deadlineNs = System.nanoTime() + REQUEST_TIMEOUT_NS;
         if (take() instanceof Head(var request)) {
-            return request;
+            if (!GrpcOverHttp1.matches(request)) {
+                return request;
+            }
+            send(GrpcOverHttp1.rejection());
+            while (!nextBody().isLast()) {
+                // Closing with unread data may lose the response. The request's deadline applies.
+            }
         }
         throw new ClosedChannelException();
     }

@@ -54,6 +54,7 @@ public final class BrowserProtocol implements ProtocolDetector.AlternateProtocol
     private final HttpHandler console;
     private final Function<Channel, @Nullable SSLSession> sessions;
     private final ConnectionRefusals refusals;
+    private final Http1Rejection plaintext;
 
     @GuardedBy("this")
     private final FairShare browsers = new FairShare(MAX_BROWSERS);
@@ -66,10 +67,15 @@ public final class BrowserProtocol implements ProtocolDetector.AlternateProtocol
         this.console = console::handle;
         this.sessions = sessions;
         this.refusals = refusals;
+        this.plaintext = new Http1Rejection(refusals, "The console requires TLS: use https://");
     }
 
     @Override
     public boolean matches(int firstBytes) {
+        return isHttp1(firstBytes);
+    }
+
+    static boolean isHttp1(int firstBytes) {
         return METHODS.contains(firstBytes);
     }
 
@@ -79,10 +85,7 @@ public final class BrowserProtocol implements ProtocolDetector.AlternateProtocol
         var session = sessions.apply(channel);
         if (session == null) {
             refusals.record(RefusalCause.PLAINTEXT, channel.remoteAddress());
-            return new BrowserConnection(
-                    channel,
-                    refusals,
-                    browser -> browser.reject(400, "The console requires TLS: use https://"));
+            return plaintext.handler(channel);
         }
         var isCounted = new AtomicBoolean();
         return new BrowserConnection(

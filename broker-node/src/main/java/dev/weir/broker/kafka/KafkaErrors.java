@@ -105,6 +105,7 @@ public final class KafkaErrors {
                     WATCH_LIMIT,
                     WATCH_TOO_SLOW,
                     WRONG_CLUSTER,
+                    HTTP2_REQUIRED,
                     INTERNAL_ERROR ->
                     Errors.UNKNOWN_SERVER_ERROR;
         };

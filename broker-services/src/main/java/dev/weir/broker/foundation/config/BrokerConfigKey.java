@@ -329,6 +329,16 @@ public record BrokerConfigKey<T>(
                         + " certificate authority, that the client, console and metrics listeners"
                         + " present. Client certificates are still verified against `ca.crt` in"
                         + " `tls.dir`.");
+    public static final BrokerConfigKey<Boolean> CLIENT_TLS_PREFER_HTTP2 =
+            optional(
+                    "client.tls.prefer.http2",
+                    ConfigValueType.bool(),
+                    "",
+                    "false",
+                    "Whether the client listener selects HTTP/2 if a TLS client offers both HTTP"
+                        + " versions. Set it for a gRPC proxy that offers both, such as Traefik."
+                        + " Browsers also offer both, and must then open the console at"
+                        + " `console.address`.");
     public static final BrokerConfigKey<Set<Listener>> INSECURE_LISTENERS =
             optional(
                     "insecure.listeners",

@@ -401,6 +401,12 @@ public enum ErrorReason {
                     + " the node belongs to. The request was not processed.",
             "Connect through a node of the intended cluster, and set `advertised.address` on its"
                     + " nodes to addresses that their clients can reach."),
+    HTTP2_REQUIRED(
+            Retry.NO,
+            "The gRPC call reached the node over HTTP/1, usually through a proxy. The request was"
+                + " not processed.",
+            "Configure the proxy to use HTTP/2. If it offers both versions over TLS, set"
+                + " `client.tls.prefer.http2=true` on the nodes."),
     UNSUPPORTED(
             Retry.NO,
             "This version of Weir does not support the operation.",

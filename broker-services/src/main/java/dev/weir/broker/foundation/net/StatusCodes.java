@@ -57,6 +57,7 @@ public final class StatusCodes {
                     INVALID_TRANSACTION_STATE,
                     FENCED_MEMBER_EPOCH,
                     GROUP_NOT_EMPTY,
+                    HTTP2_REQUIRED,
                     WRONG_CLUSTER ->
                     Status.Code.FAILED_PRECONDITION;
             case VOTER_CHANGE_IN_PROGRESS,

@@ -5,6 +5,7 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 
 import java.nio.charset.StandardCharsets;
+import java.util.Locale;
 
 /// Builds the error reply for a client that connects to a TLS port without TLS. The reply depends
 /// on the client's protocol, so that the client can show the cause to its user.
@@ -23,6 +24,23 @@ final class PlaintextReply {
             \r
             This port requires TLS: use https://
             """;
+
+    /// `FAILED_PRECONDITION` for a gRPC call that a proxy has forwarded over HTTP/1. Most gRPC
+    /// clients would not show the body of an HTTP error.
+    private static final String GRPC_RESPONSE =
+            """
+            HTTP/1.1 200 OK\r
+            content-type: application/grpc\r
+            grpc-status: 9\r
+            grpc-message: this port requires TLS and HTTP/2: configure the proxy to use both; \
+            if it also offers HTTP/1, set client.tls.prefer.http2=true on the node\r
+            weir-reason: HTTP2_REQUIRED\r
+            content-length: 0\r
+            connection: close\r
+            \r
+            """;
+
+    private static final int MAX_INSPECTED_BYTES = 8 << 10;
 
     private PlaintextReply() {}
 
@@ -45,7 +63,15 @@ final class PlaintextReply {
         }
         boolean isHttp1 = start.matches("[A-Z]{3}[A-Z ]") && !start.equals("PRI ");
         return isHttp1
-                ? Unpooled.copiedBuffer(HTTP_RESPONSE, StandardCharsets.US_ASCII)
+                ? Unpooled.copiedBuffer(
+                        isGrpc(first) ? GRPC_RESPONSE : HTTP_RESPONSE, StandardCharsets.US_ASCII)
                 : Unpooled.copiedBuffer(TLS_ALERT);
+    }
+
+    private static boolean isGrpc(ByteBuf request) {
+        int sizeBytes = Math.min(request.readableBytes(), MAX_INSPECTED_BYTES);
+        return request.toString(request.readerIndex(), sizeBytes, StandardCharsets.ISO_8859_1)
+                .toLowerCase(Locale.ROOT)
+                .contains("\ncontent-type: application/grpc");
     }
 }

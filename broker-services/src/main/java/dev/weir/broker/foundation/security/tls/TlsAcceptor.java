@@ -43,7 +43,10 @@ public final class TlsAcceptor implements AutoCloseable {
     private final ServerTls tls;
     private final Listener listener;
     private final boolean isPlaintextAccepted;
-    private final boolean isHttp1Served;
+
+    /// The ALPN protocols of the listener, the preferred one first.
+    private final List<String> protocols;
+
     private final int handshakeTimeoutMs;
     private final int maxHandshakes;
     private final FairShareLimiter<HandshakeGate> handshakes;
@@ -54,17 +57,25 @@ public final class TlsAcceptor implements AutoCloseable {
     /// Creates the acceptor of a listener other than the quorum's.
     ///
     /// @param maxConnections the listener's connection limit, which also limits its handshakes
-    /// @param isHttp1Served whether the listener serves browsers
+    /// @param servesBrowsers whether the listener serves browsers
     public TlsAcceptor(
             ServerTls tls,
             BrokerConfig config,
             Listener listener,
             int maxConnections,
-            boolean isHttp1Served) {
+            boolean servesBrowsers) {
         this.tls = tls;
         this.listener = listener;
         this.isPlaintextAccepted = config.isOpen(listener);
-        this.isHttp1Served = isHttp1Served;
+        this.protocols =
+                switch (listener) {
+                    case CLIENT ->
+                            servesBrowsers && !config.get(BrokerConfigKey.CLIENT_TLS_PREFER_HTTP2)
+                                    ? List.of(HTTP_1, HTTP_2)
+                                    : List.of(HTTP_2, HTTP_1);
+                    case INTERNAL, QUORUM -> List.of(HTTP_2);
+                    case METRICS, CONSOLE -> List.of(HTTP_1);
+                };
         this.handshakeTimeoutMs = config.get(BrokerConfigKey.TLS_HANDSHAKE_TIMEOUT_MS);
         this.maxHandshakes =
                 Math.min(config.get(BrokerConfigKey.TLS_HANDSHAKES_MAX), maxConnections);
@@ -152,13 +163,9 @@ public final class TlsAcceptor implements AutoCloseable {
         return engine;
     }
 
-    /// Chooses the ALPN protocol (RFC 7301). Browsers offer both HTTP versions, gRPC clients only
-    /// HTTP/2, and Kafka clients none.
+    /// Chooses the ALPN protocol (RFC 7301). gRPC clients offer only HTTP/2, and Kafka clients
+    /// nothing. Browsers and some gRPC proxies offer both versions, and cannot be told apart here.
     private String selectProtocol(List<String> offered) {
-        if (isHttp1Served && offered.contains(HTTP_1)) {
-            return HTTP_1;
-        }
-        boolean isGrpcServed = listener == Listener.CLIENT || listener == Listener.INTERNAL;
-        return isGrpcServed && offered.contains(HTTP_2) ? HTTP_2 : "";
+        return protocols.stream().filter(offered::contains).findFirst().orElse("");
     }
 }
