@@ -6,8 +6,10 @@ import dev.weir.broker.cluster.controller.FormationClient;
 import dev.weir.broker.cluster.controller.ObserverMetadataReplica;
 import dev.weir.broker.cluster.controller.SwitchableMetadataSource;
 import dev.weir.broker.cluster.formation.ClusterFormation;
+import dev.weir.broker.cluster.formation.core.FormationState;
 import dev.weir.broker.foundation.config.BrokerConfig;
 import dev.weir.broker.foundation.config.ConfigException;
+import dev.weir.broker.foundation.config.IgnoredSettings;
 import dev.weir.broker.foundation.metadata.QuorumRole;
 import dev.weir.broker.foundation.metadata.QuorumRoleAdmin;
 import dev.weir.broker.foundation.problem.core.NodeProblem;
@@ -223,6 +225,15 @@ final class QuorumRoleManager implements QuorumRoleAdmin, AutoCloseable {
     /// Records that a controller has registered this process.
     void onRegistered() {
         isNodeRegistered = true;
+        if (formation.state() instanceof FormationState.Formed formed) {
+            var first = formed.initialVoters().stream().map(QuorumVoter::nodeId).toList();
+            var current =
+                    source.status().voters().stream()
+                            .map(QuorumStatus.VoterStatus::nodeId)
+                            .toList();
+            IgnoredSettings.ofInitialNodes(config, first, current)
+                    .ifPresent(ignored -> LOG.warn("{}", ignored.message()));
+        }
     }
 
     /// Applies `setting` to the current member and to every later one.

@@ -54,7 +54,8 @@ public final class DevClusterDirectory {
     ///   internal, metrics and console ports start 101, 201, 301 and 401 above it. 0 selects free
     ///   ports
     /// @param listenHost the host of the client listeners; null for loopback
-    /// @param settings configuration keys and values for all nodes, which replace generated ones
+    /// @param settings configuration keys and values for all nodes, which replace generated ones.
+    ///   The port of `advertised.address` is incremented for each further node
     public record Options(
             int basePort, @Nullable String listenHost, Map<String, String> settings) {}
 
@@ -86,7 +87,7 @@ public final class DevClusterDirectory {
             }
             if (!matches(existing.getFirst(), options)) {
                 throw new CommandFailedException(
-                        "%s is already configured: edit node-*/%s, or use another directory"
+                        "%s is already configured, and differs from --config, --listen or WEIR_ADVERTISED_ADDRESS: edit node-*/%s, or use another directory"
                                 .formatted(root, CONFIG_NAME));
             }
             return existing;
@@ -194,13 +195,27 @@ public final class DevClusterDirectory {
         // Validate first, so that an error does not name a file that the user never wrote.
         var texts = new LinkedHashMap<String, String>();
         settings.forEach((key, value) -> texts.put(key, value.toString()));
-        var _ = BrokerConfig.of(texts);
+        var config = BrokerConfig.of(texts);
+        if (id > 1 && options.settings().containsKey("advertised.address")) {
+            settings.put("advertised.address", advertisedAddress(config.advertisedAddress(), id));
+        }
         var text =
                 new StringBuilder(
                         "# Written by 'weir dev'. docs/reference/configuration.md lists every"
                                 + " key.\n");
         settings.forEach((key, value) -> text.append(key).append('=').append(value).append('\n'));
         return text.toString();
+    }
+
+    private static HostPort advertisedAddress(HostPort first, int id) {
+        try {
+            return new HostPort(first.host(), first.port() + id - 1);
+        } catch (IllegalArgumentException e) {
+            throw new CommandFailedException(
+                    "advertised.address=%s leaves no port for node %d: use a lower port"
+                            .formatted(first, id),
+                    e);
+        }
     }
 
     /// The ports of one node.

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.cli.dev;
 
+import dev.weir.broker.foundation.config.IgnoredSettings;
 import dev.weir.broker.foundation.logging.Logging;
 import dev.weir.cli.command.CommandFailedException;
 import dev.weir.cli.output.JsonBuilder;
@@ -19,6 +20,7 @@ import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -36,7 +38,9 @@ import java.util.concurrent.CountDownLatch;
             "  NODE is {\"id\":..,\"pid\":..,\"address\":..,\"console\":..,\"dataDir\":..,"
                     + "\"config\":..}",
             "A node that exits is reported but not restarted. Restart it with 'weir server --config"
-                    + " FILE', using the file named in the report."
+                    + " FILE', using the file named in the report.",
+            "WEIR_ADVERTISED_ADDRESS=HOST:PORT sets the address that the first node advertises to"
+                + " clients. The port is incremented for each further node."
         },
         footer = {
             "",
@@ -124,16 +128,13 @@ public final class DevCommand implements Callable<Integer> {
                             + DevClusterDirectory.MAX_BASE_PORT);
         }
         requireMemory();
+        var environment = new HashMap<>(System.getenv());
+        var options = options(environment.remove("WEIR_ADVERTISED_ADDRESS"));
         var isTemporary = directory == null;
         var home = directory == null ? Files.createTempDirectory("weir-dev-") : directory;
         List<Path> configs;
         try {
-            configs =
-                    DevClusterDirectory.prepare(
-                            home,
-                            nodes,
-                            DEFAULT_NODES,
-                            new DevClusterDirectory.Options(basePort, listenHost, settings));
+            configs = DevClusterDirectory.prepare(home, nodes, DEFAULT_NODES, options);
         } catch (RuntimeException e) {
             if (isTemporary) {
                 DevClusterDirectory.delete(home);
@@ -149,10 +150,13 @@ public final class DevCommand implements Callable<Integer> {
             ProcessWatcher.onExit(stopWith, () -> System.exit(0));
         }
         var err = spec.commandLine().getErr();
-        cluster.start(err);
+        IgnoredSettings.ofKeys(cluster.settings(cluster.ids().getFirst())).stream()
+                .filter(ignored -> settings.containsKey(ignored.name()))
+                .forEach(ignored -> err.println("warning: " + ignored.message()));
+        cluster.start(err, environment);
         for (var id : cluster.ids()) {
             reportExit(id, cluster.node(id), err);
-            err.printf("node %d is listening at %s%n", id, cluster.address(id));
+            err.printf("node %d is listening at %s%n", id, describeAddress(cluster, id));
         }
         var console = LocalCluster.console(cluster.settings(cluster.ids().getFirst()));
         if (console != null) {
@@ -176,6 +180,22 @@ public final class DevCommand implements Callable<Integer> {
         // Run until a signal arrives, because the user may restart a killed node by hand.
         new CountDownLatch(1).await();
         return 0;
+    }
+
+    /// @param advertisedAddress from the environment; `--config` takes precedence
+    private DevClusterDirectory.Options options(@Nullable String advertisedAddress) {
+        var all = new HashMap<>(settings);
+        if (advertisedAddress != null && !advertisedAddress.isBlank()) {
+            all.putIfAbsent("advertised.address", advertisedAddress.strip());
+        }
+        return new DevClusterDirectory.Options(basePort, listenHost, all);
+    }
+
+    private static String describeAddress(LocalCluster cluster, int id) {
+        var advertised = cluster.address(id);
+        return advertised.equals(cluster.localAddress(id))
+                ? advertised
+                : cluster.settings(id).listenAddress() + " and advertises " + advertised;
     }
 
     /// Refuses a cluster whose nodes the kernel could kill for lack of memory.

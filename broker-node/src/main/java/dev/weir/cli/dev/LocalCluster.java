@@ -4,6 +4,7 @@ package dev.weir.cli.dev;
 import dev.weir.api.v1.BrokerDescription;
 import dev.weir.broker.foundation.config.BrokerConfig;
 import dev.weir.broker.foundation.config.BrokerConfigKey;
+import dev.weir.broker.foundation.config.IgnoredSettings;
 import dev.weir.cli.command.CommandFailedException;
 import dev.weir.client.ClientException;
 import dev.weir.client.ErrorReasons;
@@ -17,6 +18,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
@@ -60,10 +62,14 @@ public final class LocalCluster {
     /// Starts all nodes together, because no node has a quorum alone. Waits without a timeout until
     /// all are unfenced.
     ///
-    /// @param err receives progress lines if the start is slow
+    /// @param err receives warnings about ignored variables, and progress lines if the start is
+    ///   slow
+    /// @param environment the variables of the process, without those that the caller has applied
     /// @throws CommandFailedException if a port is in use or a node exits; the other nodes keep
     ///   running
-    public void start(PrintWriter err) {
+    public void start(PrintWriter err, Map<String, String> environment) {
+        IgnoredSettings.ofLocalCluster(environment)
+                .forEach(ignored -> err.println("warning: " + ignored.message()));
         settings.values().forEach(DevClusterDirectory::checkPortsAreFree);
         configs.keySet().forEach(this::restart);
         try (var client = WeirClient.connect(bootstrap())) {
@@ -194,9 +200,16 @@ public final class LocalCluster {
                 : "http://" + address;
     }
 
-    /// Returns the addresses of all nodes, separated by commas.
+    /// Returns the address at which this machine reaches a node's client port. The advertised
+    /// address may work only from outside a container.
+    String localAddress(int id) {
+        var listen = settings(id).listenAddress();
+        return listen.isWildcard() ? "127.0.0.1:" + listen.port() : listen.toString();
+    }
+
+    /// Returns the local addresses of all nodes, separated by commas.
     public String bootstrap() {
-        return ids().stream().map(this::address).collect(Collectors.joining(","));
+        return ids().stream().map(this::localAddress).collect(Collectors.joining(","));
     }
 
     private static Duration remaining(long deadlineNs) {

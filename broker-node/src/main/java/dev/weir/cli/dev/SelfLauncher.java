@@ -12,7 +12,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /// Builds the command line to run the `weir` binary as a child process, for example as a node of
@@ -33,9 +32,6 @@ public final class SelfLauncher {
     /// The environment variable in which `launch.sh` keeps the Java agents and JMX options that it
     /// has withheld from this process, in the syntax of `JAVA_TOOL_OPTIONS`.
     private static final String AGENT_OPTIONS = "_WEIR_AGENT_OPTS";
-
-    /// Matches the options that set the heap size. It mirrors the check in `launch.sh`.
-    private static final Pattern HEAP_SIZES = Pattern.compile("-Xm[sx]|HeapSize=|RAMPercentage=");
 
     /// An idle node gradually touches all of its young generation, so that starts small, and grows
     /// by a twentieth with each collection while they take more than 1% of the time. Netty fills 2
@@ -60,7 +56,7 @@ public final class SelfLauncher {
     ///
     /// @param defaultSize the size in `-Xmx` syntax, used unless `WEIR_HEAP` is set
     static List<String> heapOptions(Map<String, String> environment, String defaultSize) {
-        if (HEAP_SIZES.matcher(environment.getOrDefault(JVM_OPTIONS, "")).find()) {
+        if (ConfigEnvironment.hasHeapOption(environment)) {
             return List.of();
         }
         var configured = environment.getOrDefault("WEIR_HEAP", "");
@@ -73,7 +69,7 @@ public final class SelfLauncher {
     static List<String> smallFootprintOptions(Map<String, String> environment) {
         boolean isSized =
                 !environment.getOrDefault("WEIR_HEAP", "").isEmpty()
-                        || HEAP_SIZES.matcher(environment.getOrDefault(JVM_OPTIONS, "")).find();
+                        || ConfigEnvironment.hasHeapOption(environment);
         return isSized ? List.of() : SMALL_FOOTPRINT;
     }
 

@@ -154,7 +154,7 @@ public final class BenchFailoverCommand implements Callable<Integer> {
         printStatus("starting %d nodes in %s", NODES, directory);
         var isSuccess = false;
         try {
-            cluster.start(spec.commandLine().getErr());
+            cluster.start(spec.commandLine().getErr(), System.getenv());
             isSuccess = report(runAll(cluster));
         } finally {
             keepsFiles = !isSuccess;

@@ -97,7 +97,7 @@ public final class QuickstartCommand implements Callable<Integer> {
         var cluster = new LocalCluster(configs, SHORT_LIVED_JVM_OPTIONS);
         var cleanup = new Thread(() -> cleanUp(cluster, directory), "clean-up");
         Runtime.getRuntime().addShutdownHook(cleanup);
-        cluster.start(spec.commandLine().getErr());
+        cluster.start(spec.commandLine().getErr(), System.getenv());
         printStatus("started %d nodes: %s", NODES, cluster.bootstrap());
         try (var client = WeirClient.connect(cluster.bootstrap())) {
             var scenario = prepare(client, cluster);

@@ -2,8 +2,11 @@
 package dev.weir.cli.server;
 
 import dev.weir.broker.foundation.config.BrokerConfig;
+import dev.weir.broker.foundation.config.BrokerConfigKey;
 import dev.weir.broker.foundation.config.ConfigEnvironment;
 import dev.weir.broker.foundation.config.ConfigException;
+import dev.weir.cli.command.CliErrorHandler;
+import dev.weir.replica.storage.StorageException;
 
 import org.jspecify.annotations.Nullable;
 
@@ -15,6 +18,12 @@ import java.util.Map;
 /// The `--config` and `--override` options, shared by the commands that read a node's
 /// configuration.
 public final class NodeConfigOption {
+
+    /// The ways to start without a configuration file, as in a container.
+    private static final String FIRST_START_REMEDY =
+            "run 'weir dev' for a development cluster, or set WEIR_CLUSTER_ID and"
+                + " WEIR_CLUSTER_INITIAL_NODES to form a permanent one (see"
+                + " docs/guides/containers.md)";
 
     @Option(
             names = "--config",
@@ -46,18 +55,37 @@ public final class NodeConfigOption {
 
     /// Loads the configuration from the file, the environment and the overrides.
     public BrokerConfig load() {
-        var environment = System.getenv();
-        if (file == null
-                && overrides.isEmpty()
-                && environment.entrySet().stream()
-                        .noneMatch(
-                                each ->
-                                        ConfigEnvironment.isSetting(
-                                                each.getKey(), each.getValue()))) {
+        if (namesNoCluster() && !hasVariable(BrokerConfigKey.NODE_ID)) {
             throw new ConfigException(
-                    "no configuration: use --config FILE, or set environment variables such as"
-                            + " WEIR_NODE_ID");
+                    "no configuration: "
+                            + FIRST_START_REMEDY
+                            + "; otherwise use --config FILE or WEIR_NODE_ID");
         }
-        return BrokerConfig.load(file, environment, overrides);
+        return BrokerConfig.load(file, System.getenv(), overrides);
+    }
+
+    /// Replaces the advice to format a directory if no cluster is configured, because formatting
+    /// would not be enough. Returns any other failure to start unchanged.
+    Exception explain(Exception failure) {
+        boolean isUnformatted =
+                CliErrorHandler.causes(failure)
+                        .anyMatch(StorageException.NotFormatted.class::isInstance);
+        return isUnformatted && namesNoCluster()
+                ? new ConfigException(
+                        "data.dir is not formatted, and no cluster is configured: "
+                                + FIRST_START_REMEDY)
+                : failure;
+    }
+
+    private boolean namesNoCluster() {
+        return file == null
+                && overrides.isEmpty()
+                && !hasVariable(BrokerConfigKey.CLUSTER_INITIAL_NODES)
+                && !hasVariable(BrokerConfigKey.CLUSTER_BOOTSTRAP)
+                && !hasVariable(BrokerConfigKey.QUORUM_VOTERS);
+    }
+
+    private static boolean hasVariable(BrokerConfigKey<?> key) {
+        return ConfigEnvironment.keysOf(System.getenv()).contains(key.name());
     }
 }

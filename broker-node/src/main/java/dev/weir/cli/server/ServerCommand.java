@@ -5,6 +5,7 @@ import dev.weir.broker.BrokerNode;
 import dev.weir.broker.NodeDirectories;
 import dev.weir.broker.NodeSupervisor;
 import dev.weir.broker.foundation.config.BrokerConfig;
+import dev.weir.broker.foundation.config.IgnoredSettings;
 import dev.weir.broker.foundation.logging.Logging;
 import dev.weir.broker.foundation.problem.core.HealthCode;
 import dev.weir.broker.foundation.problem.core.NodeProblem;
@@ -98,7 +99,7 @@ public final class ServerCommand implements Callable<Integer> {
         try {
             return serve(out);
         } catch (RuntimeException | InterruptedException e) {
-            var _ = CliErrorHandler.onFailure(e, err);
+            var _ = CliErrorHandler.onFailure(configOptions.explain(e), err);
             return ServerExitCode.of(e);
         }
     }
@@ -110,6 +111,9 @@ public final class ServerCommand implements Callable<Integer> {
         prepareManagement();
         var preloading = RuntimePreloader.start(config);
         var logger = LoggerFactory.getLogger(ServerCommand.class);
+        for (var ignored : IgnoredSettings.ofServer(config, System.getenv())) {
+            logger.warn("{}", ignored.message());
+        }
         for (var listener : config.exposedListeners()) {
             logger.warn(
                     "{} is not a loopback address and accepts connections without TLS, because of"

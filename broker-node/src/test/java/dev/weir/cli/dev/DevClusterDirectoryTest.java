@@ -148,6 +148,20 @@ class DevClusterDirectoryTest {
     }
 
     @Test
+    void eachNodeAdvertisesTheNextPort() {
+        var options =
+                new DevClusterDirectory.Options(
+                        BASE, null, Map.of("advertised.address", "weir:7000"));
+
+        var files = DevClusterDirectory.prepare(directory, 2, 2, options);
+
+        assertThat(load(files))
+                .extracting(config -> config.advertisedAddress().toString())
+                .containsExactly("weir:7000", "weir:7001");
+        assertThat(DevClusterDirectory.prepare(directory, 2, 2, options)).isEqualTo(files);
+    }
+
+    @Test
     void settingReplacesAGeneratedKey() {
         var options =
                 new DevClusterDirectory.Options(

@@ -136,6 +136,7 @@ class ImageIT {
         try (var dev = spec.memoryLimitMib(512).start()) {
             dev.awaitReady();
 
+            assertThat(dev.logs()).doesNotContain("is ignored");
             dev.exec("weir topic list --bootstrap 127.0.0.2:9400");
             runLoad(dev);
 
@@ -165,6 +166,17 @@ class ImageIT {
         try (var node = image.container().memoryLimitMib(limitMib).env("WEIR_HEAP", heap).start()) {
             assertThat(node.awaitExit()).isEqualTo(78);
             assertThat(node.logs()).hasLineCount(1).contains(limitMib + " MiB", remedy);
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"", "1"})
+    void startWithoutAClusterNamesDevAndTheInitialNodes(String nodeId) throws IOException {
+        try (var node = image.container().env("WEIR_NODE_ID", nodeId).start()) {
+            assertThat(node.awaitExit()).isEqualTo(78);
+            assertThat(node.logs())
+                    .contains("weir dev", "WEIR_CLUSTER_INITIAL_NODES")
+                    .doesNotContain("weir format");
         }
     }
 

@@ -46,6 +46,7 @@ class ConfigKeyUsageTest {
             return true;
         }
         return !read.getOrigin().getName().equals("exposedListeners")
+                && !read.getOriginOwner().isEquivalentTo(IgnoredSettings.class)
                 && callersOf(read).stream().anyMatch(ConfigKeyUsageTest::isOutside);
     }
 

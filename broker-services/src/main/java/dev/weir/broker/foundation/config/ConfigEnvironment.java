@@ -40,7 +40,22 @@ public final class ConfigEnvironment {
                     "\\w+_(SERVICE_HOST=|SERVICE_PORT(_\\w+)?=|PORT=(tcp|udp|sctp)://"
                             + "|PORT_\\d+_(TCP|UDP|SCTP)(_PROTO|_PORT|_ADDR)?=)");
 
+    /// Matches the options that set the heap size. It mirrors the check in `launch.sh`.
+    private static final Pattern HEAP_SIZES = Pattern.compile("-Xm[sx]|HeapSize=|RAMPercentage=");
+
     private ConfigEnvironment() {}
+
+    /// Returns whether `WEIR_JVM_OPTS` sets a heap size, which takes precedence over `WEIR_HEAP`.
+    public static boolean hasHeapOption(Map<String, String> environment) {
+        return HEAP_SIZES.matcher(environment.getOrDefault("WEIR_JVM_OPTS", "")).find();
+    }
+
+    /// Returns the names of the keys that an environment sets.
+    ///
+    /// @throws ConfigException if a variable with Weir's prefix is unknown
+    public static Set<String> keysOf(Map<String, String> environment) {
+        return read(environment).keySet();
+    }
 
     /// Returns the name of the variable that sets a key.
     public static String variableOf(String key) {

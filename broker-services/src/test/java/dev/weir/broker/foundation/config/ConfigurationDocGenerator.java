@@ -40,8 +40,18 @@ final class ConfigurationDocGenerator {
                 unset.
 
                 An unknown variable that starts with `WEIR_` is an error. The variables that Kubernetes sets for a service named
-                `weir` or `weir-*`, such as `WEIR_SERVICE_HOST` and `WEIR_PORT`, are ignored. The nodes of `weir dev` take no keys
-                from the environment.
+                `weir` or `weir-*`, such as `WEIR_SERVICE_HOST` and `WEIR_PORT`, are ignored. The nodes of `weir dev` take only
+                `WEIR_ADVERTISED_ADDRESS` from the environment, and the command warns about the variables of other keys.
+
+                ## Ignored settings
+
+                A starting node logs a warning, `NAME is ignored, because ...`, in these cases:
+
+                - A key differs from its default, but its feature is off: TLS, tokens, the console, the Kafka protocol or scrubbing.
+                - `WEIR_LOG_LEVEL` is set, or `WEIR_JVM_OPTS` overrides `WEIR_HEAP`.
+                - A node was added to `cluster.initial.nodes` after the cluster was formed, and is not a voter.
+
+                Keys that only voters use cause no warning on an observer, because it can become a voter without a restart.
 
                 ## Durations and sizes
 
