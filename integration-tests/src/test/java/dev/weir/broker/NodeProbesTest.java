@@ -71,7 +71,7 @@ class NodeProbesTest {
                                     imageCheck()
                                             .equals(
                                                     "not ready: the metadata quorum has no leader\n"
-                                                        + "exit 1\n"));
+                                                            + "exit 1\n"));
             assertProbe(cluster, "liveness", true);
         }
     }

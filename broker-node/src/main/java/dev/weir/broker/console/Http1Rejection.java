@@ -33,7 +33,7 @@ public final class Http1Rejection implements ProtocolDetector.AlternateProtocol 
         return new Http1Rejection(
                 refusals,
                 "This port does not serve HTTP/1: use console.address for the console, and"
-                    + " metrics.address for metrics and probes");
+                        + " metrics.address for metrics and probes");
     }
 
     @Override

@@ -40,7 +40,7 @@ import java.util.concurrent.CountDownLatch;
             "A node that exits is reported but not restarted. Restart it with 'weir server --config"
                     + " FILE', using the file named in the report.",
             "WEIR_ADVERTISED_ADDRESS=HOST:PORT sets the address that the first node advertises to"
-                + " clients. The port is incremented for each further node."
+                    + " clients. The port is incremented for each further node."
         },
         footer = {
             "",

@@ -22,8 +22,8 @@ public final class NodeConfigOption {
     /// The ways to start without a configuration file, as in a container.
     private static final String FIRST_START_REMEDY =
             "run 'weir dev' for a development cluster, or set WEIR_CLUSTER_ID and"
-                + " WEIR_CLUSTER_INITIAL_NODES to form a permanent one (see"
-                + " docs/guides/containers.md)";
+                    + " WEIR_CLUSTER_INITIAL_NODES to form a permanent one (see"
+                    + " docs/guides/containers.md)";
 
     @Option(
             names = "--config",

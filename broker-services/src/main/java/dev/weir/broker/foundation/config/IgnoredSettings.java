@@ -132,7 +132,7 @@ public final class IgnoredSettings {
                                 new Warning(
                                         TextEscaper.quote(name),
                                         "a local cluster has its own configuration: unset it, or"
-                                            + " see 'weir dev --help' for --config and --dir"))
+                                                + " see 'weir dev --help' for --config and --dir"))
                 .forEach(warnings::add);
         return warnings;
     }
@@ -153,8 +153,8 @@ public final class IgnoredSettings {
             return Optional.empty();
         }
         var reason =
-                "the key selects voters only for a new cluster: run 'weir cluster voters' to make the"
-                    + " nodes "
+                "the key selects voters only for a new cluster: run 'weir cluster voters' to make"
+                        + " the nodes "
                         + added
                         + " voters, or move them to cluster.bootstrap";
         return Optional.of(new Warning("The change of cluster.initial.nodes", reason));

@@ -404,9 +404,9 @@ public enum ErrorReason {
     HTTP2_REQUIRED(
             Retry.NO,
             "The gRPC call reached the node over HTTP/1, usually through a proxy. The request was"
-                + " not processed.",
+                    + " not processed.",
             "Configure the proxy to use HTTP/2. If it offers both versions over TLS, set"
-                + " `client.tls.prefer.http2=true` on the nodes."),
+                    + " `client.tls.prefer.http2=true` on the nodes."),
     UNSUPPORTED(
             Retry.NO,
             "This version of Weir does not support the operation.",

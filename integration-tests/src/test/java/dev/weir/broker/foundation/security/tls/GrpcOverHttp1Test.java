@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.foundation.security.tls;
 
-import dev.weir.broker.foundation.error.ErrorReason;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import dev.weir.broker.TestCluster;
+import dev.weir.broker.foundation.error.ErrorReason;
 import dev.weir.testkit.FreePorts;
 
 import org.junit.jupiter.api.Tag;
