@@ -27,9 +27,9 @@ import dev.weir.broker.grpc.GrpcServer;
 import dev.weir.broker.grpc.ListenerSetup;
 import dev.weir.broker.grpc.ParsedRequestLimiter;
 import dev.weir.broker.grpc.ResponseSizeLimiter;
+import dev.weir.broker.grpc.StreamKeepaliveInterceptor;
 import dev.weir.broker.monitoring.MetricsEndpoint;
 import dev.weir.broker.monitoring.MetricsGate;
-import dev.weir.broker.grpc.StreamKeepaliveInterceptor;
 
 import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;

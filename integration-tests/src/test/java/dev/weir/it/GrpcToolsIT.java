@@ -37,7 +37,7 @@ class GrpcToolsIT {
         shell(
                 directory,
                 "CGO_ENABLED=0 GO111MODULE=off GOPATH=$PWD:/usr/share/gocode go build"
-                    + " example.com/shop/weir/v1");
+                        + " example.com/shop/weir/v1");
     }
 
     @Test
@@ -62,7 +62,7 @@ class GrpcToolsIT {
                         shell(
                                 directory,
                                 "protoc -I protos --{cpp,csharp,objc,php,ruby}_out=."
-                                    + " protos/weir/v1/*"))
+                                        + " protos/weir/v1/*"))
                 .isEmpty();
     }
 

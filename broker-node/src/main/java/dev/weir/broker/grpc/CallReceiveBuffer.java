@@ -7,7 +7,6 @@ import dev.weir.broker.foundation.limits.OverloadErrors;
 import dev.weir.broker.foundation.limits.memory.MemoryBudget;
 import dev.weir.broker.foundation.limits.memory.ReceiveBufferAccount;
 import dev.weir.broker.foundation.limits.request.ArrivalMonitor;
-import dev.weir.broker.foundation.limits.memory.ReceiveBufferAccount;
 import dev.weir.time.Scheduler;
 
 import io.grpc.netty.GrpcHttp2ConnectionHandler;

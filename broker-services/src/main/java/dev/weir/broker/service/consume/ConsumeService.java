@@ -3,11 +3,10 @@ package dev.weir.broker.service.consume;
 
 import dev.weir.broker.foundation.error.ApiError;
 import dev.weir.broker.foundation.limits.OpenStreamRegistry;
+import dev.weir.broker.foundation.limits.SilenceTimer;
 import dev.weir.broker.foundation.limits.memory.FetchMemoryLimiter;
 import dev.weir.broker.foundation.limits.memory.MemoryBudget;
 import dev.weir.broker.foundation.limits.request.RequestResources;
-import dev.weir.broker.foundation.limits.request.RequestResources;
-import dev.weir.broker.foundation.limits.SilenceTimer;
 import dev.weir.broker.foundation.security.RequestContext;
 import dev.weir.broker.service.transaction.session.ResultCommitter;
 import dev.weir.broker.service.transaction.session.TransactService;

@@ -8,7 +8,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.weir.broker.cluster.routing.ManualScheduler;
 import dev.weir.broker.foundation.error.ApiError;
 import dev.weir.broker.foundation.limits.OpenStreamRegistry;
-import dev.weir.broker.foundation.limits.request.RequestResources;
 import dev.weir.broker.foundation.limits.SilenceTimer;
 import dev.weir.broker.foundation.limits.TestResources;
 import dev.weir.broker.foundation.limits.memory.FetchMemoryLimiter;
