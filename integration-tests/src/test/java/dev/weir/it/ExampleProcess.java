@@ -16,6 +16,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
 /// Runs one of the applications in `examples/` as a child process and collects its output.
@@ -47,6 +48,8 @@ final class ExampleProcess implements AutoCloseable {
 
     /// Guarded by itself.
     private final Set<String> printed = new LinkedHashSet<>();
+
+    private volatile CompletableFuture<?> outputRelease = CompletableFuture.completedFuture(true);
 
     private ExampleProcess(Process process) {
         this.process = process;
@@ -86,6 +89,7 @@ final class ExampleProcess implements AutoCloseable {
                 .lines()
                 .forEach(
                         line -> {
+                            outputRelease.join();
                             synchronized (printed) {
                                 printed.add(line);
                             }
@@ -121,6 +125,16 @@ final class ExampleProcess implements AutoCloseable {
     void awaitPrinted(int lines) {
         awaitCluster("the example prints " + lines + " lines")
                 .until(() -> printed().size() >= lines);
+    }
+
+    /// Stops reading the output after the next line, until `release` completes. The example then
+    /// blocks as soon as it has filled the pipe.
+    void holdOutputUntil(CompletableFuture<?> release) {
+        outputRelease = release;
+    }
+
+    ProcessHandle handle() {
+        return process.toHandle();
     }
 
     /// Sends SIGKILL and waits for the process to exit.

@@ -73,6 +73,10 @@ public final class JavaProcess implements AutoCloseable {
         }
     }
 
+    ProcessHandle handle() {
+        return process.toHandle();
+    }
+
     /// Returns the output so far.
     public String output() {
         try {
