@@ -14,7 +14,7 @@ import java.util.concurrent.Semaphore;
 
 /// The HTTP handler for monitoring. `GET /metrics` returns the node's metrics in the Prometheus
 /// text format, and `GET /health` returns 200 if the node serves requests and 503 if not. `GET
-/// /health/NAME` does the same for each [NodeProbes.Probe].
+/// /health/NAME` does the same for each [NodeProbes.Probe]. `HEAD` returns the status alone.
 ///
 /// Thread-safe. At most two scrapes are rendered at a time, and further ones block.
 public final class MetricsEndpoint implements HttpHandler {
@@ -49,8 +49,9 @@ public final class MetricsEndpoint implements HttpHandler {
     @Override
     public void handle(HttpExchange exchange) throws IOException {
         try (exchange) {
-            if (!exchange.getRequestMethod().equals("GET")) {
-                send(exchange, 405, "only GET is supported\n");
+            if (!exchange.getRequestMethod().equals("GET") && !isHead(exchange)) {
+                exchange.getResponseHeaders().set("Allow", "GET, HEAD");
+                send(exchange, 405, "only GET and HEAD are supported\n");
                 return;
             }
             switch (exchange.getRequestURI().getPath()) {
@@ -93,9 +94,17 @@ public final class MetricsEndpoint implements HttpHandler {
         send(exchange, 200, text);
     }
 
+    private static boolean isHead(HttpExchange exchange) {
+        return exchange.getRequestMethod().equals("HEAD");
+    }
+
     private static void send(HttpExchange exchange, int status, String text) throws IOException {
         var bytes = text.getBytes(StandardCharsets.UTF_8);
         exchange.getResponseHeaders().set("Content-Type", TEXT);
+        if (isHead(exchange)) {
+            exchange.sendResponseHeaders(status, -1);
+            return;
+        }
         exchange.sendResponseHeaders(status, bytes.length);
         exchange.getResponseBody().write(bytes);
     }

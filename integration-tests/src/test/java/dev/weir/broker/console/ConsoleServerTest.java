@@ -409,6 +409,21 @@ class ConsoleServerTest {
                 .isEqualTo("HTTP/1.1 " + status);
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"/metrics", "/health"})
+    void headOnMetricsPortReturnsStatusWithoutBody(String path) throws IOException {
+        var request = "HEAD " + path + " HTTP/1.0\r\nHost: localhost\r\n\r\n";
+        try (var socket = new Socket("127.0.0.1", metricsPort)) {
+            socket.setSoTimeout(20_000);
+            socket.getOutputStream().write(request.getBytes(StandardCharsets.ISO_8859_1));
+
+            assertThat(socket.getInputStream().readAllBytes())
+                    .asString()
+                    .startsWith("HTTP/1.1 200")
+                    .endsWith("\r\n\r\n");
+        }
+    }
+
     @Test
     void slowRequestsDoNotBlockCallsOrScrapes() throws IOException {
         var headers =
