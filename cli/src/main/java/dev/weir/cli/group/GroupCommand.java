@@ -409,12 +409,13 @@ public final class GroupCommand extends Subcommand.Group {
         };
     }
 
-    private static String assignorName(Assignor assignor) {
+    static String assignorName(Assignor assignor) {
         return switch (assignor) {
             case ASSIGNOR_UNIFORM -> "uniform";
             case ASSIGNOR_RANGE -> "range";
             case ASSIGNOR_RACK -> "rack";
-            case ASSIGNOR_STICKY, ASSIGNOR_UNSPECIFIED, UNRECOGNIZED -> "sticky";
+            case ASSIGNOR_STICKY, ASSIGNOR_UNSPECIFIED -> "sticky";
+            case UNRECOGNIZED -> "unknown";
         };
     }
 
