@@ -56,6 +56,11 @@ class ToStringTest {
     }
 
     @Test
+    void credentialsHideToken() {
+        assertThat(Credentials.token(() -> "secret")).hasToString("Credentials[token]");
+    }
+
+    @Test
     void connectionConfigHidesPassword() {
         var config =
                 ConnectionConfig.of("node:1")

@@ -3,6 +3,9 @@ package dev.weir.client.internal.connection;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.protobuf.Any;
+import com.google.rpc.ErrorInfo;
+
 import dev.weir.client.ClientException;
 
 import io.grpc.Status;
@@ -13,6 +16,17 @@ class GrpcErrorMapperTest {
     private static ClientException exhausted(String description) {
         return GrpcErrorMapper.toException(
                 Status.RESOURCE_EXHAUSTED.withDescription(description).asRuntimeException());
+    }
+
+    @Test
+    void keepsUnknownReasonAndToleratesUnknownCode() {
+        var info = ErrorInfo.newBuilder().setDomain("weir").setReason("NEW_REASON").build();
+        var status = com.google.rpc.Status.newBuilder().setCode(99).addDetails(Any.pack(info));
+
+        var rejected = GrpcErrorMapper.toException(status.build());
+
+        assertThat(rejected.reason()).isEqualTo("NEW_REASON");
+        assertThat(rejected.code()).isEqualTo(Status.Code.UNKNOWN);
     }
 
     @Test
