@@ -24,7 +24,7 @@ import java.util.stream.IntStream;
 /// Follows the Kubernetes procedures of `docs/guides/containers.md` on containers that are
 /// configured by the rendered chart. After each procedure, the cluster must accept writes and still
 /// have every earlier record exactly once.
-@Tag("artifacts")
+@Tag("chart")
 @Order(1)
 @Timeout(900)
 class ChartProceduresIT {
