@@ -209,11 +209,10 @@ class StalledCallsTest {
         assertThat(frozen.awaitEnd()).isEqualTo(ErrorReason.PROCESSING_TIMED_OUT);
 
         var request = DescribeGroupRequest.newBuilder().setGroup("static").build();
-        assertThat(
-                        GroupServiceGrpc.newBlockingStub(node.channel())
-                                .describeGroup(request)
-                                .getMembersList())
-                .isEmpty();
+        var groups = GroupServiceGrpc.newBlockingStub(node.channel());
+        assertThat(TestApiClient.rejection(() -> groups.describeGroup(request)).reason())
+                .as("the group has neither members nor offsets")
+                .isEqualTo(ErrorReason.UNKNOWN_GROUP);
     }
 
     /// Opens a call that reads no responses until the test asks for them.
