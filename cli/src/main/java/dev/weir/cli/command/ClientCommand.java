@@ -86,12 +86,11 @@ public abstract class ClientCommand implements Callable<Integer> {
         return switch (failure) {
             case ClientException.Unreachable e ->
                     new CommandFailedException(
-                            "the request to "
+                            "no response from "
                                     + bootstrap()
-                                    + " failed, and its outcome is unknown ("
+                                    + " ("
                                     + e.getMessage()
-                                    + "): check that the nodes and any proxy in front of them are"
-                                    + " running",
+                                    + "): check --bootstrap, the nodes and any proxy in front of them, and try again",
                             e);
             case ClientException.Rejected e -> new CommandFailedException(describe(e), e);
             default ->

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.client.internal.rpc;
 
+import java.net.ConnectException;
 import dev.weir.api.v1.DescribeTopicRequest;
 import dev.weir.api.v1.DescribeTopicResponse;
 import dev.weir.api.v1.GetServerInfoRequest;
@@ -112,6 +113,10 @@ public final class RetryingRpcClient {
                                         .getServerInfo(GetServerInfoRequest.getDefaultInstance()),
                         CallKind.READ,
                         deadline);
+        if (deadline.isExpired()) {
+            throw new ClientException.Unreachable(
+                    "the change was not sent, because no node responded within " + timeout.toMillis() + " ms", null);
+        }
         return callWithRetries(call, kind, deadline);
     }
 
@@ -247,7 +252,12 @@ public final class RetryingRpcClient {
                 address = e.address;
                 failure = e.failure;
             }
-            if (kind == CallKind.CHANGE && failure instanceof ClientException.Unreachable) {
+            boolean isCancelled = isCancelledByCaller();
+            if (kind != CallKind.READ && !isCancelled && mayHaveBeenApplied(failure)) {
+                // The next call must not choose this node again, even if this one is not retried.
+                nodes.rotateFrom(address);
+            }
+            if (kind == CallKind.CHANGE && mayHaveBeenApplied(failure)) {
                 throw new ClientException.OutcomeUnknown(
                         "the change may or may not have been applied, because the call to "
                                 + address
@@ -256,7 +266,7 @@ public final class RetryingRpcClient {
                                 + "): check the current state before repeating it",
                         failure);
             }
-            if (!RetryPolicy.isRetriable(failure) || isCancelledByCaller()) {
+            if (!RetryPolicy.isRetriable(failure) || isCancelled) {
                 throw failure;
             }
             // The timeout of a read must not hide the error that caused its retries, and a
@@ -264,7 +274,7 @@ public final class RetryingRpcClient {
             boolean keepsEarlier =
                     kind == CallKind.READ
                             ? deadline.isExpired()
-                            : reported instanceof ClientException.Unreachable;
+                            : reported != null && mayHaveBeenApplied(reported);
             if (reported == null || !keepsEarlier) {
                 reported = failure;
             }
@@ -284,6 +294,16 @@ public final class RetryingRpcClient {
             sleep(delayMs);
             nodes.channel(nodes.anyAddress()).resetConnectBackoff();
         }
+    }
+
+    /// Returns whether a request got no response although it may have been sent.
+    private static boolean mayHaveBeenApplied(ClientException failure) {
+        for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
+            if (cause instanceof ConnectException) {
+                return false;
+            }
+        }
+        return failure instanceof ClientException.Unreachable;
     }
 
     private Deadline newDeadline() {
