@@ -204,7 +204,7 @@ class StalledCallsTest {
         var frozen =
                 new TestConsumeStream(
                         node.channel(),
-                        start("static").setInstanceId("i").setProcessingTimeoutMs(100).build());
+                        start("static").setInstanceId("i").setProcessingTimeoutMs(1_000).build());
 
         assertThat(frozen.awaitEnd()).isEqualTo(ErrorReason.PROCESSING_TIMED_OUT);
 

@@ -44,6 +44,9 @@ final class GrpcConsumeStream implements StreamObserver<ConsumeRequest>, Consume
     /// Null until a valid `start` request has arrived.
     private @Nullable ConsumeStream stream;
 
+    /// Also set when an interceptor rejects the call, which `call.isCancelled()` does not report.
+    private volatile boolean isCancelled;
+
     GrpcConsumeStream(
             ServerCallStreamObserver<ConsumeResponse> call,
             RequestContext caller,
@@ -164,6 +167,7 @@ final class GrpcConsumeStream implements StreamObserver<ConsumeRequest>, Consume
     }
 
     private void onCancelled() {
+        isCancelled = true;
         activity.allowUnreadResponses(false);
         if (stream != null) {
             stream.cancel();
@@ -177,7 +181,7 @@ final class GrpcConsumeStream implements StreamObserver<ConsumeRequest>, Consume
 
     @Override
     public boolean isCancelled() {
-        return call.isCancelled();
+        return isCancelled || call.isCancelled();
     }
 
     @Override

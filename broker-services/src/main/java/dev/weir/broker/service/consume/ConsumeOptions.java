@@ -25,6 +25,7 @@ public final class ConsumeOptions {
     private static final int DEFAULT_DELIVERIES = 4;
     private static final int MAX_DELIVERIES = 1_000;
     private static final int DEFAULT_PROCESSING_TIMEOUT_MS = 5 * 60 * 1000;
+    private static final int MIN_PROCESSING_TIMEOUT_MS = 1000;
     private static final int MAX_PROCESSING_TIMEOUT_MS = 24 * 60 * 60 * 1000;
 
     private final ConsumerConfig config;
@@ -167,14 +168,21 @@ public final class ConsumeOptions {
         /// Sets how long a client without heartbeats may send nothing while a delivery is
         /// unprocessed.
         ///
-        /// @param timeoutMs up to 24 hours, or 0 for the default of five minutes
+        /// @param timeoutMs from one second to 24 hours, or 0 for the default of five minutes
         public Builder processingTimeoutMs(int timeoutMs) {
-            processingTimeoutMs =
-                    valueOrDefault(
-                            "processing_timeout_ms",
-                            timeoutMs,
-                            DEFAULT_PROCESSING_TIMEOUT_MS,
-                            MAX_PROCESSING_TIMEOUT_MS);
+            if (timeoutMs != 0
+                    && (timeoutMs < MIN_PROCESSING_TIMEOUT_MS
+                            || timeoutMs > MAX_PROCESSING_TIMEOUT_MS)) {
+                throw new ApiException(
+                        ApiError.badField(
+                                "processing_timeout_ms",
+                                "must be between %d and %d, or 0 for the default, not %d"
+                                        .formatted(
+                                                MIN_PROCESSING_TIMEOUT_MS,
+                                                MAX_PROCESSING_TIMEOUT_MS,
+                                                timeoutMs)));
+            }
+            processingTimeoutMs = timeoutMs == 0 ? DEFAULT_PROCESSING_TIMEOUT_MS : timeoutMs;
             return this;
         }
 

@@ -53,8 +53,17 @@ final class ConsumeResults {
 
     /// Records that the client has sent `processed`.
     ///
-    /// @throws ApiException `INVALID_REQUEST` if it has sent a result
-    synchronized void onProcessed() {
+    /// @param lastDeliveryId the id of the latest delivery that was sent
+    /// @throws ApiException `INVALID_REQUEST` if there is no such delivery, or the client has sent
+    ///   a result
+    synchronized void onProcessed(long deliveryId, long lastDeliveryId) {
+        if (deliveryId < 0 || deliveryId > lastDeliveryId) {
+            throw new ApiException(
+                    ApiError.badField(
+                            "processed",
+                            "must be between 0 and the id of this stream's latest delivery (%d), not %d"
+                                    .formatted(lastDeliveryId, deliveryId)));
+        }
         if (committer != null) {
             throw new ApiException(
                     ApiError.badField(

@@ -190,15 +190,16 @@ public final class ConsumeStream implements OpenStreamRegistry.Stream {
     }
 
     /// Reports that the client has processed all deliveries up to and including `deliveryId`. Ends
-    /// the stream with `INVALID_REQUEST` if the client has sent a result before. The id 0 precedes
-    /// all deliveries, so it commits nothing and is always allowed.
+    /// the stream with `INVALID_REQUEST` if that delivery has not been sent, or if the client has
+    /// sent a result before. The id 0 precedes all deliveries, so it commits nothing and is always
+    /// allowed.
     public void onProcessed(long deliveryId) {
         if (deliveryId == 0) {
             responder.requestNext();
             return;
         }
         try {
-            results.onProcessed();
+            results.onProcessed(deliveryId, lastDeliveryId);
             liveness.onProcessed(deliveryId);
             markProcessed(deliveryId);
             responder.requestNext();
@@ -249,7 +250,9 @@ public final class ConsumeStream implements OpenStreamRegistry.Stream {
         responder.requestNext();
     }
 
+    /// Aborts the open transaction, because waiting for it could delay the member's removal.
     private void onTimeout() {
+        results.abort("the client has timed out");
         end(liveness.timeout());
     }
 
@@ -494,8 +497,8 @@ public final class ConsumeStream implements OpenStreamRegistry.Stream {
             return;
         }
         long deliveryId = lastDeliveryId + 1;
-        lastDeliveryId = deliveryId;
         liveness.onDelivery(deliveryId, options.processingTimeoutMs());
+        lastDeliveryId = deliveryId;
         unprocessed.add(new SentDelivery(deliveryId, partition, next.nextOffset()));
         responder.send(
                 new ConsumeDelivery(deliveryId, partition, next.records()), throttle::charge);

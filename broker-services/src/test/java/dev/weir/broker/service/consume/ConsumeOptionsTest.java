@@ -71,6 +71,8 @@ class ConsumeOptionsTest {
         assertRejected("max_records", () -> options().maxRecords(-1));
         assertRejected("max_records", () -> options().maxRecords(10_001));
         assertRejected("max_deliveries", () -> options().maxDeliveries(1_001));
+        assertRejected("processing_timeout_ms", () -> options().processingTimeoutMs(999));
+        assertRejected("processing_timeout_ms", () -> options().processingTimeoutMs(86_400_001));
     }
 
     private static void assertRejected(String field, Runnable setter) {

@@ -110,6 +110,20 @@ class ConsumeResultsTest {
     }
 
     @Test
+    void timedOutMemberLeavesWithoutWaitingForOpenTransaction() {
+        startWithThreeDeliveries().onResult(1, List.of());
+        fixture.awaitIdle();
+        transactions.initialize();
+
+        fixture.timers.advance(Duration.ofMinutes(5).toMillis());
+
+        assertThat(fixture.awaitEnd()).startsWith("PROCESSING_TIMED_OUT");
+        assertThat(backend.hasLeftPermanently).isTrue();
+        transactions.complete("offsets e0 g");
+        assertThat(transactions.pending()).containsExactly("abandon e0");
+    }
+
+    @Test
     void losingPartitionWithUnprocessedDeliveriesEndsStream() {
         startWithThreeDeliveries().onResult(1, oneRecord());
         transactions.initialize();

@@ -13,6 +13,8 @@ import dev.weir.broker.foundation.error.ErrorReason;
 
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 import java.time.Duration;
 import java.util.Map;
@@ -62,6 +64,19 @@ class ConsumeStreamTest {
 
         assertThat(backend.commits).containsExactly(Map.of(P0, 1L, P1, 1L));
         assertThat(fixture.requested).hasValue(3);
+    }
+
+    @ParameterizedTest
+    @ValueSource(longs = {-1, 2, Long.MAX_VALUE})
+    void rejectsProcessedForUnsentDelivery(long deliveryId) {
+        backend.append(P0, 1);
+        var stream = fixture.start(options(), P0);
+
+        stream.onProcessed(deliveryId);
+        stream.halfClose();
+
+        assertThat(fixture.awaitEnd()).startsWith("INVALID_REQUEST").contains("not " + deliveryId);
+        assertThat(backend.commits).isEmpty();
     }
 
     @Test
