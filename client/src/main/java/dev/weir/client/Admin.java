@@ -81,7 +81,8 @@ import java.util.OptionalLong;
 /// Every method can throw a [ClientException]:
 ///
 /// - [ClientException.Rejected] carries the server's reason (see `docs/reference/errors.md`). With
-///   `CHANGE_OUTCOME_UNKNOWN`, the change may or may not have been applied.
+///   `CHANGE_OUTCOME_UNKNOWN`, the change may or may not have been applied. The same holds if its
+///   cause is `Unreachable`: an earlier attempt of an idempotent change then got no response.
 /// - [ClientException.Unreachable] means that no response arrived in time, and that the method can
 ///   be called again. An idempotent change may or may not have been applied.
 /// - [ClientException.OutcomeUnknown] means that any other change got no response. It may or may

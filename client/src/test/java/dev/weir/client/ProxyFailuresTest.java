@@ -22,6 +22,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicInteger;
 
 /// Tests [RetryPolicy] with the statuses that gRPC's transport derives from a proxy's frames.
 @Timeout(30)
@@ -83,6 +84,42 @@ class ProxyFailuresTest {
     }
 
     @Test
+    void rejectedRetryReportsThatFirstAttemptMayHaveSucceeded() {
+        proxy.faults.addAll(List.of("http 502", "http 403"));
+
+        assertThatThrownBy(() -> admin.finalizeUpgrade(1, false))
+                .isInstanceOf(ClientException.Rejected.class)
+                .hasMessageContainingAll("403", "may have succeeded")
+                .hasCauseInstanceOf(ClientException.Unreachable.class);
+    }
+
+    @Test
+    void repeatsChangeWhoseConnectionWasRefused() {
+        var closedPort =
+                ManagedChannelBuilder.forTarget("dns:///127.0.0.1:1").usePlaintext().build();
+        var attempts = new AtomicInteger();
+        var refuser =
+                new ClientInterceptor() {
+                    @Override
+                    public <Q, R> ClientCall<Q, R> interceptCall(
+                            MethodDescriptor<Q, R> method, CallOptions options, Channel next) {
+                        boolean isRefused =
+                                method.getFullMethodName().endsWith("/DeleteTopic")
+                                        && attempts.incrementAndGet() == 1;
+                        return (isRefused ? closedPort : next).newCall(method, options);
+                    }
+                };
+        try (var refused = connectWith(refuser)) {
+            refused.admin().deleteTopic("t");
+        } finally {
+            closedPort.shutdownNow();
+        }
+
+        assertThat(attempts).hasValue(2);
+        assertThat(proxy.calls).hasValue(1);
+    }
+
+    @Test
     void doesNotRepeatACallThatTheCallerHasCancelled() {
         try (var context = Context.current().withCancellation()) {
             context.cancel(null);
@@ -107,17 +144,20 @@ class ProxyFailuresTest {
                     }
                 };
         proxy.faults.add("http 504");
-        try (var recorded =
-                WeirClient.withChannelFactory(
-                        config,
-                        address ->
-                                ManagedChannelBuilder.forTarget("dns:///" + address)
-                                        .usePlaintext()
-                                        .intercept(recorder)
-                                        .build())) {
+        try (var recorded = connectWith(recorder)) {
             recorded.admin().listTopics();
         }
 
         assertThat(deadlines).hasSize(2).doesNotContainNull().containsOnly(deadlines.getFirst());
+    }
+
+    private WeirClient connectWith(ClientInterceptor interceptor) {
+        return WeirClient.withChannelFactory(
+                config,
+                address ->
+                        ManagedChannelBuilder.forTarget("dns:///" + address)
+                                .usePlaintext()
+                                .intercept(interceptor)
+                                .build());
     }
 }

@@ -90,7 +90,8 @@ public abstract class ClientCommand implements Callable<Integer> {
                                     + bootstrap()
                                     + " ("
                                     + e.getMessage()
-                                    + "): check --bootstrap, the nodes and any proxy in front of them, and try again",
+                                    + "): check --bootstrap, the nodes and any proxy in front of"
+                                    + " them, and try again",
                             e);
             case ClientException.Rejected e -> new CommandFailedException(describe(e), e);
             default ->

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.client.internal.rpc;
 
-import java.net.ConnectException;
 import dev.weir.api.v1.DescribeTopicRequest;
 import dev.weir.api.v1.DescribeTopicResponse;
 import dev.weir.api.v1.GetServerInfoRequest;
@@ -28,6 +27,7 @@ import io.grpc.stub.AbstractStub;
 
 import org.jspecify.annotations.Nullable;
 
+import java.net.ConnectException;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.ThreadLocalRandom;
@@ -115,7 +115,10 @@ public final class RetryingRpcClient {
                         deadline);
         if (deadline.isExpired()) {
             throw new ClientException.Unreachable(
-                    "the change was not sent, because no node responded within " + timeout.toMillis() + " ms", null);
+                    "the change was not sent, because no node responded within "
+                            + timeout.toMillis()
+                            + " ms",
+                    null);
         }
         return callWithRetries(call, kind, deadline);
     }
@@ -267,6 +270,9 @@ public final class RetryingRpcClient {
                         failure);
             }
             if (!RetryPolicy.isRetriable(failure) || isCancelled) {
+                if (kind != CallKind.READ && reported != null && mayHaveBeenApplied(reported)) {
+                    throw afterUnansweredAttempt(reported, failure);
+                }
                 throw failure;
             }
             // The timeout of a read must not hide the error that caused its retries, and a
@@ -294,6 +300,26 @@ public final class RetryingRpcClient {
             sleep(delayMs);
             nodes.channel(nodes.anyAddress()).resetConnectBackoff();
         }
+    }
+
+    /// Returns the final error of a change that an earlier attempt may have applied. A rejection
+    /// keeps its reason, because callers act on it, and because it is the result of a dry run.
+    private static ClientException afterUnansweredAttempt(
+            ClientException earlier, ClientException last) {
+        if (!(last instanceof ClientException.Rejected rejected)) {
+            earlier.addSuppressed(last);
+            return earlier;
+        }
+        var combined =
+                new ClientException.Rejected(
+                        rejected.code(),
+                        rejected.reason(),
+                        rejected.getMessage()
+                                + " (an earlier attempt got no response, and may have succeeded)",
+                        rejected.metadata(),
+                        rejected.retryDelay());
+        combined.initCause(earlier);
+        return combined;
     }
 
     /// Returns whether a request got no response although it may have been sent.
