@@ -186,12 +186,17 @@ final class BrowserConnection extends ChannelDuplexHandler {
             if (!GrpcOverHttp1.matches(request)) {
                 return request;
             }
-            send(GrpcOverHttp1.rejection());
-            while (!nextBody().isLast()) {
-                // Closing with unread data may lose the response. The request's deadline applies.
-            }
+            rejectGrpc();
         }
         throw new ClosedChannelException();
+    }
+
+    /// Responds to a gRPC call that has arrived over HTTP/1.1, and discards its body.
+    private void rejectGrpc() throws IOException {
+        send(GrpcOverHttp1.rejection());
+        while (!nextBody().isLast()) {
+            // Closing with unread data may lose the response. The request's deadline applies.
+        }
     }
 
     /// Waits for the next piece of the current request's body.

@@ -47,12 +47,13 @@ public final class CallActivity {
                 Clock.SYSTEM,
                 received.scheduler(),
                 () ->
-                        isArriving(received)
+                        checkArrival(received)
                                 || (received.isWaitingForNode()
                                         && !isBlockedByClient.getAsBoolean()));
     }
 
-    private boolean isArriving(CallReceiveBuffer received) {
+    /// Records a check, and returns whether more of a request has arrived since the previous one.
+    private boolean checkArrival(CallReceiveBuffer received) {
         long previousBytes = checkedBytes;
         checkedBytes = received.receivedBytes();
         return received.bufferedBytes() > 0 && checkedBytes > previousBytes;

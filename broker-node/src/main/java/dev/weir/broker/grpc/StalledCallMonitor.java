@@ -45,7 +45,7 @@ final class StalledCallMonitor extends Http2FrameListenerDecorator {
 
         /// Records a check, and returns whether the transfer has waited at one position for too
         /// long.
-        boolean isStalled(boolean isWaiting, long position) {
+        boolean checkStalled(boolean isWaiting, long position) {
             int earlierChecks = position == checkedPosition ? waitingChecks : 0;
             waitingChecks = isWaiting ? earlierChecks + 1 : 0;
             checkedPosition = position;
@@ -95,7 +95,7 @@ final class StalledCallMonitor extends Http2FrameListenerDecorator {
 
     private void check() {
         var ctx = channel.pipeline().context(http2);
-        var stalled = activeStreams().stream().filter(this::isStalled).toList();
+        var stalled = activeStreams().stream().filter(this::checkStalled).toList();
         if (ctx == null || stalled.isEmpty()) {
             return;
         }
@@ -124,7 +124,8 @@ final class StalledCallMonitor extends Http2FrameListenerDecorator {
         return streams;
     }
 
-    private boolean isStalled(Http2Stream stream) {
+    /// Records a check of a call, and returns whether either direction is stalled.
+    private boolean checkStalled(Http2Stream stream) {
         var buffer = PartialRequestLimiter.bufferOf(channel, stream.id());
         if (buffer == null || stream.isResetSent()) {
             return false;
@@ -135,8 +136,8 @@ final class StalledCallMonitor extends Http2FrameListenerDecorator {
             stream.setProperty(progressKey, progress);
         }
         var flow = http2.encoder().flowController();
-        return progress.requests.isStalled(buffer.isWaitingForClient(), buffer.receivedBytes())
-                || progress.responses.isStalled(
+        return progress.requests.checkStalled(buffer.isWaitingForClient(), buffer.receivedBytes())
+                || progress.responses.checkStalled(
                         flow.hasFlowControlled(stream) && !buffer.allowsUnreadResponses(),
                         progress.grantedBytes - flow.windowSize(stream));
     }

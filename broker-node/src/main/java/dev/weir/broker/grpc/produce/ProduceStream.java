@@ -185,7 +185,9 @@ final class ProduceStream implements StreamObserver<ProduceRequest>, OpenStreamR
     public void onCompleted() {
         synchronized (this) {
             // A stopping stream may have dropped a request, so it must not end with OK.
-            halfClosed = !stopping;
+            if (!stopping) {
+                halfClosed = true;
+            }
         }
         completeIfDrained();
     }
