@@ -11,6 +11,7 @@ import dev.weir.broker.foundation.security.Authenticator;
 import dev.weir.broker.foundation.security.Principal;
 import dev.weir.broker.foundation.security.RequestContext;
 import dev.weir.broker.foundation.security.RequestContext.Source;
+import dev.weir.client.net.HeartbeatHeader;
 import dev.weir.time.Clock;
 
 import io.grpc.Attributes;
@@ -52,6 +53,8 @@ public final class CallerInterceptor implements ServerInterceptor {
     static final Context.Key<Principal> PRINCIPAL = Context.key("weir-principal");
 
     private static final Context.Key<RequestContext> CALLER = Context.key("weir-caller");
+    private static final Context.Key<Boolean> PROMISES_HEARTBEATS =
+            Context.keyWithDefault("weir-heartbeats", false);
 
     private final NodeReadiness state;
     private final Authenticator authenticator;
@@ -149,8 +152,11 @@ public final class CallerInterceptor implements ServerInterceptor {
                         : caller.withDeadline(
                                 Clock.SYSTEM.monotonicMs()
                                         + deadline.timeRemaining(TimeUnit.MILLISECONDS));
-        return Contexts.interceptCall(
-                Context.current().withValue(CALLER, bounded), call, headers, next);
+        var context = Context.current().withValue(CALLER, bounded);
+        if (HeartbeatHeader.isPromised(headers)) {
+            context = context.withValue(PROMISES_HEARTBEATS, true);
+        }
+        return Contexts.interceptCall(context, call, headers, next);
     }
 
     static <Q> ServerCall.Listener<Q> reject(ServerCall<Q, ?> call, ApiError error) {
@@ -169,6 +175,11 @@ public final class CallerInterceptor implements ServerInterceptor {
             throw new IllegalStateException("the current thread is not handling a gRPC call");
         }
         return caller;
+    }
+
+    /// Returns whether the current call has the [HeartbeatHeader].
+    public static boolean promisesHeartbeats() {
+        return PROMISES_HEARTBEATS.get();
     }
 
     private Optional<ApiError> rejection(Attributes connection, boolean isPublicApi) {

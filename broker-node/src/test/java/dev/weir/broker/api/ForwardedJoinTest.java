@@ -7,11 +7,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
 import dev.weir.api.v1.Assignment;
+import dev.weir.api.v1.CommitResult;
 import dev.weir.api.v1.DeleteGroupRequest;
 import dev.weir.api.v1.DeleteGroupResponse;
 import dev.weir.api.v1.GroupServiceGrpc;
 import dev.weir.api.v1.JoinRequest;
 import dev.weir.api.v1.JoinResponse;
+import dev.weir.api.v1.MemberCommit;
 import dev.weir.broker.EmptyPartitionRegistry;
 import dev.weir.broker.FrozenMetadataSource;
 import dev.weir.broker.cluster.routing.LeaderRouter;
@@ -38,6 +40,7 @@ import dev.weir.broker.service.group.GroupRouter;
 import dev.weir.broker.service.group.GroupService;
 import dev.weir.broker.service.group.core.GroupCoordinatorSettings;
 import dev.weir.broker.service.group.core.NodeGroupMemory;
+import dev.weir.client.net.HeartbeatHeader;
 import dev.weir.mailbox.StreamTimer;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.record.PartitionCreated;
@@ -55,11 +58,14 @@ import io.grpc.Status;
 import io.grpc.inprocess.InProcessChannelBuilder;
 import io.grpc.inprocess.InProcessServerBuilder;
 import io.grpc.protobuf.StatusProto;
+import io.grpc.stub.MetadataUtils;
 import io.grpc.stub.StreamObserver;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 import java.io.IOException;
 import java.util.List;
@@ -113,8 +119,11 @@ class ForwardedJoinTest {
                     canceled.countDown();
                 }
 
+                /// Like a node of an older version, does not wait for pending requests.
                 @Override
-                public void onCompleted() {}
+                public void onCompleted() {
+                    responses.onCompleted();
+                }
             };
         }
 
@@ -150,6 +159,7 @@ class ForwardedJoinTest {
             try {
                 server =
                         InProcessServerBuilder.forName(name)
+                                .directExecutor()
                                 .intercept(
                                         new CallerInterceptor(
                                                 state, Authenticator.NONE, isInternal))
@@ -159,7 +169,7 @@ class ForwardedJoinTest {
             } catch (IOException e) {
                 throw new AssertionError(e);
             }
-            channel = InProcessChannelBuilder.forName(name).build();
+            channel = InProcessChannelBuilder.forName(name).directExecutor().build();
         }
 
         void close() {
@@ -277,6 +287,60 @@ class ForwardedJoinTest {
         assertThat(one.requests)
                 .extracting(JoinRequest::getRequestCase)
                 .containsExactly(JoinRequest.RequestCase.JOIN, JoinRequest.RequestCase.LEAVE);
+    }
+
+    @Test
+    void leavesForMemberThatPromisesHeartbeatsAndSendsNone() throws Exception {
+        var promising =
+                ClientInterceptors.intercept(
+                        self.channel,
+                        MetadataUtils.newAttachHeadersInterceptor(HeartbeatHeader.promise()));
+        var member = new TestGroupMember(promising, TestGroupMember.of("g", "t").build(), false);
+
+        one.nextJoin().onNext(assigned());
+        one.nextJoin().onCompleted();
+
+        assertThat(member.awaitError()).isEqualTo(ErrorReason.SESSION_TIMED_OUT);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void halfCloseDoesNotHideFailureOfPendingRequest(boolean isLeave) throws Exception {
+        var member =
+                sendAndHalfClose(
+                        isLeave ? JoinRequest.newBuilder().setLeave(true).build() : commit());
+
+        one.nextJoin().onError(Status.UNAVAILABLE.asException());
+
+        assertThat(member.awaitError()).isEqualTo(ErrorReason.NOT_COORDINATOR);
+    }
+
+    @Test
+    void forwardsHalfCloseAfterLastCommitResult() throws Exception {
+        var member = sendAndHalfClose(commit());
+
+        one.nextJoin()
+                .onNext(
+                        JoinResponse.newBuilder()
+                                .setCommitted(CommitResult.getDefaultInstance())
+                                .build());
+
+        member.awaitCompletion();
+    }
+
+    private TestGroupMember sendAndHalfClose(JoinRequest request) throws InterruptedException {
+        var member = new TestGroupMember(self.channel, TestGroupMember.of("g", "t").build(), false);
+        one.nextJoin().onNext(assigned());
+        member.awaitPartitions(0);
+        member.send(request);
+        member.halfClose();
+        return member;
+    }
+
+    private static JoinRequest commit() {
+        var commit = MemberCommit.newBuilder().setMemberEpoch(1);
+        commit.addOffsetsBuilder().getTopicBuilder().setName("t");
+        return JoinRequest.newBuilder().setCommit(commit).build();
     }
 
     @Test

@@ -142,6 +142,10 @@ public final class TestGroupMember implements StreamObserver<JoinResponse> {
         requests.onNext(request);
     }
 
+    void halfClose() {
+        requests.onCompleted();
+    }
+
     public void leave() {
         requests.onNext(JoinRequest.newBuilder().setLeave(true).build());
         requests.onCompleted();

@@ -12,6 +12,7 @@ import dev.weir.broker.foundation.metrics.RequestMeters;
 import dev.weir.broker.foundation.net.ApiErrorMapper;
 import dev.weir.broker.foundation.security.RequestContext;
 import dev.weir.broker.grpc.CallActivity;
+import dev.weir.broker.grpc.CallerInterceptor;
 import dev.weir.broker.grpc.ExpiringStream;
 import dev.weir.broker.service.group.GroupService;
 import dev.weir.broker.service.group.MemberLiveness;
@@ -50,7 +51,9 @@ final class JoinStream
         this.meters = meters;
         silence = CallActivity.ofCurrentCall().newSilenceTimer(() -> !call.isReady());
         heartbeatIntervalMs = MemberLiveness.heartbeatIntervalMs(caller);
-        member = groups.openMemberStream(caller, silence, this);
+        member =
+                groups.openMemberStream(
+                        caller, silence, CallerInterceptor.promisesHeartbeats(), this);
         call.disableAutoRequest();
         call.setOnReadyHandler(this::readIfReady);
         call.setOnCancelHandler(this::cancel);

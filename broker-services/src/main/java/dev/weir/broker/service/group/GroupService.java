@@ -234,9 +234,14 @@ public final class GroupService {
     /// Opens the stream of a member whose assignment the coordinator pushes.
     ///
     /// @param silence the stream's timer, to which the adapter reports every request
+    /// @param promisesHeartbeats whether the member will send heartbeats if it is asked to
     public MemberStream openMemberStream(
-            RequestContext caller, SilenceTimer silence, MemberStream.Listener listener) {
-        return new RoutedMemberStream(router, remote, validator, caller, silence, listener);
+            RequestContext caller,
+            SilenceTimer silence,
+            boolean promisesHeartbeats,
+            MemberStream.Listener listener) {
+        return new RoutedMemberStream(
+                router, remote, validator, caller, silence, promisesHeartbeats, listener);
     }
 
     /// Handles a heartbeat of the consumer protocol (KIP-848), in which the coordinator assigns the

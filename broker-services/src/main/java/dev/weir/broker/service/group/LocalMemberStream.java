@@ -22,7 +22,6 @@ import java.util.StringJoiner;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
 
 /// Connects a consumer group member's gRPC stream to the group's coordinator, when that coordinator
 /// runs on this node. It converts the member's requests to coordinator events, and the
@@ -32,20 +31,13 @@ import java.util.concurrent.Executor;
 /// `RoutedMemberStream` ends the stream if `send` throws an [ApiException], and ignores any
 /// response that arrives after the stream has ended.
 final class LocalMemberStream implements MemberStream, CoordinatorListener<GroupEffect> {
-    /// A member never needs more, because it can combine several commits into one.
-    private static final int MAX_PENDING_COMMITS = 64;
-
     private final GroupRouter router;
     private final CommittedOffsetValidator validator;
     private final String group;
     private final RequestContext caller;
     private final ResourceOwner owner;
     private final Listener listener;
-    private final Executor executor;
     private final long streamId;
-    private int pendingCommits;
-    private boolean isLeaving;
-    private boolean isHalfClosed;
 
     /// Completes when all earlier responses are sent. Used only on the coordinator thread.
     private CompletableFuture<?> lastResponse = CompletableFuture.completedFuture(null);
@@ -55,21 +47,18 @@ final class LocalMemberStream implements MemberStream, CoordinatorListener<Group
             CommittedOffsetValidator validator,
             String group,
             RequestContext caller,
-            Listener listener,
-            Executor executor) {
+            Listener listener) {
         this.router = router;
         this.validator = validator;
         this.group = group;
         this.caller = caller;
         this.owner = caller.owner();
         this.listener = listener;
-        this.executor = executor;
         this.streamId = router.coordinator().nextCallId();
     }
 
     @Override
     public void send(Request request) {
-        isLeaving |= request instanceof Leave;
         submit(
                 switch (request) {
                     case Join join ->
@@ -92,14 +81,6 @@ final class LocalMemberStream implements MemberStream, CoordinatorListener<Group
     }
 
     private GroupEvent commit(Commit commit) {
-        if (++pendingCommits > MAX_PENDING_COMMITS) {
-            throw new ApiException(
-                    ApiError.of(
-                            ErrorReason.NODE_OVERLOADED,
-                            "more than "
-                                    + MAX_PENDING_COMMITS
-                                    + " offset commits are pending on this stream"));
-        }
         var offsets = new TreeMap<TopicIdPartition, CommittedOffset>();
         for (var each : commit.offsets()) {
             // The coordinator checks that the member owns the partition. Offsets for unknown topic
@@ -134,22 +115,8 @@ final class LocalMemberStream implements MemberStream, CoordinatorListener<Group
 
     @Override
     public void halfClose() {
-        isHalfClosed = true;
-        endIfDrained();
-    }
-
-    private void onCommitResponded() {
-        pendingCommits--;
-        endIfDrained();
-    }
-
-    /// Ends a half-closed stream once all commits have a response. After a leave, the coordinator
-    /// ends the stream when it has removed the member.
-    private void endIfDrained() {
-        if (isHalfClosed && pendingCommits == 0 && !isLeaving) {
-            submit(new GroupEvent.Disconnected(streamId));
-            listener.onEnded(Optional.empty());
-        }
+        submit(new GroupEvent.Disconnected(streamId));
+        listener.onEnded(Optional.empty());
     }
 
     @Override
@@ -173,11 +140,7 @@ final class LocalMemberStream implements MemberStream, CoordinatorListener<Group
             case GroupEffect.StreamCommitResponse(_, long requestId, var rejected) -> {
                 Optional<ApiError> error =
                         rejected.isEmpty() ? Optional.empty() : Optional.of(notOwned(rejected));
-                respond(
-                        () -> {
-                            listener.onCommitted(requestId, error);
-                            executor.execute(this::onCommitResponded);
-                        });
+                respond(() -> listener.onCommitted(requestId, error));
             }
             case GroupEffect.StreamEnded(_, var reason) -> {
                 var error = router.coordinator().toApiError(reason, group, owner);

@@ -15,7 +15,8 @@ import java.util.Optional;
 /// removed from the consumer group. HTTP/2 pings cannot show that behind a proxy, which answers
 /// them itself.
 ///
-/// - From its first heartbeat on, a client must send a request within every session timeout.
+/// - From its first heartbeat on, a client must send a request within every session timeout. If a
+///   `Join` client has promised heartbeats, its first assignment counts as the first one.
 /// - Any other client must send a request within every processing timeout, but only while it has a
 ///   delivery that it has not reported as processed. A `Join` stream has no deliveries.
 ///
@@ -75,7 +76,7 @@ public final class MemberLiveness {
 
     /// Records a delivery before it is sent. It does not extend the timeout of an earlier one.
     public synchronized void onDelivery(long deliveryId, long processingTimeoutMs) {
-        if (!usesHeartbeats && processedId >= deliveredId && processedId < deliveryId) {
+        if (!usesHeartbeats && processedId >= deliveredId) {
             silence.start(
                     processingTimeoutMs, () -> expire(processingTimedOut(processingTimeoutMs)));
         }

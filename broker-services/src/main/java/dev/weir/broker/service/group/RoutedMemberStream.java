@@ -44,11 +44,15 @@ final class RoutedMemberStream implements MemberStream, Route.Listener {
     /// The backoff between attempts to create the offsets topic.
     private static final long CREATION_BACKOFF_MS = 100;
 
+    /// A member never needs more, because it can combine several commits into one.
+    private static final int MAX_PENDING_COMMITS = 64;
+
     private final GroupRouter router;
     private final RemoteGroupClient remote;
     private final CommittedOffsetValidator validator;
     private final RequestContext caller;
     private final SilenceTimer silence;
+    private final boolean expectsHeartbeats;
     private final Listener listener;
     private final SerialExecutor executor = new SerialExecutor(Runnable::run);
 
@@ -60,10 +64,12 @@ final class RoutedMemberStream implements MemberStream, Route.Listener {
     private @Nullable MemberStream upstream;
     private Route.@Nullable Attempt attempt;
 
-    /// Null until the first heartbeat.
+    /// Null until the session timeout applies.
     private @Nullable MemberLiveness liveness;
 
+    private int pendingCommits;
     private boolean hasResponded;
+    private boolean isLeaving;
     private boolean isHalfClosed;
     private boolean isEnded;
 
@@ -73,12 +79,15 @@ final class RoutedMemberStream implements MemberStream, Route.Listener {
             CommittedOffsetValidator validator,
             RequestContext caller,
             SilenceTimer silence,
+            boolean promisesHeartbeats,
             Listener listener) {
         this.router = router;
         this.remote = remote;
         this.validator = validator;
         this.caller = caller;
         this.silence = silence;
+        this.expectsHeartbeats =
+                promisesHeartbeats && MemberLiveness.heartbeatIntervalMs(caller) > 0;
         this.listener = listener;
     }
 
@@ -89,13 +98,16 @@ final class RoutedMemberStream implements MemberStream, Route.Listener {
                     if (firstJoin == null) {
                         open(request);
                     } else if (request instanceof Heartbeat) {
-                        onHeartbeat(firstJoin);
+                        restartSessionTimeout(firstJoin);
                         listener.onRequestHandled();
                     } else if (upstream != null && timeout().isEmpty()) {
                         if (request instanceof Join join) {
                             authorize(join, firstJoin.group());
                         } else if (request instanceof Commit) {
                             router.access().requireGroup(caller, Operation.READ, firstJoin.group());
+                            addPendingCommit();
+                        } else if (request instanceof Leave) {
+                            isLeaving = true;
                         }
                         upstream.send(request);
                         listener.onRequestHandled();
@@ -103,7 +115,18 @@ final class RoutedMemberStream implements MemberStream, Route.Listener {
                 });
     }
 
-    private void onHeartbeat(Join join) {
+    private void addPendingCommit() {
+        if (++pendingCommits > MAX_PENDING_COMMITS) {
+            throw new ApiException(
+                    ApiError.of(
+                            ErrorReason.NODE_OVERLOADED,
+                            "more than "
+                                    + MAX_PENDING_COMMITS
+                                    + " offset commits are pending on this stream"));
+        }
+    }
+
+    private void restartSessionTimeout(Join join) {
         if (liveness == null) {
             liveness =
                     new MemberLiveness(
@@ -120,6 +143,7 @@ final class RoutedMemberStream implements MemberStream, Route.Listener {
     /// stream. It ignores the request if the member has moved to another stream.
     private void leave() {
         if (upstream != null && !isHalfClosed) {
+            isLeaving = true;
             upstream.send(new Leave());
         }
     }
@@ -142,9 +166,11 @@ final class RoutedMemberStream implements MemberStream, Route.Listener {
                 });
     }
 
-    /// Passes a half-close on only after the join has a response, which may be an error.
+    /// Passes a half-close on only after the join and all commits have a response, because the
+    /// coordinator may answer it with OK at once. After a leave, the coordinator ends the stream
+    /// itself, when it has removed the member.
     private void forwardHalfClose() {
-        if (isHalfClosed && hasResponded && upstream != null) {
+        if (isHalfClosed && hasResponded && pendingCommits == 0 && !isLeaving && upstream != null) {
             upstream.halfClose();
         }
     }
@@ -268,8 +294,7 @@ final class RoutedMemberStream implements MemberStream, Route.Listener {
         attempt = next;
         upstream =
                 next.isLocal()
-                        ? new LocalMemberStream(
-                                router, validator, join.group(), caller, responses, this::run)
+                        ? new LocalMemberStream(router, validator, join.group(), caller, responses)
                         : remote.join(next.nodeId(), caller, join.group(), responses).orElse(null);
         if (upstream == null) {
             next.onDisconnected();
@@ -331,6 +356,9 @@ final class RoutedMemberStream implements MemberStream, Route.Listener {
                         listener.onAssigned(assignment);
                         if (!hasResponded) {
                             hasResponded = true;
+                            if (expectsHeartbeats) {
+                                restartSessionTimeout(Objects.requireNonNull(firstJoin));
+                            }
                             closeRoute();
                             listener.onRequestHandled();
                             forwardHalfClose();
@@ -340,7 +368,12 @@ final class RoutedMemberStream implements MemberStream, Route.Listener {
 
         @Override
         public void onCommitted(long requestId, Optional<ApiError> error) {
-            runIfCurrent(() -> listener.onCommitted(requestId, error));
+            runIfCurrent(
+                    () -> {
+                        pendingCommits--;
+                        listener.onCommitted(requestId, error);
+                        forwardHalfClose();
+                    });
         }
 
         @Override

@@ -21,9 +21,11 @@ import dev.weir.client.internal.core.GroupTopicPartition;
 import dev.weir.client.internal.core.MemberAssignment;
 import dev.weir.client.internal.core.MembershipEndReason;
 import dev.weir.client.internal.core.OffsetAndEpoch;
+import dev.weir.client.net.HeartbeatHeader;
 
 import io.grpc.stub.ClientCallStreamObserver;
 import io.grpc.stub.ClientResponseObserver;
+import io.grpc.stub.MetadataUtils;
 import io.grpc.stub.StreamObserver;
 
 import org.jspecify.annotations.Nullable;
@@ -282,7 +284,12 @@ final class MembershipManager {
         call = next;
         var channel = nodes.channel(node);
         channel.resetConnectBackoff();
-        var unused = GroupServiceGrpc.newStub(channel).join(next);
+        var unused =
+                GroupServiceGrpc.newStub(channel)
+                        .withInterceptors(
+                                MetadataUtils.newAttachHeadersInterceptor(
+                                        HeartbeatHeader.promise()))
+                        .join(next);
         next.send(GroupMemberMessages.join(config, memberId));
     }
 
@@ -362,7 +369,7 @@ final class MembershipManager {
         private volatile boolean isHalfClosed;
         private volatile boolean isCancelled;
 
-        /// Used only by the background thread.
+        /// Used only by [#onNext].
         private boolean hasHeartbeats;
 
         /// The partitions of the commit in flight. There is at most one such commit.
@@ -383,7 +390,7 @@ final class MembershipManager {
         private void startHeartbeats(int intervalMs) {
             if (intervalMs > 0 && !hasHeartbeats) {
                 hasHeartbeats = true;
-                heartbeat(intervalMs);
+                scheduleHeartbeat(0, intervalMs);
             }
         }
 
@@ -397,9 +404,17 @@ final class MembershipManager {
                     send(GroupMemberMessages.heartbeat());
                 }
             }
-            var unused =
-                    heartbeats.schedule(
-                            () -> heartbeat(intervalMs), intervalMs, TimeUnit.MILLISECONDS);
+            scheduleHeartbeat(intervalMs, intervalMs);
+        }
+
+        private void scheduleHeartbeat(int delayMs, int intervalMs) {
+            try {
+                var unused =
+                        heartbeats.schedule(
+                                () -> heartbeat(intervalMs), delayMs, TimeUnit.MILLISECONDS);
+            } catch (RejectedExecutionException ignored) {
+                // The consumer has been closed.
+            }
         }
 
         void halfClose() {
@@ -443,12 +458,8 @@ final class MembershipManager {
             switch (response.getResponseCase()) {
                 case ASSIGNMENT -> {
                     var assignment = GroupMemberMessages.assignment(response.getAssignment());
-                    int intervalMs = response.getAssignment().getHeartbeatIntervalMs();
-                    events.add(
-                            (core, nowNs) -> {
-                                startHeartbeats(intervalMs);
-                                return core.onAssignment(streamId, assignment, nowNs);
-                            });
+                    startHeartbeats(response.getAssignment().getHeartbeatIntervalMs());
+                    events.add((core, nowNs) -> core.onAssignment(streamId, assignment, nowNs));
                 }
                 case COMMITTED -> onCommitResult(response.getCommitted());
                 case RESPONSE_NOT_SET -> {

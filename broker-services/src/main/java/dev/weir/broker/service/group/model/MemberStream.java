@@ -58,8 +58,9 @@ public interface MemberStream {
 
     void send(Request request);
 
-    /// Ends the requests. The stream ends when the join, the commits and any leave have been
-    /// handled. Unless the member has left, this counts as a disconnect.
+    /// Ends the requests. Unless the member has left, this counts as a disconnect. A client's
+    /// stream ends when the join, the commits and any leave have been handled. A stream to a
+    /// coordinator may end at once, so its owner must wait for the responses first.
     void halfClose();
 
     /// Ends the stream with an error, and disconnects the member. Does nothing if it has ended.
