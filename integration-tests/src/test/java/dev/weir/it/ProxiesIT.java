@@ -56,8 +56,8 @@ import java.util.stream.Stream;
 ///
 /// Most events are long waits, so all six routes share one cluster and experience each event
 /// together. Each test is one event. After it, the [RouteWorkload] of every route must continue
-/// without a lost or duplicated record. The events that break streams come last, because workers
-/// hold one delivery throughout the others.
+/// without a lost or duplicated record. The events that can break streams come last, because
+/// workers hold one delivery throughout the others.
 @Tag("proxies")
 @Isolated
 @Timeout(value = 12, unit = TimeUnit.MINUTES)
@@ -127,12 +127,8 @@ class ProxiesIT {
                 new ProcessCluster.LoopbackEnvironment() {
                     @Override
                     public List<String> commandPrefix(int node) {
-                        // See SecureProcessCluster for the session and the compiler.
-                        return List.of(
-                                "setsid",
-                                "env",
-                                "WEIR_HEAP=512m",
-                                "WEIR_JVM_OPTS=-XX:TieredStopAtLevel=4");
+                        // See SecureProcessCluster for the purpose of the session.
+                        return List.of("setsid", "env", "WEIR_HEAP=512m");
                     }
 
                     @Override
@@ -209,48 +205,6 @@ class ProxiesIT {
 
     @Test
     @Order(3)
-    void streamsStayOpenWhileProxiesReload() throws Throwable {
-        assertNoStreamEnds(
-                () -> whileWriting(() -> Concurrently.forEach(proxies, ReverseProxy::reload)));
-    }
-
-    @Test
-    @Order(4)
-    void oneStreamCarries100MegabytesInEachDirection() throws Throwable {
-        createTopics(List.of("bulk"), 1);
-        var applications = connectToEachRoute();
-        try {
-            assertNoStreamEnds(() -> Concurrently.forEach(applications, ProxiesIT::transferBulk));
-        } finally {
-            applications.forEach(RouteClients::close);
-            routes.forEach(route -> direct.admin().deleteTopic(route.qualify("bulk")));
-        }
-    }
-
-    private static void transferBulk(RouteClients clients) throws Exception {
-        var numbers = IntStream.range(0, BULK_RECORDS).mapToObj(String::valueOf).toList();
-        var received = new CopyOnWriteArrayList<String>();
-        new StubReaders(clients)
-                .consume(
-                        "bulk",
-                        "bulk",
-                        0,
-                        value -> received.add(value.substring(BULK_RECORD_BYTES)));
-        var writer = new StubWriters(clients, "bulk");
-        var padding = " ".repeat(BULK_RECORD_BYTES);
-        long startNs = System.nanoTime();
-        for (var number : numbers) {
-            writer.produce(padding + number);
-        }
-        await("all records are received")
-                .failFast(clients::assertNoFailure)
-                .until(() -> received.size() >= BULK_RECORDS);
-        Latency.reportSince("100 MB in each direction through " + clients, startNs);
-        assertThat(received).isEqualTo(numbers);
-    }
-
-    @Test
-    @Order(5)
     void frozenMembersAreRemovedAndTheirGroupsContinue() {
         var timeouts = new TreeMap<String, Duration>();
         var arguments =
@@ -333,7 +287,7 @@ class ProxiesIT {
     }
 
     @Test
-    @Order(6)
+    @Order(4)
     void workersWithHeartbeatsCommitALongDeliveryOnce() throws InterruptedException {
         Thread.sleep(ProxyTimeouts.LONG_DELIVERY.minus(since(longDeliveryStartNs)));
         Latency.reportSince("processing of the long delivery", longDeliveryStartNs);
@@ -357,6 +311,56 @@ class ProxiesIT {
                 });
         assertThat(longDeliveries).as("calls of the handlers").hasValue(2 * routes.size());
         longWorkers.forEach(RouteClients::close);
+    }
+
+    @Test
+    @Order(5)
+    void streamsStayOpenWhileProxiesReload() throws Throwable {
+        var errorsBefore = workloads.stream().flatMap(RouteWorkload::retriedErrorsOfStubs).toList();
+
+        whileWriting(() -> Concurrently.forEach(proxies, ReverseProxy::reload));
+
+        assertWorkloadsContinue();
+        // The access logs cannot show this, because grpc-js ends its own streams after a GOAWAY.
+        assertThat(workloads.stream().flatMap(RouteWorkload::retriedErrorsOfStubs))
+                .isEqualTo(errorsBefore);
+    }
+
+    @Test
+    @Order(6)
+    void oneStreamCarries100MegabytesInEachDirection() {
+        createTopics(List.of("bulk"), 1);
+        var applications = connectToEachRoute();
+        try {
+            Concurrently.forEach(applications, ProxiesIT::transferBulk);
+            assertWorkloadsContinue();
+        } finally {
+            applications.forEach(RouteClients::close);
+            routes.forEach(route -> direct.admin().deleteTopic(route.qualify("bulk")));
+        }
+    }
+
+    private static void transferBulk(RouteClients clients) throws Exception {
+        var numbers = IntStream.range(0, BULK_RECORDS).mapToObj(String::valueOf).toList();
+        var received = new CopyOnWriteArrayList<String>();
+        new StubReaders(clients)
+                .consume(
+                        "bulk",
+                        "bulk",
+                        0,
+                        value -> received.add(value.substring(BULK_RECORD_BYTES)));
+        var writer = new StubWriters(clients, "bulk");
+        var padding = " ".repeat(BULK_RECORD_BYTES);
+        long startNs = System.nanoTime();
+        for (var number : numbers) {
+            writer.produce(padding + number);
+        }
+        await("all records are received")
+                .failFast(clients::assertNoFailure)
+                .until(() -> received.size() >= BULK_RECORDS);
+        Latency.reportSince("100 MB in each direction through " + clients, startNs);
+        assertThat(received).isEqualTo(numbers);
+        assertThat(clients.retriedErrors()).as("broken streams").isEmpty();
     }
 
     @Test
@@ -431,12 +435,10 @@ class ProxiesIT {
                 direct.admin()
                         .createTopic(new NewTopic("watched-" + UUID.randomUUID(), 1, 1, Map.of()))
                         .getMetadataOffset();
-        Concurrently.forEach(
-                workloads,
-                workload -> {
-                    workload.write();
-                    workload.verify(direct, metadataOffset);
-                });
+        for (var workload : workloads) {
+            workload.write();
+            workload.verify(direct, metadataOffset);
+        }
     }
 
     private void awaitFirstCommit(RouteClients clients, String group) {

@@ -95,7 +95,7 @@ final class ReverseProxy implements AutoCloseable {
         switch (kind) {
             case NGINX -> append("nginx.conf", nginxMainConfig());
             case HAPROXY ->
-                    append("haproxy.cfg", "global\n maxconn 400\n log stdout format raw local0\n");
+                    append("global.cfg", "global\n maxconn 400\n log stdout format raw local0\n");
             case TRAEFIK ->
                     append("traefik.yml", "accessLog: {}\nglobal: { checkNewVersion: false }\n");
         }
@@ -126,7 +126,7 @@ final class ReverseProxy implements AutoCloseable {
         var command =
                 switch (kind) {
                     case NGINX -> List.of(program, "-p", directory.toString(), "-c", "nginx.conf");
-                    case HAPROXY -> List.of(program, "-W", "-f", "haproxy.cfg");
+                    case HAPROXY -> List.of(program, "-W", "-f", "global.cfg", "-f", "haproxy.cfg");
                     case TRAEFIK -> List.of(program, "--configFile=traefik.yml");
                 };
         return new ProcessBuilder(command)

@@ -54,6 +54,7 @@ final class RouteClients implements AutoCloseable {
     private final ManagedChannel channel;
     private final WeirClient client;
     private final List<Thread> threads = new CopyOnWriteArrayList<>();
+    private final List<String> retriedErrors = new CopyOnWriteArrayList<>();
     private final List<Throwable> failures = new CopyOnWriteArrayList<>();
 
     RouteClients(ProxyRoute route) {
@@ -150,11 +151,16 @@ final class RouteClients implements AutoCloseable {
                 if (channel.isShutdown() || !retriable.contains(e.getStatus().getCode())) {
                     throw e;
                 }
-                System.out.println(route.name() + ": a stub retries after " + e.getMessage());
+                retriedErrors.add(route.name() + ": " + e.getMessage());
                 Thread.sleep(RETRY_BACKOFF);
                 channel.resetConnectBackoff();
             }
         }
+    }
+
+    /// Returns the errors after which a stub has repeated a call so far.
+    List<String> retriedErrors() {
+        return List.copyOf(retriedErrors);
     }
 
     private static Metadata.Key<String> header(String name) {

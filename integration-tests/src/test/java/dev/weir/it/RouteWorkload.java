@@ -177,6 +177,10 @@ final class RouteWorkload implements AutoCloseable {
                 .accept("padded" + " ".repeat(PIPE_FILLING_BYTES));
     }
 
+    Stream<String> retriedErrorsOfStubs() {
+        return clients.retriedErrors().stream();
+    }
+
     Stream<ProcessHandle> exampleProcesses() {
         return examples.values().stream().map(ExampleProcess::handle);
     }
