@@ -365,8 +365,14 @@ class ProxiesIT {
 
     @Test
     @Order(7)
-    void clientsContinueAfterProxiesAreKilled() throws Throwable {
-        whileWriting(() -> Concurrently.forEach(proxies, ReverseProxy::killAndRestart));
+    void clientsContinueAfterNginxAndHaproxyAreKilled() throws Throwable {
+        // A starting Traefik responds with 404, which gRPC reports as the permanent UNIMPLEMENTED.
+        var killed =
+                proxies.stream()
+                        .filter(proxy -> proxy.kind() != ReverseProxy.Kind.TRAEFIK)
+                        .toList();
+
+        whileWriting(() -> Concurrently.forEach(killed, ReverseProxy::killAndRestart));
 
         assertWorkloadsContinue();
     }

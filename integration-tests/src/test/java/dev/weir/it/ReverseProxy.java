@@ -136,6 +136,10 @@ final class ReverseProxy implements AutoCloseable {
                 .start();
     }
 
+    Kind kind() {
+        return kind;
+    }
+
     /// Returns the routes without and with TLS to the nodes.
     List<ProxyRoute> routes() {
         return List.of(
