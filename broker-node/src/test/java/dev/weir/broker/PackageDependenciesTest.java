@@ -58,6 +58,7 @@ class PackageDependenciesTest {
                     "controller: formation metadata net GRPC",
                     "peertls: config metrics net problem security tls",
                     "lifecycle:",
+                    "overload:",
                     "dns: metadata",
                     "replication: limits metrics net GRPC",
                     "routing: error limits net security GRPC",

@@ -5,7 +5,7 @@ import dev.weir.broker.foundation.error.ErrorReason;
 import dev.weir.broker.foundation.metadata.MetadataSource;
 import dev.weir.broker.foundation.metrics.NodeMetrics;
 import dev.weir.broker.foundation.problem.NodeProblemRegistry;
-import dev.weir.broker.operations.diagnostics.connectivity.PeerReachabilityMonitor;
+import dev.weir.broker.operations.diagnostics.status.connectivity.PeerReachabilityMonitor;
 import dev.weir.broker.operations.diagnostics.status.core.NodeDiagnostics;
 import dev.weir.broker.operations.diagnostics.status.core.NodeDiagnostics.ControllerView;
 import dev.weir.broker.operations.diagnostics.status.core.NodeDiagnostics.FailingRequests;

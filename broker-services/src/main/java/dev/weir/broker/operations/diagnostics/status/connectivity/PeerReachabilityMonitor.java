@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package dev.weir.broker.operations.diagnostics.connectivity;
+package dev.weir.broker.operations.diagnostics.status.connectivity;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 
