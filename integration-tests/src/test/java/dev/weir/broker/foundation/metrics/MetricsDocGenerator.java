@@ -26,6 +26,8 @@ final class MetricsDocGenerator {
                 | `GET /health` | 200 if the node is ready to serve clients. 503 if it is not ready or its event loops are stalled. |
                 | `GET /health/startup`, `/health/liveness`, `/health/readiness` | 200, or 503 with the reason. See [probes](../guides/health.md#probes). |
 
+                The endpoints also accept `HEAD`. Responses are not compressed.
+
                 With `tls.dir`, they use HTTPS, and `/metrics` [requires credentials](tls.md#metrics). Otherwise they have no
                 authentication, so use a loopback address or an address on a private network.
 
