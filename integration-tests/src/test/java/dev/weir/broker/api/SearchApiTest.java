@@ -43,7 +43,12 @@ class SearchApiTest {
         for (var name : List.of("search-orders", "search-empty")) {
             AdminServiceGrpc.newBlockingStub(node.channel())
                     .createTopic(
-                            CreateTopicRequest.newBuilder().setName(name).setPartitions(1).build());
+                            CreateTopicRequest.newBuilder()
+                                    .setName(name)
+                                    .setPartitions(1)
+                                    // The timestamps of the records are in 1970.
+                                    .putConfigs("retention.ms", "-1")
+                                    .build());
         }
         for (int from = 0; from < RECORDS; from += RECORDS_PER_BATCH) {
             var records = RecordSet.newBuilder();
