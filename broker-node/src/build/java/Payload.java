@@ -51,7 +51,7 @@ final class Payload {
     private static final String SERVICES = "META-INF/services/";
     private static final String VERSIONS = "META-INF/versions/";
 
-    /// Of Google's common protos, Weir and gRPC use only `google.rpc`.
+    /// Weir and gRPC use only the package `google.rpc` of Google's common protos.
     private static final String UNUSED_PROTOS =
             "(com/)?google/(api|apps|cloud|geo|logging|longrunning|shopping|type)/.*";
 

@@ -4,8 +4,8 @@ package dev.weir.log.producer;
 import java.util.ArrayList;
 import java.util.List;
 
-/// What a partition remembers about an idempotent or transactional producer, for one producer
-/// epoch. Immutable.
+/// A partition's state for an idempotent or transactional producer, for one producer epoch.
+/// Immutable.
 ///
 /// @param batches the metadata of the producer's most recent batches, oldest first; must not be
 ///   modified

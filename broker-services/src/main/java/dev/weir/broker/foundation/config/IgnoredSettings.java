@@ -14,7 +14,7 @@ import java.util.function.Predicate;
 /// Finds the configuration keys and environment variables that are valid but have no effect in
 /// their situation, such as a TLS timeout on a node without TLS.
 ///
-/// Whoever set them expects an effect, so each one gets a warning. They are not errors, because a
+/// The operator expects an effect, so each one gets a warning. They are not errors, because a
 /// feature should be easy to switch off without removing its settings. Warnings omit the values,
 /// which may be secret. Thread-safe.
 public final class IgnoredSettings {

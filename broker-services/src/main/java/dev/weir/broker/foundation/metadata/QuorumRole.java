@@ -8,8 +8,8 @@ import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 
-/// What one node reports about its role in the metadata quorum, the Raft group that stores the
-/// cluster metadata.
+/// One node's report of its role in the metadata quorum, the Raft group that stores the cluster
+/// metadata.
 ///
 /// @param directoryId the id of the node's metadata directory; empty if the node runs no Raft
 ///   server
