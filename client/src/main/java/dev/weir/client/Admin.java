@@ -315,8 +315,8 @@ public interface Admin {
 
     /// Opens a stream of metadata changes. The caller must close it.
     ///
-    /// @param afterOffset the metadata offset after which to resume, or empty to start with a
-    ///   snapshot
+    /// @param afterOffset the last metadata offset that the caller has seen, if any; the first
+    ///   snapshot is at least as recent
     MetadataWatch watchMetadata(OptionalLong afterOffset);
 
     /// Explains why a partition is unavailable, under-replicated or lagging. Each finding in the

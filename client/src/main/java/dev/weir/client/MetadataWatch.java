@@ -6,9 +6,9 @@ import dev.weir.api.v1.WatchMetadataResponse;
 import java.time.Duration;
 import java.util.Optional;
 
-/// A stream of cluster metadata changes. It starts with a snapshot, or with the changes after a
-/// given metadata offset, and then delivers every change once and in order, including across
-/// reconnects.
+/// A stream of cluster metadata changes. It starts with a snapshot, and then delivers each change
+/// in order. After a broken connection, the watch reconnects, and a new snapshot replaces the
+/// changes that it has missed. Metadata offsets never decrease.
 ///
 /// Not thread-safe.
 public interface MetadataWatch extends AutoCloseable {
@@ -17,8 +17,7 @@ public interface MetadataWatch extends AutoCloseable {
     ///
     /// @param timeout the maximum time to wait
     /// @return the update, or empty if the timeout expired or the thread was interrupted
-    /// @throws ClientException if the watch is closed or cannot resume, for example because the
-    ///   changes after its offset are no longer retained
+    /// @throws ClientException if the watch is closed or fails with an error that is not retriable
     Optional<WatchMetadataResponse> next(Duration timeout);
 
     /// Cancels the watch. Later calls to [#next] throw [ClientException.Closed].
