@@ -213,6 +213,15 @@ class ForwardedProduceTest {
     }
 
     @Test
+    void reportsNoLeaderIfRejectedBatchExpires() {
+        var listener = send(TestApiClient.batch("v"), 1_000);
+
+        one.next().reject(notLeader(2));
+
+        assertThat(listener.awaitReason()).isEqualTo(ErrorReason.NO_LEADER);
+    }
+
+    @Test
     void sendsOnlyOneBatchUntilLeaderConfirms() {
         var first = sendSequenced(0);
         sendSequenced(1);

@@ -3,6 +3,9 @@ package dev.weir.broker.cluster.routing;
 
 import dev.weir.broker.foundation.error.ApiError;
 import dev.weir.broker.foundation.error.ErrorReason;
+import dev.weir.broker.foundation.error.PartitionErrors;
+
+import org.jspecify.annotations.Nullable;
 
 import java.util.EnumSet;
 import java.util.Set;
@@ -35,6 +38,24 @@ public final class LeaderErrors {
     /// Returns whether a retry may succeed on another node, or later on the same node.
     public static boolean isLeadershipError(ErrorReason reason) {
         return LEADERSHIP_ERRORS.contains(reason);
+    }
+
+    /// Returns the error for a caller whose request this node has stopped retrying.
+    ///
+    /// Some leadership errors only say that the metadata of one of the two nodes is stale. The
+    /// caller did not choose the leader, and would take their status codes for permanent failures,
+    /// so it gets `NO_LEADER` instead.
+    ///
+    /// @param lastRejection the last error of a presumed leader, or null if there was none
+    public static ApiError forCaller(@Nullable ApiError lastRejection, PartitionErrors errors) {
+        if (lastRejection == null) {
+            return errors.noLeader();
+        }
+        return switch (lastRejection.reason()) {
+            case NOT_LEADER, FENCED_LEADER_EPOCH, UNKNOWN_TOPIC_ID, UNKNOWN_TOPIC_OR_PARTITION ->
+                    errors.noLeader();
+            default -> lastRejection;
+        };
     }
 
     /// Returns the leader epoch in a leadership error, or -1 if there is none.

@@ -123,7 +123,7 @@ public final class Route {
                 pollIn(router.waiting);
             }
             case Step.Wait _, Step.GiveUp _ ->
-                    fail(lastError == null ? target.errors().noLeader() : lastError);
+                    fail(LeaderErrors.forCaller(lastError, target.errors()));
         }
     }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.service.produce;
 
+import dev.weir.broker.cluster.routing.LeaderErrors;
 import dev.weir.broker.foundation.error.ApiError;
 import dev.weir.broker.foundation.error.ErrorReason;
 import dev.weir.broker.service.produce.core.ForwardedBatch;
@@ -40,9 +41,8 @@ final class ForwardedRequest extends ForwardedBatch {
 
     /// Fails the batch with `error`, or with `OUTCOME_UNKNOWN` if it may be stored.
     ///
-    /// @param error null for the last rejection, or `NO_LEADER` if there was none
+    /// @param error null to report the last rejection, as [LeaderErrors#forCaller] describes
     void fail(@Nullable ApiError error) {
-        var known = error == null ? lastRejection : error;
         if (mayBeStored()) {
             batch.reject(
                     ApiError.of(
@@ -54,7 +54,8 @@ final class ForwardedRequest extends ForwardedBatch {
                                     + " but no response was received; they may or may not be"
                                     + " stored"));
         } else {
-            batch.reject(known == null ? batch.errors().noLeader() : known);
+            batch.reject(
+                    error == null ? LeaderErrors.forCaller(lastRejection, batch.errors()) : error);
         }
     }
 }

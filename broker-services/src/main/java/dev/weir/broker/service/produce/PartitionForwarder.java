@@ -120,7 +120,7 @@ final class PartitionForwarder implements Route.Listener {
         var rejection = error == null ? Rejection.UNKNOWN : classify(error.reason());
         request.lastRejection = error;
         if (!queue.onRejected(request, rejection)) {
-            fail(request, error);
+            fail(request, null);
         } else if (error != null && rejection == Rejection.NOT_LEADER) {
             sentIn.onRejected(error);
         } else {

@@ -224,6 +224,18 @@ class LeaderRouterTest {
         assertThat(reason(result)).isEqualTo(ErrorReason.NO_LEADER);
     }
 
+    @ParameterizedTest
+    @EnumSource(names = {"NOT_LEADER", "FENCED_LEADER_EPOCH", "UNKNOWN_TOPIC_ID"})
+    void reportsNoLeaderIfMetadataStaysStale(ErrorReason rejection) {
+        var result = call(TestCallers.ANONYMOUS.withDeadline(30), Retry.ALWAYS);
+        leadership = new Leadership.NoLeader(5);
+
+        reject(rejection, 5);
+        clock.advance(30);
+
+        assertThat(reason(result)).isEqualTo(ErrorReason.NO_LEADER);
+    }
+
     @Test
     void executesForwardedRequestOnceOnThisNode() {
         var result = call(TestCallers.node(), Retry.ALWAYS);
