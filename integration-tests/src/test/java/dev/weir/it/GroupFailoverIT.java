@@ -5,6 +5,9 @@ import static dev.weir.it.ClusterAwait.awaitCluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.weir.api.v1.GroupMember;
+import dev.weir.client.ConnectionConfig;
+import dev.weir.client.LeaderRouting;
 import dev.weir.client.ProducerConfig;
 import dev.weir.client.ProducerRecord;
 import dev.weir.client.WeirClient;
@@ -108,6 +111,43 @@ class GroupFailoverIT {
                 LockSupport.parkNanos(1_000_000);
             }
         }
+    }
+
+    @Test
+    void forwardedMemberMovesToTheSuccessorOfAHungCoordinator() {
+        cluster.createTopic(client, "hung", PARTITIONS);
+        try (var first = new ConsumerGroupHarness(cluster.connection(), "hung", "hung")) {
+            var member = first.join();
+            awaitCluster("the group exists").until(() -> first.ownedBy(member) == PARTITIONS);
+            var coordinator = cluster.node(client.admin().describeGroup("hung").getCoordinator());
+            var viaOtherNode =
+                    ConnectionConfig.of(cluster.node(coordinator.id() % 3 + 1).address())
+                            .withRouting(LeaderRouting.VIA_BOOTSTRAP);
+            try (var other = WeirClient.connect(viaOtherNode);
+                    var forwarded = new ConsumerGroupHarness(viaOtherNode, "hung", "hung")) {
+                forwarded.join();
+                awaitCluster("both have joined").until(() -> forwarded.owned() > 0);
+                member.crash();
+                awaitCluster("one member remains").until(() -> forwarded.owned() == PARTITIONS);
+                var memberId = other.admin().describeGroup("hung").getMembers(0).getMemberId();
+
+                coordinator.pause();
+
+                awaitCluster("the member reconnects before its session expires")
+                        .untilAsserted(
+                                () ->
+                                        assertThat(
+                                                        other.admin()
+                                                                .describeGroup("hung")
+                                                                .getMembersList())
+                                                .filteredOn(GroupMember::getConnected)
+                                                .extracting(GroupMember::getMemberId)
+                                                .containsExactly(memberId));
+            } finally {
+                coordinator.resume();
+            }
+        }
+        cluster.awaitInSync(client, "hung");
     }
 
     @Test

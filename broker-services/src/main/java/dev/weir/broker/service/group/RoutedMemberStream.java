@@ -34,7 +34,8 @@ import java.util.function.BiConsumer;
 ///
 /// If the coordinator changes before the member has received a response, the stream is redirected
 /// to the new coordinator. If it changes later, the stream ends with an error, and the member
-/// rejoins with its member id.
+/// rejoins with its member id. A hung coordinator cannot end the stream itself, so the [Route]
+/// keeps checking the metadata for as long as the stream is open.
 ///
 /// Heartbeats are not passed on. If they stop, this class leaves the group on the member's behalf;
 /// see [MemberLiveness].
@@ -305,7 +306,11 @@ final class RoutedMemberStream implements MemberStream, Route.Listener {
 
     @Override
     public void onAbandoned(Route.Attempt abandoned) {
-        closeUpstream();
+        if (hasResponded) {
+            onFailed(GroupApiErrors.notCoordinator(Objects.requireNonNull(firstJoin).group()));
+        } else {
+            closeUpstream();
+        }
     }
 
     @Override
@@ -322,15 +327,11 @@ final class RoutedMemberStream implements MemberStream, Route.Listener {
         isEnded = true;
         silence.close();
         removeListener.run();
-        closeRoute();
-        closeUpstream();
-        listener.onEnded(error.or(this::timeout));
-    }
-
-    private void closeRoute() {
         if (route != null) {
             route.close();
         }
+        closeUpstream();
+        listener.onEnded(error.or(this::timeout));
     }
 
     private void closeUpstream() {
@@ -359,7 +360,7 @@ final class RoutedMemberStream implements MemberStream, Route.Listener {
                             if (expectsHeartbeats) {
                                 restartSessionTimeout(Objects.requireNonNull(firstJoin));
                             }
-                            closeRoute();
+                            source.onServed();
                             listener.onRequestHandled();
                             forwardHalfClose();
                         }
