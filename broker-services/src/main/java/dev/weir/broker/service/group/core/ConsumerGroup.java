@@ -90,6 +90,9 @@ final class ConsumerGroup {
     /// Expires the disconnected dynamic members that a fenced or restarted node held on behalf of a
     /// client. Only that node's process knew the member id, so the member cannot reconnect.
     ///
+    /// If such a member is still connected, its node may be hung, or only slow or stopping. The
+    /// member is then removed unless the node is unfenced within the session timeout.
+    ///
     /// @param incarnations the incarnation ids of the unfenced nodes
     void onBrokersChanged(Set<UUID> incarnations, CoordinatorTimestamp time) {
         for (var member : contents.members()) {
@@ -98,7 +101,11 @@ final class ConsumerGroup {
                             .proxyIncarnation()
                             .filter(incarnation -> !incarnations.contains(incarnation));
             var session = sessions.of(member.memberId());
-            if (deadIncarnation.isPresent() && !member.isStatic() && !session.isLive()) {
+            if (session.isConnected() && deadIncarnation.isPresent()) {
+                session.expireBy(time.nowMs() + settings.sessionTimeoutMs());
+            } else if (session.isConnected()) {
+                session.cancelExpiry();
+            } else if (deadIncarnation.isPresent() && !member.isStatic() && !session.isLive()) {
                 session.onDisconnected(time.nowMs());
             }
         }
@@ -542,14 +549,17 @@ final class ConsumerGroup {
         for (var member : List.copyOf(contents.members())) {
             var session = sessions.of(member.memberId());
             boolean isRevocationExpired = session.isRevocationExpired(time.nowMs());
-            if (isRevocationExpired && session.isConnected()) {
-                result.addEffect(
-                        new GroupEffect.StreamEnded(
-                                session.stream(), GroupError.REBALANCE_TIMED_OUT));
+            if (!isRevocationExpired && !session.isSessionExpired(time.nowMs())) {
+                continue;
             }
-            if (isRevocationExpired || session.isSessionExpired(time.nowMs())) {
-                remove(member.memberId(), result);
+            if (session.isConnected()) {
+                var error =
+                        isRevocationExpired
+                                ? GroupError.REBALANCE_TIMED_OUT
+                                : GroupError.UNKNOWN_MEMBER;
+                result.addEffect(new GroupEffect.StreamEnded(session.stream(), error));
             }
+            remove(member.memberId(), result);
         }
     }
 

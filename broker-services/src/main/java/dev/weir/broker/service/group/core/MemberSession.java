@@ -104,6 +104,16 @@ final class MemberSession {
         sessionDeadlineMs = deadlineMs;
     }
 
+    /// Lets the session of a connected member expire at a monotonic time. Keeps an earlier one.
+    void expireBy(long deadlineMs) {
+        sessionDeadlineMs = Math.min(sessionDeadlineMs, deadlineMs);
+    }
+
+    /// Undoes [#expireBy].
+    void cancelExpiry() {
+        sessionDeadlineMs = NEVER;
+    }
+
     /// Creates the timer for a revocation.
     ///
     /// @return empty if an earlier revocation is still pending; its timer keeps running

@@ -248,6 +248,30 @@ class ConsumerGroupTest {
     }
 
     @Test
+    void removesConnectedMemberOfNodeThatStaysFencedForTheSessionTimeout() {
+        groups.createTopic("t", 2);
+        long own = groups.join("t");
+        groups.addNode(1, new UUID(1, 1));
+        groups.incarnation = Optional.of(new UUID(1, 1));
+        long hung = groups.join("t");
+        groups.acknowledgeUntilStable();
+        long timeoutMs = GroupFixture.SETTINGS.sessionTimeoutMs();
+
+        groups.fenceNode(1);
+        groups.advanceTime(timeoutMs - 1);
+        groups.unfenceNode(1);
+        groups.advanceTime(timeoutMs);
+        assertThat(groups.partitions(own)).as("the node has returned in time").hasSize(1);
+
+        groups.fenceNode(1);
+        groups.advanceTime(timeoutMs);
+
+        assertThat(groups.partitions(own)).hasSize(2);
+        assertThat(groups.effectsFor(hung))
+                .endsWith(new GroupEffect.StreamEnded(hung, GroupError.UNKNOWN_MEMBER));
+    }
+
+    @Test
     void disconnectedMemberKeepsPartitionsUntilReconnectTimeout() {
         groups.createTopic("t", 2);
         long first = groups.join("t");

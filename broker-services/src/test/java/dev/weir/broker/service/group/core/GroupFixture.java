@@ -162,6 +162,12 @@ public final class GroupFixture {
         drain();
     }
 
+    void unfenceNode(int nodeId) {
+        image = image.with(List.of(new BrokerUnfenced(nodeId, 1)));
+        shard.onMetadataChanged(image, time());
+        drain();
+    }
+
     void addPartition(String topic, int number) {
         image = image.with(List.of(new PartitionCreated(topicId(topic), number, onNode(1))));
         shard.onMetadataChanged(image, time());
