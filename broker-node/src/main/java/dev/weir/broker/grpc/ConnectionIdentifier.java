@@ -20,7 +20,7 @@ public final class ConnectionIdentifier implements ServerInterceptor {
         // The console's calls have no connection.
         var connection = call.getAttributes().get(ProtocolDetector.CHANNEL);
         if (connection != null) {
-            ClientConnectionRegistry.identify(connection, CallerInterceptor.caller());
+            ClientConnectionRegistry.identifyCall(connection, CallerInterceptor.caller());
         }
         return next.startCall(call, headers);
     }

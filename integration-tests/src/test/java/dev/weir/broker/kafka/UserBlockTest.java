@@ -98,12 +98,16 @@ class UserBlockTest {
     }
 
     private static Channel withHeader(int node, String authorization) {
+        return withHeader(
+                fixture.cluster().member(node).connect(fixture.noCertificate()), authorization);
+    }
+
+    private static Channel withHeader(Channel channel, String authorization) {
         var headers = new Metadata();
         headers.put(
                 Metadata.Key.of("authorization", Metadata.ASCII_STRING_MARSHALLER), authorization);
         return ClientInterceptors.intercept(
-                fixture.cluster().member(node).connect(fixture.noCertificate()),
-                MetadataUtils.newAttachHeadersInterceptor(headers));
+                channel, MetadataUtils.newAttachHeadersInterceptor(headers));
     }
 
     private static void requestMetadata(RawKafkaClient client) {
@@ -182,6 +186,28 @@ class UserBlockTest {
         assertThat(admin("user unblock alice")).isEqualTo("unblocked user alice\n");
 
         assertThat(whoAmI(fixture.channel(certificate))).isEqualTo("alice");
+    }
+
+    @Test
+    void connectionOfAProxyStaysOpenUntilAllItsUsersAreBlocked() throws Exception {
+        var proxy = fixture.cluster().member(1).connect(fixture.noCertificate());
+        var blocked = withHeader(proxy, "Bearer " + fixture.token("mallory", VALIDITY));
+        var bystander = withHeader(proxy, "Bearer " + fixture.token("nina", VALIDITY));
+        whoAmI(blocked);
+        whoAmI(bystander);
+        int port = connections(1, "nina").getFirst().getPort();
+
+        admin("user block mallory");
+
+        assertThatThrownBy(() -> whoAmI(blocked)).hasMessageContaining("blocked");
+        whoAmI(bystander);
+        assertThat(connections(1, "nina"))
+                .extracting(ClientConnection::getPort)
+                .containsExactly(port);
+
+        admin("user block nina");
+
+        await("the connection is closed").until(() -> connections(1, "nina").isEmpty());
     }
 
     @Test

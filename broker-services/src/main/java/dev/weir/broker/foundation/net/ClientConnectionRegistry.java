@@ -14,6 +14,7 @@ import io.netty.util.AttributeKey;
 import org.jspecify.annotations.Nullable;
 
 import java.net.InetSocketAddress;
+import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.RejectedExecutionException;
@@ -22,6 +23,10 @@ import java.util.stream.Stream;
 
 /// Tracks a node's open client connections, and closes a user's connections when an administrator
 /// blocks that user. The code for each protocol calls [#identify] to report who uses a connection.
+///
+/// A proxy can send the calls of several users over one connection. Such a connection stays open
+/// unless its last two users are both blocked. A blocked user's streams on it end separately,
+/// because their login is no longer valid.
 ///
 /// Blocked users are listed in the cluster metadata, so the code that creates the registry must
 /// subscribe it to metadata changes. Thread-safe; never blocks.
@@ -50,12 +55,22 @@ public final class ClientConnectionRegistry implements ImageListener {
         connection.closeFuture().addListener(_ -> entries.remove(entry));
     }
 
-    /// Records the caller of a connection's latest request. Does nothing if it is not tracked.
+    /// Records the caller of all further requests on a connection. Does nothing if the connection
+    /// is not tracked. Call it on the connection's event loop.
     public static void identify(Channel connection, RequestContext caller) {
+        record(connection, caller, false);
+    }
+
+    /// Like [#identify], for a protocol in which every call has its own credentials.
+    public static void identifyCall(Channel connection, RequestContext caller) {
+        record(connection, caller, true);
+    }
+
+    private static void record(Channel connection, RequestContext caller, boolean mayBeShared) {
         var entry = connection.attr(ENTRY).get();
         if (entry != null) {
             entry.protocol = caller.protocol();
-            entry.caller = caller;
+            entry.setCaller(caller, mayBeShared);
             // The login may have been checked just before the block arrived.
             entry.closeIfBlocked();
         }
@@ -99,10 +114,34 @@ public final class ClientConnectionRegistry implements ImageListener {
         private volatile String protocol = "";
         private volatile @Nullable RequestContext caller;
 
+        /// The last two different users that have sent a request, the latest first.
+        private volatile List<Principal> recentUsers = List.of();
+
         Entry(Channel channel, InetSocketAddress peer, Supplier<@Nullable Principal> firstLogin) {
             this.channel = channel;
             this.peer = peer;
             this.firstLogin = firstLogin;
+        }
+
+        void setCaller(RequestContext next, boolean mayBeShared) {
+            caller = next;
+            var user = next.principal();
+            var previous = recentUsers;
+            if (user.equals(Principal.ANONYMOUS)) {
+                return;
+            }
+            if (previous.isEmpty() || !mayBeShared) {
+                recentUsers = List.of(user);
+            } else if (!user.equals(previous.getFirst())) {
+                recentUsers = List.of(user, previous.getFirst());
+            }
+        }
+
+        private boolean belongsToBlockedUsers() {
+            var users = recentUsers;
+            return users.size() > 1
+                    ? users.stream().allMatch(this::isBlocked)
+                    : users.stream().anyMatch(this::isBlocked) || isBlocked(firstLogin.get());
         }
 
         private boolean isBlocked(@Nullable Principal client) {
@@ -110,12 +149,7 @@ public final class ClientConnectionRegistry implements ImageListener {
         }
 
         void closeIfBlocked() {
-            if (blockedUsers.isEmpty()) {
-                return;
-            }
-            var current = caller;
-            if ((current != null && isBlocked(current.principal()))
-                    || isBlocked(firstLogin.get())) {
+            if (!blockedUsers.isEmpty() && belongsToBlockedUsers()) {
                 try {
                     // Bypasses the pipeline, whose handlers would wait for the client.
                     channel.eventLoop()
