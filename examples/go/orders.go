@@ -98,7 +98,9 @@ func onAnyNode(call func(node *grpc.ClientConn, trailer grpc.CallOption) error) 
 				return err
 			}
 		default:
-			return err
+			if reason != "NODE_OVERLOADED" && reason != "QUOTA_EXCEEDED" {
+				return err
+			}
 		}
 		fmt.Fprintln(os.Stderr, "retrying after", reason, err)
 		nodes = append(nodes[1:], nodes[0])

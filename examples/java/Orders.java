@@ -67,7 +67,8 @@ Void consume(String topic, String group, Consumer<String> process) throws Except
             var retriable = EnumSet.of(UNAVAILABLE, ABORTED, DEADLINE_EXCEEDED);
             // A status without a reason comes from a proxy or the transport.
             if (reason == null) retriable.addAll(Set.of(CANCELLED, INTERNAL, UNKNOWN));
-            if (!retriable.contains(e.getStatus().getCode())) throw e;
+            boolean isBusy = "NODE_OVERLOADED".equals(reason) || "QUOTA_EXCEEDED".equals(reason);
+            if (!isBusy && !retriable.contains(e.getStatus().getCode())) throw e;
             System.err.println("retrying after " + reason + " " + e.getMessage());
             Collections.rotate(nodes, -1);
             nodes.getFirst().resetConnectBackoff(); // Reconnect quickly after a restart.

@@ -51,7 +51,8 @@ async function onAnyNode(nodes, call, ...rest) {
       const reason = error.metadata?.get("weir-reason")[0];
       const retriable = [status.UNAVAILABLE, status.ABORTED, status.DEADLINE_EXCEEDED];
       if (!reason) retriable.push(status.CANCELLED, status.INTERNAL, status.UNKNOWN); // From a proxy or the transport.
-      if (!retriable.includes(error.code)) throw error;
+      const isBusy = ["NODE_OVERLOADED", "QUOTA_EXCEEDED"].includes(reason);
+      if (!isBusy && !retriable.includes(error.code)) throw error;
       console.error("retrying after", reason ?? "", error.message);
       nodes.push(nodes.shift());
       await sleep(200);

@@ -58,7 +58,8 @@ def on_any_node(call, *arguments):
         except grpc.RpcError as error:
             code, reason = error.code().name, dict(error.trailing_metadata() or ()).get("weir-reason")
             interrupted = not reason and code in ("CANCELLED", "INTERNAL", "UNKNOWN")  # By a proxy or the transport.
-            if not interrupted and code not in ("UNAVAILABLE", "ABORTED", "DEADLINE_EXCEEDED"):
+            busy = reason in ("NODE_OVERLOADED", "QUOTA_EXCEEDED")
+            if not interrupted and not busy and code not in ("UNAVAILABLE", "ABORTED", "DEADLINE_EXCEEDED"):
                 raise
             print("retrying after", reason or code, error.details(), file=sys.stderr)
             nodes.append(nodes.pop(0))

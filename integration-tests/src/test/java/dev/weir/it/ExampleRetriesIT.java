@@ -72,19 +72,28 @@ class ExampleRetriesIT {
 
     @ParameterizedTest
     @EnumSource
-    void internalErrorOfANodeIsNotRetried(Language language) throws IOException {
-        var trailers = new Metadata();
-        trailers.put(
-                Metadata.Key.of("weir-reason", Metadata.ASCII_STRING_MARSHALLER), "INTERNAL_ERROR");
+    void overloadOfANodeIsRetriedButItsInternalErrorIsNot(Language language) throws IOException {
         var failures =
-                Map.of(1, Status.INTERNAL.asException(trailers), 2, Status.NOT_FOUND.asException());
+                Map.of(
+                        1,
+                        errorOfNode(Status.RESOURCE_EXHAUSTED, "NODE_OVERLOADED"),
+                        2,
+                        errorOfNode(Status.INTERNAL, "INTERNAL_ERROR"),
+                        3,
+                        Status.NOT_FOUND.asException());
         try (var proxy = new FailingGrpcProxy(node.channel(), failures);
                 var consumer =
                         ExampleProcess.start(
                                 language, "", "consume", proxy.address(), "any", "any")) {
             assertThat(consumer.awaitExitCode()).isOne();
-            assertThat(proxy.failedCalls()).isOne();
+            assertThat(proxy.failedCalls()).isEqualTo(2);
         }
+    }
+
+    private static StatusException errorOfNode(Status status, String reason) {
+        var trailers = new Metadata();
+        trailers.put(Metadata.Key.of("weir-reason", Metadata.ASCII_STRING_MARSHALLER), reason);
+        return status.asException(trailers);
     }
 
     @ParameterizedTest
