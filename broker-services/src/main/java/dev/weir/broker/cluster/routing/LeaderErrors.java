@@ -44,7 +44,8 @@ public final class LeaderErrors {
     ///
     /// Some leadership errors only say that the metadata of one of the two nodes is stale. The
     /// caller did not choose the leader, and would take their status codes for permanent failures,
-    /// so it gets `NO_LEADER` instead.
+    /// so it gets `NO_LEADER` instead. A caller that has sent a leader epoch gets the original
+    /// error, because that epoch may be the cause.
     ///
     /// @param lastRejection the last error of a presumed leader, or null if there was none
     public static ApiError forCaller(@Nullable ApiError lastRejection, PartitionErrors errors) {
@@ -53,7 +54,7 @@ public final class LeaderErrors {
         }
         return switch (lastRejection.reason()) {
             case NOT_LEADER, FENCED_LEADER_EPOCH, UNKNOWN_TOPIC_ID, UNKNOWN_TOPIC_OR_PARTITION ->
-                    errors.noLeader();
+                    errors.requestEpoch().isPresent() ? lastRejection : errors.noLeader();
             default -> lastRejection;
         };
     }
