@@ -11,6 +11,7 @@ import dev.weir.api.v1.*;
 
 import io.grpc.*;
 import io.grpc.Metadata;
+import io.grpc.stub.StreamObserver;
 
 final Metadata.Key<String> REASON =
         Metadata.Key.of("weir-reason", Metadata.ASCII_STRING_MARSHALLER);
@@ -47,13 +48,39 @@ ProduceServiceGrpc.ProduceServiceBlockingV2Stub producer() {
 Void consume(String topic, String group, Consumer<String> process) throws Exception {
     var request = ConsumeRequest.newBuilder();
     request.getStartBuilder().setGroup(group).getSubscriptionBuilder().addTopics(topic);
-    var stream = GroupServiceGrpc.newBlockingV2Stub(nodes.getFirst()).consume();
+    // With the blocking stub, a write hangs if the stream has ended with unread deliveries.
+    var deliveries = new Deliveries(new LinkedBlockingQueue<>());
+    var stream = GroupServiceGrpc.newStub(nodes.getFirst()).consume(deliveries);
     while (true) {
-        stream.write(request.build());
-        var delivery = stream.read(); // A keepalive delivery has no records.
+        stream.onNext(request.build());
+        var delivery = deliveries.take(); // A keepalive delivery has no records.
         delivery.getRecordsList()
                 .forEach(record -> process.accept(record.getValue().toStringUtf8()));
-        request.setProcessed(delivery.getDeliveryId()); // The next write commits this.
+        request.setProcessed(delivery.getDeliveryId()); // Sending this commits the offsets.
+    }
+}
+
+/// Passes a stream's deliveries, and then its status, to the thread that processes them.
+record Deliveries(BlockingQueue<Object> events) implements StreamObserver<ConsumeResponse> {
+    ConsumeResponse take() throws InterruptedException, StatusException {
+        var event = events.take();
+        if (event instanceof StatusException end) throw end;
+        return (ConsumeResponse) event;
+    }
+
+    @Override
+    public void onNext(ConsumeResponse delivery) {
+        events.add(delivery);
+    }
+
+    @Override
+    public void onError(Throwable error) {
+        events.add(Status.fromThrowable(error).asException(Status.trailersFromThrowable(error)));
+    }
+
+    @Override
+    public void onCompleted() {
+        events.add(Status.UNAVAILABLE.withDescription("the stream has ended").asException());
     }
 }
 

@@ -7,6 +7,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import dev.weir.api.v1.ConsumeRequest;
+import dev.weir.api.v1.ConsumeResponse;
+import dev.weir.api.v1.GroupServiceGrpc;
 import dev.weir.broker.SharedCluster;
 import dev.weir.broker.TestNode;
 import dev.weir.client.NewTopic;
@@ -16,16 +19,20 @@ import dev.weir.it.ExampleProcess.Language;
 import io.grpc.Metadata;
 import io.grpc.Status;
 import io.grpc.StatusException;
+import io.grpc.netty.NettyServerBuilder;
+import io.grpc.stub.StreamObserver;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 import java.io.IOException;
+import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 
 /// Checks that the applications in `examples/` retry after the statuses of a proxy, and that their
@@ -88,6 +95,52 @@ class ExampleRetriesIT {
             assertThat(consumer.awaitExitCode()).isOne();
             assertThat(proxy.failedCalls()).isEqualTo(2);
         }
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void streamThatEndsWithUnreadDeliveriesIsOpenedAgain(Language language) throws IOException {
+        var calls = new AtomicInteger();
+        var groups =
+                new GroupServiceGrpc.GroupServiceImplBase() {
+                    @Override
+                    public StreamObserver<ConsumeRequest> consume(
+                            StreamObserver<ConsumeResponse> responses) {
+                        if (calls.incrementAndGet() > 1) {
+                            // UNIMPLEMENTED ends the example.
+                            return super.consume(responses);
+                        }
+                        for (int i = 0; i < 100; i++) {
+                            responses.onNext(ConsumeResponse.getDefaultInstance());
+                        }
+                        responses.onError(errorOfNode(Status.UNAVAILABLE, "NODE_STOPPING"));
+                        return new IgnoredRequests();
+                    }
+                };
+        var server =
+                NettyServerBuilder.forAddress(new InetSocketAddress("127.0.0.1", 0))
+                        .addService(groups)
+                        .build()
+                        .start();
+        try (var consumer =
+                ExampleProcess.start(
+                        language, "", "consume", "127.0.0.1:" + server.getPort(), "any", "any")) {
+            assertThat(consumer.awaitExitCode()).isOne();
+            assertThat(calls).hasValue(2);
+        } finally {
+            server.shutdownNow();
+        }
+    }
+
+    private static final class IgnoredRequests implements StreamObserver<ConsumeRequest> {
+        @Override
+        public void onNext(ConsumeRequest request) {}
+
+        @Override
+        public void onError(Throwable error) {}
+
+        @Override
+        public void onCompleted() {}
     }
 
     private static StatusException errorOfNode(Status status, String reason) {

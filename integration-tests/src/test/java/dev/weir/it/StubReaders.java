@@ -14,6 +14,12 @@ import dev.weir.api.v1.JoinResponse;
 import dev.weir.api.v1.MetadataServiceGrpc;
 import dev.weir.api.v1.WatchMetadataRequest;
 
+import io.grpc.CallOptions;
+import io.grpc.Channel;
+import io.grpc.ClientCall;
+import io.grpc.ClientInterceptor;
+import io.grpc.ForwardingClientCall;
+import io.grpc.MethodDescriptor;
 import io.grpc.StatusException;
 import io.grpc.stub.BlockingClientCall;
 
@@ -113,7 +119,10 @@ final class StubReaders {
                 .setProcessingTimeoutMs(processingTimeoutMs)
                 .getSubscriptionBuilder()
                 .addTopics(route.qualify(topic));
-        var stream = GroupServiceGrpc.newBlockingV2Stub(clients.channel()).consume();
+        var stream =
+                GroupServiceGrpc.newBlockingV2Stub(clients.channel())
+                        .withInterceptors(new NonBlockingWrites())
+                        .consume();
         stream.write(request.build());
         return stream;
     }
@@ -131,7 +140,9 @@ final class StubReaders {
                     subscribe.getTopicBuilder().setName(route.qualify(topic));
                     subscribe.getStartBuilder().setOffset(position.get());
                     var stream =
-                            FetchServiceGrpc.newBlockingV2Stub(clients.keepaliveChannel()).fetch();
+                            FetchServiceGrpc.newBlockingV2Stub(clients.keepaliveChannel())
+                                    .withInterceptors(new NonBlockingWrites())
+                                    .fetch();
                     stream.write(request.build());
                     stream.write(request.setGrantBytes(FETCH_CREDIT_BYTES).build());
                     while (true) {
@@ -171,7 +182,9 @@ final class StubReaders {
                             .getSubscriptionBuilder()
                             .addTopics(route.qualify(topic));
                     var stream =
-                            GroupServiceGrpc.newBlockingV2Stub(clients.keepaliveChannel()).join();
+                            GroupServiceGrpc.newBlockingV2Stub(clients.keepaliveChannel())
+                                    .withInterceptors(new NonBlockingWrites())
+                                    .join();
                     stream.write(request.build());
                     var assignment = JoinResponse.getDefaultInstance().getAssignment();
                     long sentOffset = 0;
@@ -225,5 +238,22 @@ final class StubReaders {
 
     private void keepOpen(Callable<Void> stream) {
         clients.start(() -> clients.retry(stream));
+    }
+
+    /// Keeps the writes of a blocking stub from waiting for flow control. They would wait forever
+    /// on a stream that has ended with unread responses, because gRPC reports the end only after
+    /// those.
+    private static final class NonBlockingWrites implements ClientInterceptor {
+        @Override
+        public <Q, A> ClientCall<Q, A> interceptCall(
+                MethodDescriptor<Q, A> method, CallOptions options, Channel next) {
+            return new ForwardingClientCall.SimpleForwardingClientCall<>(
+                    next.newCall(method, options)) {
+                @Override
+                public boolean isReady() {
+                    return true;
+                }
+            };
+        }
     }
 }
