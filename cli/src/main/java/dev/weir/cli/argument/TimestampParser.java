@@ -16,7 +16,7 @@ import java.util.regex.Pattern;
 /// It accepts milliseconds since the Unix epoch, ISO-8601 with a time zone, and relative times such
 /// as `-15m`. A number that appears to be in another unit is rejected: read as milliseconds,
 /// seconds fall in January 1970 and microseconds in the far future, so a command would select all
-/// records or none.
+/// records or none. The console's `parseTime` applies the same rules.
 public final class TimestampParser {
 
     /// The accepted formats, for help and error texts.
@@ -39,12 +39,17 @@ public final class TimestampParser {
 
     private TimestampParser() {}
 
-    /// Parses a time that is not in the future, and returns it in milliseconds since the Unix
-    /// epoch.
+    /// Parses a time that is neither before 1970 nor in the future, and returns it in milliseconds
+    /// since the Unix epoch.
     ///
     /// @param option the option's name, for error messages
     public static long parse(String option, String text, long nowMs) {
         var ms = read(option, text, nowMs);
+        if (ms < 0) {
+            throw new CommandFailedException(
+                    "%s %s is %s, which is before 1970: use 0 for the earliest time"
+                            .formatted(option, text, format(ms)));
+        }
         if (ms > nowMs + MAX_CLOCK_SKEW_MS) {
             throw new CommandFailedException(
                     "%s %s is %s, which is in the future: the current time is %s"
@@ -108,6 +113,11 @@ public final class TimestampParser {
         }
         if (number > nowMs + MAX_CLOCK_SKEW_MS && isPlausible(number / 1_000_000, nowMs)) {
             throw wrongUnitFailure(option, text, "nanoseconds", number, number / 1_000_000);
+        }
+        if (number > 0 && number < PLAUSIBLE_FROM_MS) {
+            throw new CommandFailedException(
+                    "%s %s would mean %s as milliseconds since the Unix epoch: write a date as 2026-01-31T12:00Z"
+                            .formatted(option, text, format(number)));
         }
         return number;
     }

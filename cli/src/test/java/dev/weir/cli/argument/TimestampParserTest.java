@@ -55,6 +55,20 @@ class TimestampParserTest {
                 .hasMessageContaining("is in the future: the current time is 2026-12-20T10:00:00Z");
     }
 
+    @ParameterizedTest
+    @CsvSource({
+        "20261229, would mean 1970",
+        "202612291300, would mean 1976",
+        "1969-12-31T23:59:59.999Z, before 1970",
+        "-99999d, before 1970",
+        "2026-29-12T13:00Z, not a valid time",
+        "2026-02-30T13:00Z, not a valid time"
+    })
+    void rejectsImpossibleAndImplausibleTimes(String text, String message) {
+        assertThatThrownBy(() -> TimestampParser.parse("--timestamp", text, NOW_MS))
+                .hasMessageContaining(message);
+    }
+
     @Test
     void rejectsTimeWithoutZoneWithSuggestion() {
         assertThatThrownBy(() -> TimestampParser.parse("--timestamp", "2026-12-20", NOW_MS))
