@@ -4,6 +4,7 @@ package dev.weir.cli.resend;
 import dev.weir.broker.foundation.error.ApiException;
 import dev.weir.broker.service.fetch.filter.RecordSearchFilter;
 import dev.weir.broker.service.resend.RecordResender;
+import dev.weir.cli.argument.OffsetConverter;
 import dev.weir.cli.argument.PartitionArgumentResolver;
 import dev.weir.cli.argument.TimestampParser;
 import dev.weir.cli.command.ClientCommand;
@@ -70,12 +71,14 @@ public final class ResendCommand extends ClientCommand {
 
     @Option(
             names = "--from",
+            converter = OffsetConverter.class,
             paramLabel = "OFFSET",
             description = "Start at this offset. Default: the earliest.")
     private long fromOffset;
 
     @Option(
             names = "--before",
+            converter = OffsetConverter.class,
             paramLabel = "OFFSET",
             description = "Stop before this offset. Default: the end when the command starts.")
     private long beforeOffset = Long.MAX_VALUE;
@@ -121,12 +124,10 @@ public final class ResendCommand extends ClientCommand {
 
     @Override
     protected void run(WeirClient client) {
-        if (fromOffset < 0 || beforeOffset < fromOffset) {
+        if (beforeOffset < fromOffset) {
             throw new CommandFailedException(
-                    fromOffset < 0
-                            ? "--from is %d: use an offset of 0 or more".formatted(fromOffset)
-                            : "--before is %d: use an offset of %d or more"
-                                    .formatted(beforeOffset, fromOffset));
+                    "--before is %d: use an offset of %d or more"
+                            .formatted(beforeOffset, fromOffset));
         }
         List<Task> tasks;
         try (var resender = new RecordResender(client)) {

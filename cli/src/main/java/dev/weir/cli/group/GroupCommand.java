@@ -7,6 +7,7 @@ import dev.weir.api.v1.GroupKind;
 import dev.weir.api.v1.GroupMember;
 import dev.weir.api.v1.GroupPartition;
 import dev.weir.api.v1.GroupState;
+import dev.weir.cli.argument.OffsetConverter;
 import dev.weir.cli.argument.TimestampParser;
 import dev.weir.cli.command.ClientCommand;
 import dev.weir.cli.command.CommandFailedException;
@@ -265,6 +266,7 @@ public final class GroupCommand extends Subcommand.Group {
 
             @Option(
                     names = "--to-offset",
+                    converter = OffsetConverter.class,
                     paramLabel = "N",
                     description = "Reset to this offset, or to the nearest valid one.")
             private long offset;

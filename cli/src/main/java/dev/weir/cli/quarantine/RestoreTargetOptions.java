@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.cli.quarantine;
 
+import dev.weir.cli.argument.OffsetConverter;
 import dev.weir.client.WeirClient;
 
 import org.jspecify.annotations.Nullable;
@@ -28,6 +29,7 @@ public final class RestoreTargetOptions {
 
     @Option(
             names = "--from-offset",
+            converter = OffsetConverter.class,
             paramLabel = "OFFSET",
             description =
                     "Skip the stored records below this offset. A restore that fails prints the"

@@ -2,6 +2,7 @@
 package dev.weir.cli.topic;
 
 import dev.weir.api.v1.PartitionDescription;
+import dev.weir.cli.argument.OffsetConverter;
 import dev.weir.cli.argument.PartitionArgumentResolver;
 import dev.weir.cli.argument.TimestampParser;
 import dev.weir.cli.command.ClientCommand;
@@ -67,6 +68,7 @@ final class DeleteRecordsCommand extends ClientCommand {
     static final class BeforeOptions {
         @Option(
                 names = "--before",
+                converter = OffsetConverter.OrEnd.class,
                 paramLabel = "OFFSET",
                 description =
                         "Delete the records below this offset. -1 deletes all committed records.")

@@ -295,7 +295,8 @@ class RecordCommandsTest {
         assertResendFails("there is no topic gone", "gone untouched");
         assertResendFails("must not be the source topic", "untouched untouched --dry-run");
         assertResendFails("must not be an internal topic", "origin __consumer_offsets");
-        assertResendFails("--from is -1", "origin untouched --from -1");
+        assertThat(run("topic", "resend", "origin", "untouched", "--from", "-1")).isEqualTo(2);
+        assertThat(err.toString()).contains("'-1' is not an offset");
         assertResendFails("--before is 1", "origin untouched --from 2 --before 1");
 
         assertThat(endOf("untouched", 0)).isZero();
