@@ -78,26 +78,53 @@ export const exactTime = ms => {
   return p && `${second(ms)}.${String(p.ms).padStart(3, "0")}`;
 };
 const MONTHS = "Jan Feb Mar Apr May Jun Jul Aug Sep Oct Nov Dec".split(" ");
-// Formats a timestamp as a time if it is today, and with its date otherwise.
+// Formats a timestamp as a time if it is today, and with its date otherwise. The current year is omitted.
 export function timeOrDate(ms, time = minute) {
   const p = dateParts(ms);
   if (!p) return String(ms);
-  return day(ms) === day(Date.now()) ? time(ms) : `${p.d} ${MONTHS[p.m - 1]}` + (time === minute ? "" : " " + time(ms));
+  if (day(ms) === day(Date.now())) return time(ms);
+  const year = p.y === dateParts(Date.now()).y ? "" : ` ${p.y}`;
+  return `${p.d} ${MONTHS[p.m - 1]}${year}` + (time === minute ? "" : " " + time(ms));
 }
 
-// Parses "2026-12-20 14:00", "14:00" (today) or epoch milliseconds. Returns undefined for any other text.
-export function parseTime(text) {
-  const t = text.trim(),
-    match = /^(?:(\d{4})-(\d\d?)-(\d\d?))?[ T]?(?:(\d\d?):(\d\d)(?::(\d\d)(?:\.(\d{1,3}))?)?)?Z?$/.exec(t);
-  if (/^\d{5,}$/.test(t)) return Number(t) <= 8.64e15 ? Number(t) : undefined;
-  if (!t || !match || (!match[1] && !match[4])) return undefined;
-  const now = dateParts(Date.now()),
-    [, y = now.y, m = now.m, d = now.d, h = 0, min = 0, s = 0, ms = "0"] = match;
-  const fields = [Number(y), m - 1, Number(d), Number(h), Number(min), Number(s), Number(ms.padEnd(3, "0"))];
-  return zone.isLocal && !t.endsWith("Z") ? new Date(...fields).getTime() : Date.UTC(...fields);
+const TIME_FORMAT_HINT = "Enter a time as 2026-12-20 14:00, 14:00, or epoch milliseconds.";
+const DATE_TIME = /^(\d{4}-\d\d-\d\d)(?:[ T](\d\d:\d\d)(?::(\d\d)(?:\.(\d{1,9}))?)?(Z|[+-](?:0\d|1[0-7]):[0-5]\d)?)?$/;
+
+function readDateTime(text) {
+  const match = DATE_TIME.exec(/^\d\d:[\d:.]+$/.test(text) ? `${day(Date.now())} ${text}` : text);
+  if (!match) return { problem: TIME_FORMAT_HINT };
+  const [, date, time = "00:00", seconds = "00", fraction = "", offset] = match;
+  const fields = `${date}T${time}:${seconds}.${fraction.padEnd(3, "0").slice(0, 3)}`;
+  // Date turns 30 February into 2 March, so the result must be compared with the input.
+  if (new Date(fields + "Z").toJSON() !== fields + "Z")
+    return { problem: `This date or time does not exist. ${TIME_FORMAT_HINT}` };
+  const ms = Date.parse(fields + (offset ?? (zone.isLocal ? "" : "Z")));
+  if (ms < 0) return { problem: "This time is before 1970." };
+  const occurrences = [ms, ms + H / 2, ms + H].filter(each => `${day(each)}T${exactTime(each)}` === fields);
+  if (offset || occurrences.length === 1) return { ms };
+  return { problem: "A clock change skips or repeats this time. Add a UTC offset, as in 2026-10-25 02:30+01:00." };
 }
 
-export const TIME_FORMAT_HINT = "Enter a time as 2026-12-20 14:00, 14:00, or epoch milliseconds.";
+// A smaller number than that of 1990 is probably in seconds, or a date without hyphens.
+const readEpochMs = ms =>
+  ms > 0 && ms < Date.UTC(1990)
+    ? { problem: `As epoch milliseconds, this number means ${day(ms)}. ${TIME_FORMAT_HINT}` }
+    : { ms };
+
+// Applies the rules of the CLI's TimestampParser, except that a time without a UTC offset is in the page's time zone.
+function readTime(text) {
+  const result = /^\d+$/.test(text) ? readEpochMs(Number(text)) : readDateTime(text);
+  return result.ms > Date.now() + MIN ? { problem: "This time is in the future." } : result;
+}
+
+// Parses "2026-12-20 14:00", "14:00" (today) or epoch milliseconds. Returns epoch milliseconds, or undefined if the
+// time is malformed, impossible or in the future. `timeProblem` then returns the reason.
+export const parseTime = text => readTime(text.trim()).ms;
+export const timeProblem = text => readTime(text.trim()).problem;
+
+// Parses a record's offset, like the CLI's OffsetConverter. Returns a BigInt, or undefined for invalid text.
+export const parseOffset = text => (/^\d{1,18}$/.test(text.trim()) ? BigInt(text) : undefined);
+export const OFFSET_FORMAT_HINT = "Enter the offset as a number of up to 18 digits, without a sign or separators.";
 
 // Formats a time for use as a command-line argument.
 export const isoTime = ms => new Date(Number(ms)).toISOString().replace(/(:00)?\.000Z/, "Z");

@@ -2,7 +2,7 @@
 import { html, useEffect, useState } from "./preact.js";
 import { isDenied, poll, useLive } from "./api.js";
 import { DeniedPage, FilterButtons, SearchInput, setParams, Time, ErrorBanner } from "./components.js";
-import { count, day, second, parseTime } from "./format.js";
+import { count, day, parseTime, second, timeProblem } from "./format.js";
 
 const PAGE_SIZE = 50;
 
@@ -86,16 +86,18 @@ function Entry({ change, isOpen, onOpen }) {
 
 export function History({ values }) {
   const { q = "", who = "", until = "", open } = values,
+    problem = until && timeProblem(until),
     end = until && parseTime(until),
     untilMs =
       end === undefined || end === ""
         ? undefined
         : String(end + (/^\d{4}-\d\d?-\d\d?$/.test(until.trim()) ? 86399999 : 0));
-  const { all, isEnded, error, loadOlder } = useChanges({
+  const changes = useChanges({
     text: q.trim(),
     userInitiatedOnly: who === "people",
     untilMs,
   });
+  const { all, isEnded, error, loadOlder } = problem ? {} : changes;
   if (isDenied(error)) return html`<${DeniedPage} title="History" error=${error}/>`;
   let previousDate;
   return html`
@@ -107,6 +109,7 @@ export function History({ values }) {
         ["people", "User-initiated"],
       ]}/>
       <input value=${until} size="16" aria-label="Until a date or time" placeholder="until 2026-12-20" onInput=${e => setParams({ until: e.target.value })}/></search>
+      ${problem && html`<p class="note" data-status="degraded" role="alert">${problem}</p>`}
       <ol class="timeline">${mergePartitionChanges(all || []).map(each => {
         const date = day(each.timeMs),
           isNew = date !== previousDate;

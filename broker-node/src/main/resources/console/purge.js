@@ -3,7 +3,18 @@ import { html, useState } from "./preact.js";
 import { call } from "./api.js";
 import { Dialog, Scroller, KEEP_OPEN } from "./components.js";
 import { clamp, Unavailable, useOffsets } from "./offsets.js";
-import { count, day, isoTime, minute, plural, shellQuote, TIME_FORMAT_HINT, parseTime } from "./format.js";
+import {
+  count,
+  day,
+  isoTime,
+  minute,
+  plural,
+  shellQuote,
+  OFFSET_FORMAT_HINT,
+  parseOffset,
+  parseTime,
+  timeProblem,
+} from "./format.js";
 
 const DAY_MS = 24 * 3600e3;
 const MODES = [
@@ -17,11 +28,12 @@ function parse(mode, text, partitionCount) {
   if (mode === "all") return { position: { latest: true }, option: "--before -1" };
   if (mode === "offset") {
     if (partitionCount > 1) return { problem: "Choose one partition: each has its own offsets." };
-    if (!/^\d{1,18}$/.test(text)) return { problem: "Enter the offset as a number." };
-    return { position: { latest: true }, offset: BigInt(text), option: `--before ${text}` };
+    const offset = parseOffset(text);
+    if (offset === undefined) return { problem: OFFSET_FORMAT_HINT };
+    return { position: { latest: true }, offset, option: `--before ${text}` };
   }
   const ms = parseTime(text);
-  if (ms === undefined) return { problem: TIME_FORMAT_HINT };
+  if (ms === undefined) return { problem: timeProblem(text) };
   if (ms > Date.now()) return { problem: "This time is in the future. To delete everything, choose “all records”." };
   return { position: { timestampMs: String(ms) }, option: `--before-timestamp ${isoTime(ms)}` };
 }

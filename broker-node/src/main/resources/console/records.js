@@ -10,7 +10,17 @@ import { DeleteRecords } from "./purge.js";
 import { Resend } from "./resend.js";
 import { Send } from "./send.js";
 import { OpenTransactions } from "./transactions.js";
-import { count, exactTime, plural, size, TIME_FORMAT_HINT, parseTime, timeOrDate } from "./format.js";
+import {
+  count,
+  exactTime,
+  plural,
+  size,
+  OFFSET_FORMAT_HINT,
+  parseOffset,
+  parseTime,
+  timeProblem,
+  timeOrDate,
+} from "./format.js";
 
 const PAGE_SIZE = 50;
 const MAX_LIVE_RECORDS = 200;
@@ -19,8 +29,8 @@ const TYPING_PAUSE_MS = 400;
 // Returns where the list begins: { offset } or { timeMs }, both inclusive; {} for the newest record; or { problem }.
 function parseStart(from, at) {
   if (from === "offset")
-    return /^\d{1,18}$/.test(at) ? { offset: BigInt(at) } : { problem: "Enter the offset as a number." };
-  if (from === "time") return parseTime(at) === undefined ? { problem: TIME_FORMAT_HINT } : { timeMs: parseTime(at) };
+    return parseOffset(at) === undefined ? { problem: OFFSET_FORMAT_HINT } : { offset: parseOffset(at) };
+  if (from === "time") return parseTime(at) === undefined ? { problem: timeProblem(at) } : { timeMs: parseTime(at) };
   return {};
 }
 

@@ -3,7 +3,18 @@ import { html, useState } from "./preact.js";
 import { call, useCall } from "./api.js";
 import { Dialog, Scroller } from "./components.js";
 import { clamp, Unavailable, useOffsets } from "./offsets.js";
-import { count, day, isoTime, minute, plural, shellQuote, TIME_FORMAT_HINT, parseTime } from "./format.js";
+import {
+  count,
+  day,
+  isoTime,
+  minute,
+  plural,
+  shellQuote,
+  OFFSET_FORMAT_HINT,
+  parseOffset,
+  parseTime,
+  timeProblem,
+} from "./format.js";
 
 const TARGETS = [
   ["time", "a time"],
@@ -14,7 +25,7 @@ const TARGETS = [
 
 function position(to, text) {
   if (to === "earliest" || to === "latest") return { [to]: true };
-  const value = to === "time" ? parseTime(text) : /^\d{1,18}$/.test(text.trim()) ? text.trim() : undefined;
+  const value = to === "time" ? parseTime(text) : parseOffset(text)?.toString();
   return value === undefined
     ? undefined
     : to === "time"
@@ -88,7 +99,7 @@ export function Reset({ name, topics, partitions, onClose }) {
       }
       <select aria-label="Partitions" value=${onlyPartition} onChange=${e => setOnlyPartition(e.target.value)}><option value="">all ${plural(all.length, "partition")}</option>${all.map(i => html`<option value=${i}>partition ${i}</option>`)}</select>
     </div>
-    ${targetPosition ? "" : html`<p data-status="degraded">${to === "time" ? TIME_FORMAT_HINT : "Enter the offset as a number."}</p>`}
+    ${targetPosition ? "" : html`<p data-status="degraded">${to === "time" ? timeProblem(text) : OFFSET_FORMAT_HINT}</p>`}
     ${described.error && html`<p data-status="broken">${described.error.message}</p>`}
     <${Unavailable} failures=${offsets.failures} effect="excluded"/>
     ${

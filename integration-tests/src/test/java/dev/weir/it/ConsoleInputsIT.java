@@ -4,11 +4,14 @@ package dev.weir.it;
 import static dev.weir.it.ClusterAwait.awaitCluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.sun.net.httpserver.HttpServer;
 
+import dev.weir.cli.argument.OffsetConverter;
+import dev.weir.cli.argument.TimestampParser;
 import dev.weir.client.Consumer;
 import dev.weir.client.ConsumerConfig;
 import dev.weir.client.ProducerRecord;
@@ -415,5 +418,69 @@ class ConsoleInputsIT {
         page.awaitText("the host name evil.example is not allowed");
         page.browser().open("http://127.0.0.1:" + console.metricsPort() + "/metrics");
         page.awaitText("jvm_memory_used_bytes");
+    }
+
+    @Test
+    void consoleAndCliAcceptTheSameTimesAndOffsets() {
+        console.load("history?until=2025-02-30");
+        page.awaitText("This date or time does not exist");
+        long nowMs = System.currentTimeMillis();
+        for (var text :
+                List.of(
+                        "0",
+                        "1700000000000",
+                        "2024-02-29 13:00Z",
+                        "2024-02-29T13:00:01.5+05:30",
+                        "2024-02-29T13:00:01.123456-08:00")) {
+            assertThat(format("parseTime", text))
+                    .as(text)
+                    .isEqualTo(Long.toString(TimestampParser.parse("--at", text, nowMs)));
+        }
+        for (var text :
+                List.of(
+                        "",
+                        "2025-29-12 13:00Z",
+                        "2025-02-29 13:00Z",
+                        "2025-01-01 24:00Z",
+                        "2025-01-01 13:60Z",
+                        "2025-01-01 13:00+25:00",
+                        "2025-01-0113:00Z",
+                        "0025-01-01 13:00Z",
+                        "2999-01-01 13:00Z",
+                        "20261229",
+                        "1700000000",
+                        "1700000000000000",
+                        "-1")) {
+            assertThat(format("parseTime", text)).as(text).isEqualTo("undefined");
+            assertThatThrownBy(() -> TimestampParser.parse("--at", text, nowMs), text)
+                    .hasMessageContaining("--at");
+        }
+        for (var text : List.of("0", "010", "9007199254740993")) {
+            assertThat(format("parseOffset", text))
+                    .isEqualTo(new OffsetConverter().convert(text).toString());
+        }
+        for (var text : List.of("", "-5", "+5", "1,200", "1.5", "1e3", "0x10", "9".repeat(19))) {
+            assertThat(format("parseOffset", text)).as(text).isEqualTo("undefined");
+            assertThatThrownBy(() -> new OffsetConverter().convert(text), text)
+                    .hasMessageContaining("not an offset");
+        }
+    }
+
+    @Test
+    void datesOfOtherYearsShowTheirYear() {
+        console.load("topics");
+        assertThat(format("timeOrDate", "1703851200000")).isEqualTo("29 Dec 2023");
+    }
+
+    /// Calls a function of `format.js` in the browser.
+    private static String format(String function, String argument) {
+        return page.browser()
+                .runAsync(
+                        """
+                        const [name, argument, done] = arguments;
+                        import("./format.js").then(format => done(String(format[name](argument))));
+                        """,
+                        function,
+                        argument);
     }
 }
