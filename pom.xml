@@ -66,6 +66,8 @@
     <google-java-format.version>1.37.0</google-java-format.version>
     <!-- The library of the Kafka adapter and weir migrate, and a test oracle; the newest version whose server parts are in Maven Central. -->
     <kafka.version>4.3.1</kafka.version>
+    <!-- Its generated code needs protobuf-java 4.36.2 or newer. -->
+    <cel.version>0.15.0</cel.version>
     <jmh.version>1.37</jmh.version>
 
     <weir.lint>-Xlint:all,-processing,-serial,-classfile,-requires-automatic</weir.lint>
@@ -278,6 +280,31 @@
         <groupId>com.google.re2j</groupId>
         <artifactId>re2j</artifactId>
         <version>1.8</version>
+      </dependency>
+      <dependency>
+        <!-- The Common Expression Language, for record filters (see docs/adr/0059). -->
+        <groupId>dev.cel</groupId>
+        <artifactId>compiler</artifactId>
+        <version>${cel.version}</version>
+        <exclusions>
+          <!-- Filters use the library's other parser. -->
+          <exclusion>
+            <groupId>org.antlr</groupId>
+            <artifactId>antlr4-runtime</artifactId>
+          </exclusion>
+        </exclusions>
+      </dependency>
+      <dependency>
+        <groupId>dev.cel</groupId>
+        <artifactId>runtime</artifactId>
+        <version>${cel.version}</version>
+        <exclusions>
+          <!-- Used only by the function duration(), which filters do not have. -->
+          <exclusion>
+            <groupId>org.threeten</groupId>
+            <artifactId>threeten-extra</artifactId>
+          </exclusion>
+        </exclusions>
       </dependency>
       <dependency>
         <groupId>com.google.errorprone</groupId>

@@ -1,0 +1,136 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.service.fetch.filter;
+
+import dev.cel.common.CelAbstractSyntaxTree;
+import dev.cel.common.CelOptions;
+import dev.cel.common.CelValidationException;
+import dev.cel.compiler.CelCompiler;
+import dev.cel.compiler.CelCompilerFactory;
+import dev.cel.parser.CelStandardMacro;
+import dev.cel.runtime.CelEvaluationException;
+import dev.cel.runtime.CelFunctionBinding;
+import dev.cel.runtime.CelRuntime;
+import dev.cel.runtime.CelRuntimeFactory;
+import dev.cel.runtime.CelStandardFunctions;
+import dev.weir.broker.service.fetch.filter.RecordMatcher.Evaluation;
+import dev.weir.broker.service.fetch.filter.RecordMatcher.Result;
+import dev.weir.record.Record;
+
+/// Tests records against a condition in the Common Expression Language (CEL). Thread-safe.
+///
+/// The CEL library is reached only through this class, so a process that never compiles an
+/// expression does not load it. The library does not bound time or memory by itself:
+/// [ExpressionAnalysis] restricts the language, and [StepCounter] limits each evaluation.
+final class ExpressionFilter {
+
+    private static final CelOptions OPTIONS =
+            CelOptions.current()
+                    // JSON does not distinguish 100 from 100.0.
+                    .enableHeterogeneousNumericComparisons(true)
+                    // The alternative, ANTLR, has a static cache that grows with its input.
+                    .enablePrattParser(true)
+                    .maxParseRecursionDepth(ExpressionAnalysis.MAX_DEPTH)
+                    .build();
+
+    private static final CelCompiler COMPILER = createCompiler();
+
+    /// The library's `matches` would compile its pattern again for every record.
+    private static final CelStandardFunctions STANDARD_FUNCTIONS =
+            CelStandardFunctions.newBuilder()
+                    .excludeFunctions(CelStandardFunctions.StandardFunction.MATCHES)
+                    .build();
+
+    private final ExpressionAnalysis analysis;
+    private final CelRuntime.Program program;
+
+    private ExpressionFilter(ExpressionAnalysis analysis, CelRuntime.Program program) {
+        this.analysis = analysis;
+        this.program = program;
+    }
+
+    private static CelCompiler createCompiler() {
+        var builder =
+                CelCompilerFactory.standardCelCompilerBuilder()
+                        .setOptions(OPTIONS)
+                        .setStandardMacros(
+                                CelStandardMacro.HAS,
+                                CelStandardMacro.ALL,
+                                CelStandardMacro.EXISTS,
+                                CelStandardMacro.EXISTS_ONE);
+        RecordVariables.TYPES.forEach(builder::addVar);
+        return builder.build();
+    }
+
+    /// Compiles an expression, or throws an `INVALID_REQUEST` error with a position and a hint.
+    static ExpressionFilter compile(String text) {
+        var parsed = parse(text);
+        var analysis = new ExpressionAnalysis(parsed);
+        try {
+            var checked = COMPILER.check(ExpressionRewriter.rewrite(parsed)).getAst();
+            analysis.checkTypes(checked);
+            return new ExpressionFilter(analysis, createRuntime(analysis).createProgram(checked));
+        } catch (CelValidationException e) {
+            throw ExpressionErrors.ofTypes(e);
+        } catch (CelEvaluationException e) {
+            throw ExpressionErrors.at(
+                    parsed.getSource(),
+                    parsed.getExpr(),
+                    String.valueOf(e.getMessage()),
+                    ExpressionErrors.CONDITION_HINT);
+        }
+    }
+
+    private static CelAbstractSyntaxTree parse(String text) {
+        try {
+            return COMPILER.parse(text).getAst();
+        } catch (CelValidationException e) {
+            throw ExpressionErrors.ofSyntax(text, e);
+        }
+    }
+
+    private static CelRuntime createRuntime(ExpressionAnalysis analysis) {
+        return CelRuntimeFactory.plannerRuntimeBuilder()
+                .setOptions(OPTIONS)
+                .setStandardFunctions(STANDARD_FUNCTIONS)
+                .addFunctionBindings(
+                        bindMatches("matches", analysis), bindMatches("matches_string", analysis))
+                .build();
+    }
+
+    @SuppressWarnings("Immutable") // The analysis does not change after its construction.
+    private static CelFunctionBinding bindMatches(String overloadId, ExpressionAnalysis analysis) {
+        return CelFunctionBinding.from(
+                overloadId,
+                String.class,
+                String.class,
+                (text, literal) -> analysis.pattern(literal).isFoundIn(text));
+    }
+
+    Evaluation evaluate(Record record) {
+        var counter = new StepCounter();
+        Result result;
+        try {
+            result = run(new RecordVariables(record, counter), counter);
+        } catch (StepCounter.LimitExceededError e) {
+            result = Result.TOO_EXPENSIVE;
+        }
+        return new Evaluation(result, RecordMatcher.sizeBytes(record) + counter.steps());
+    }
+
+    @SuppressWarnings({"Immutable", "ThreadSafe"}) // Only this thread calls the listener.
+    private Result run(RecordVariables variables, StepCounter counter) {
+        counter.add(analysis.baseSteps());
+        try {
+            var result =
+                    program.trace(
+                            variables,
+                            (expr, value) -> counter.add(analysis.stepsAfter(expr, value)));
+            if (result instanceof Boolean isMatch) {
+                return isMatch ? Result.MATCH : Result.NO_MATCH;
+            }
+        } catch (CelEvaluationException noResult) {
+            // This is expected for records of another structure. The caller counts them.
+        }
+        return variables.hasUndecodable() ? Result.UNDECODABLE : Result.INAPPLICABLE;
+    }
+}

@@ -1,0 +1,35 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.service.fetch.filter;
+
+import dev.weir.broker.foundation.limits.request.FairThreadPool;
+import dev.weir.common.limits.ResourceOwner;
+
+import java.util.concurrent.Executor;
+
+/// Provides the threads on which a node evaluates record filters.
+///
+/// A filter can take seconds for one record, so it must not occupy a thread that other requests
+/// need. The filters of a process share half of its processors, and users get equal time on them.
+///
+/// Thread-safe.
+public final class FilterThreads {
+
+    private static final int MAX_WAITING_CALLS = 256;
+
+    private static final FairThreadPool POOL =
+            new FairThreadPool(
+                    "filter", Math.max(1, Runtime.getRuntime().availableProcessors() / 2));
+
+    private FilterThreads() {}
+
+    /// Returns an executor for a stream that waits for each of its tasks. It rejects no task.
+    public static Executor forStream(ResourceOwner owner) {
+        return POOL.forOwner(owner);
+    }
+
+    /// Returns an executor for a unary call, whose task stays queued if the call is cancelled. It
+    /// throws `RejectedExecutionException` if the owner has too many waiting tasks.
+    public static Executor forCall(ResourceOwner owner) {
+        return POOL.forOwner(owner, MAX_WAITING_CALLS);
+    }
+}

@@ -1,0 +1,100 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.service.fetch.filter;
+
+import dev.weir.broker.foundation.error.ApiError;
+import dev.weir.broker.foundation.error.ApiException;
+import dev.weir.record.Record;
+
+import org.jspecify.annotations.Nullable;
+
+import java.nio.ByteBuffer;
+import java.util.function.Function;
+
+/// A compiled [FilterSpec], which tests records. Searches, reads and consumer groups all use this
+/// class, so a filter selects the same records in each of them. Thread-safe.
+///
+/// Both the filter and the records come from clients, so the work is counted and limited. Its unit
+/// is the *step*, which takes at most some tens of nanoseconds. This class limits the steps for one
+/// record. A caller that tests many records must limit the sum of [Evaluation#steps].
+public final class RecordMatcher {
+
+    /// The cost limit for one record. It allows any regular expression of up to about 90
+    /// instructions on a record of 1 MiB.
+    public static final long MAX_STEPS_PER_RECORD = 100_000_000;
+
+    /// The maximum length of a filter, in UTF-16 code units.
+    private static final int MAX_LENGTH = 4_096;
+
+    /// The fixed cost of a record and of each of its headers, expressed as bytes.
+    private static final int OVERHEAD_BYTES = 8;
+
+    private final Function<Record, Evaluation> evaluator;
+
+    /// The outcome of testing one record.
+    public enum Result {
+        MATCH,
+        NO_MATCH,
+        /// The expression has no result, usually because a field is missing or has another type.
+        INAPPLICABLE,
+        /// The expression needs a value that is not JSON, or a text that is not UTF-8.
+        UNDECODABLE,
+        /// Testing the record would exceed a limit on time or memory.
+        TOO_EXPENSIVE
+    }
+
+    /// The outcome and the cost of testing one record.
+    ///
+    /// @param steps the work that was done, including reading the record; positive
+    public record Evaluation(Result result, long steps) {}
+
+    private RecordMatcher(Function<Record, Evaluation> evaluator) {
+        this.evaluator = evaluator;
+    }
+
+    /// Compiles a filter. The first expression in a process loads the CEL library, which can take a
+    /// second, so do not call this on an event loop, a coordinator or the controller.
+    ///
+    /// @throws ApiException `INVALID_REQUEST` if the filter is malformed, too long or too complex
+    public static RecordMatcher compile(FilterSpec spec) {
+        var text = spec.text();
+        if (text.length() > MAX_LENGTH) {
+            throw invalid("has " + text.length() + " characters; the limit is " + MAX_LENGTH);
+        }
+        if (spec.isNone()) {
+            return new RecordMatcher(record -> new Evaluation(Result.MATCH, sizeBytes(record)));
+        }
+        return switch (spec.mode()) {
+            case WORDS -> new RecordMatcher(TextFilter.ofWords(text)::evaluate);
+            case REGEX -> new RecordMatcher(TextFilter.ofRegex(text)::evaluate);
+            case EXPRESSION -> new RecordMatcher(ExpressionFilter.compile(text)::evaluate);
+        };
+    }
+
+    /// Tests `record` and reports the cost. The result depends only on the filter and the record.
+    /// In the worst case this takes seconds, so do not call it on an event loop.
+    public Evaluation evaluate(Record record) {
+        return evaluator.apply(record);
+    }
+
+    /// Returns only the result of [#evaluate].
+    public Result test(Record record) {
+        return evaluate(record).result();
+    }
+
+    /// Returns the size of the key, value and headers of `record`, plus a small fixed overhead.
+    public static long sizeBytes(Record record) {
+        long bytes = OVERHEAD_BYTES + length(record.key()) + length(record.value());
+        for (var header : record.headers()) {
+            bytes += OVERHEAD_BYTES + header.key().length() + length(header.value());
+        }
+        return bytes;
+    }
+
+    private static long length(@Nullable ByteBuffer bytes) {
+        return bytes == null ? 0 : bytes.remaining();
+    }
+
+    static ApiException invalid(String reason) {
+        return new ApiException(ApiError.badField("filter", reason));
+    }
+}
