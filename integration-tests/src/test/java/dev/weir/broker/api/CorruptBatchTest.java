@@ -10,6 +10,7 @@ import static org.assertj.core.api.Assertions.catchThrowableOfType;
 import dev.weir.api.v1.ConsumeResponse;
 import dev.weir.api.v1.ConsumeStart;
 import dev.weir.api.v1.ReadRequest;
+import dev.weir.api.v1.SearchRequest;
 import dev.weir.api.v1.StartPosition;
 import dev.weir.api.v1.Subscription;
 import dev.weir.broker.TestCluster;
@@ -78,6 +79,18 @@ class CorruptBatchTest {
         assertThat(rejection.metadata("offset")).isEqualTo("2");
         assertThat(rejection.metadata("next_offset")).isEqualTo("5");
         assertThat(rejection.status().getMessage()).contains("rots-0", "resume at offset 5");
+    }
+
+    @Test
+    void searchContinuesPastCorruptBatchAndCountsItsRecords() {
+        var fetch = new TestApiClient(node.channel()).fetch();
+        var request = SearchRequest.newBuilder().setTopic(TestApiClient.topic("rots"));
+        for (boolean isOldestFirst : List.of(false, true)) {
+            var response = fetch.search(request.setOldestFirst(isOldestFirst).build());
+
+            assertThat(response.getRecordsCount()).isEqualTo(3);
+            assertThat(response.getFilterCounts().getUndecodableRecords()).isEqualTo(3);
+        }
     }
 
     @Test

@@ -196,6 +196,9 @@ class ReadIsolationTest {
                                     .getOffset())
                     .isZero();
             assertThat(stub.search(search.build()).getRecordsCount()).isOne();
+            var forwards = stub.search(search.clone().setOldestFirst(true).build());
+            assertThat(forwards.getRecordsCount()).isOne();
+            assertThat(forwards.getEnded()).isTrue();
             assertThat(stub.search(search.setIsolationLevel(uncommitted).build()).getRecordsCount())
                     .isEqualTo(3);
             assertThat(

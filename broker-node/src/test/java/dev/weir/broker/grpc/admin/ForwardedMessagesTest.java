@@ -140,8 +140,9 @@ class ForwardedMessagesTest {
                 fill(ReadResponse.newBuilder()).setLastStableOffset(1),
                 () -> ReadCodec.call(peers, 1, CALLER, target, read),
                 ReadCodec::response);
+        var page = fill(SearchResponse.newBuilder()).setLastStableOffset(1);
         response(
-                fill(SearchResponse.newBuilder()).setLastStableOffset(1),
+                page.setSkippedRecords(page.getFilterCounts().getTooExpensiveRecords()),
                 () -> SearchCodec.call(peers, 1, CALLER, target, search),
                 SearchCodec::response);
         response(
@@ -329,7 +330,7 @@ class ForwardedMessagesTest {
                                             ReadCodec.query(it))));
         }
         request(
-                fill(SearchRequest.newBuilder()).setPartition(ID.partition()).build(),
+                fill(SearchRequest.newBuilder()).clearFilter().setPartition(ID.partition()).build(),
                 it -> ignore(SearchCodec.call(peers, 1, CALLER, target(0), SearchCodec.query(it))));
         request(
                 fill(ListOffsetsRequest.newBuilder()).setPartition(ID.partition()).build(),
@@ -369,7 +370,12 @@ class ForwardedMessagesTest {
                 it ->
                         ignore(
                                 groups.alterOffsets(
-                                        1, CALLER, it.getGroup(), Map.of(ID, offset), Set.of(ID))));
+                                        1,
+                                        CALLER,
+                                        it.getGroup(),
+                                        Map.of(ID, offset),
+                                        Set.of(ID),
+                                        !it.getConsumerCommit())));
     }
 
     @Test

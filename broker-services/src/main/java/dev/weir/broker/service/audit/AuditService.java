@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.service.audit;
 
+import dev.weir.broker.foundation.error.ApiError;
+import dev.weir.broker.foundation.error.ApiException;
 import dev.weir.broker.foundation.limits.request.RequestResources;
 import dev.weir.broker.foundation.metadata.MetadataSource;
 import dev.weir.broker.foundation.security.AccessControl;
@@ -8,8 +10,10 @@ import dev.weir.broker.foundation.security.Authorizer.Operation;
 import dev.weir.broker.foundation.security.RequestContext;
 import dev.weir.broker.foundation.security.RequestedTopic;
 import dev.weir.broker.service.fetch.FetchService;
+import dev.weir.broker.service.fetch.filter.FilterSpec;
 import dev.weir.broker.service.fetch.model.ReadTarget;
 import dev.weir.broker.service.fetch.model.SearchQuery;
+import dev.weir.broker.service.fetch.model.TimeRange;
 import dev.weir.replica.core.IsolationLevel;
 
 import java.util.List;
@@ -50,11 +54,21 @@ public final class AuditService {
     public CompletionStage<Page> list(
             RequestContext caller, String filter, long beforeOffset, long sinceMs, int maxEntries) {
         access.requireTopic(caller, Operation.READ, AuditTopic.NAME);
+        if (filter.contains("==") || filter.contains("!=")) {
+            throw new ApiException(
+                    ApiError.badField(
+                            "filter",
+                            "takes only words; to compare fields, run 'weir consume "
+                                    + AuditTopic.NAME
+                                    + " --from-beginning --filter EXPRESSION'"));
+        }
         var query =
                 new SearchQuery(
-                        filter,
+                        new FilterSpec(FilterSpec.Mode.WORDS, filter),
+                        0,
                         beforeOffset,
-                        sinceMs,
+                        new TimeRange(sinceMs, Long.MAX_VALUE),
+                        /* isOldestFirst= */ false,
                         maxEntries,
                         AuditEntryCodec.MAX_BYTES,
                         IsolationLevel.READ_COMMITTED);

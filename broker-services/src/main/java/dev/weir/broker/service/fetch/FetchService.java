@@ -21,7 +21,9 @@ import dev.weir.broker.foundation.security.Authorizer.Operation;
 import dev.weir.broker.foundation.security.RequestContext;
 import dev.weir.broker.foundation.security.RequestedTopic;
 import dev.weir.broker.foundation.security.ResolvedTopic;
-import dev.weir.broker.service.fetch.filter.RecordSearchFilter;
+import dev.weir.broker.service.fetch.filter.FilterSpec;
+import dev.weir.broker.service.fetch.filter.FilterThreads;
+import dev.weir.broker.service.fetch.filter.RecordMatcher;
 import dev.weir.broker.service.fetch.model.ReadQuery;
 import dev.weir.broker.service.fetch.model.ReadTarget;
 import dev.weir.broker.service.fetch.model.SearchQuery;
@@ -127,7 +129,8 @@ public final class FetchService {
                         query.maxRecords(),
                         throttle.limitResponseBytes(maxBytes),
                         query.maxWaitMs(),
-                        query.isolation());
+                        query.isolation(),
+                        query.filter());
         return throttled(
                 throttle,
                 caller,
@@ -150,7 +153,7 @@ public final class FetchService {
                                 ReadCodec.call(peers, nodeId, context, target, query)));
     }
 
-    /// Searches a partition from newest to oldest. Requires `READ` on the topic.
+    /// Searches a partition in either direction. Requires `READ` on the topic.
     ///
     /// @param memory accounts for the batches that are read; closed by the caller
     public CompletableFuture<SearchQuery.Result> search(
@@ -176,9 +179,14 @@ public final class FetchService {
                 target,
                 Retry.ALWAYS,
                 LeaderRequest.of(
-                        () -> new RecordSearchCall(this, target, query, memory).start(),
+                        () -> new RecordSearchCall(this, caller, target, query, memory).start(),
                         (nodeId, context) ->
                                 SearchCodec.call(peers, nodeId, context, target, query)));
+    }
+
+    /// Returns the executor that decodes and filters the records of a read or a search.
+    Executor workers(RequestContext caller, FilterSpec filter) {
+        return filter.isNone() ? workers : FilterThreads.forCall(caller.owner());
     }
 
     /// Starts a call when the caller's quota allows it, and charges the size of its result.
@@ -210,7 +218,8 @@ public final class FetchService {
     }
 
     private static long sizeBytes(ReadQuery.Result result) {
-        return result.records().stream().mapToLong(RecordSearchFilter::sizeBytes).sum();
+        return result.filteredBytes()
+                + result.records().stream().mapToLong(RecordMatcher::sizeBytes).sum();
     }
 
     /// Looks up an offset. Requires `DESCRIBE` on the topic.

@@ -6,6 +6,7 @@ import dev.weir.broker.foundation.error.PartitionErrors;
 import dev.weir.broker.service.fetch.model.ReadBounds;
 import dev.weir.broker.service.fetch.model.ReadQuery;
 import dev.weir.broker.service.fetch.model.RecordCopies;
+import dev.weir.broker.service.fetch.model.RecordSelector;
 import dev.weir.record.Record;
 import dev.weir.record.RecordBatch;
 import dev.weir.record.RecordBatches;
@@ -13,8 +14,11 @@ import dev.weir.record.RecordFormatException;
 import dev.weir.record.RecordReader;
 import dev.weir.replica.FetchOutcome;
 
+import org.jspecify.annotations.Nullable;
+
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.OptionalLong;
 
 /// Decodes the records for one read from stored batches. Control batches and records below the
@@ -26,6 +30,7 @@ final class RecordDecoder {
 
     private final int maxRecords;
     private final int maxBytes;
+    private final @Nullable RecordSelector selector;
     private final List<Record> records = new ArrayList<>();
     private long nextOffset;
     private long bytes;
@@ -33,7 +38,10 @@ final class RecordDecoder {
     /// @param fromOffset the first offset to return, inclusive
     /// @param maxBytes the maximum size of keys, values and headers; a larger record is returned
     ///   alone
-    RecordDecoder(long fromOffset, int maxRecords, int maxBytes) {
+    /// @param selector applies the filter of the read; null if it has none
+    RecordDecoder(
+            long fromOffset, int maxRecords, int maxBytes, @Nullable RecordSelector selector) {
+        this.selector = selector;
         this.nextOffset = fromOffset;
         this.maxRecords = maxRecords;
         this.maxBytes = maxBytes;
@@ -61,7 +69,12 @@ final class RecordDecoder {
                 break;
             }
         }
-        return new ReadQuery.Result(records, nextOffset, ReadBounds.of(data));
+        return new ReadQuery.Result(
+                records,
+                nextOffset,
+                ReadBounds.of(data),
+                selector == null ? Optional.empty() : Optional.of(selector.counts()),
+                selector == null ? 0 : selector.filteredBytes());
     }
 
     /// Adds the batch's records. Returns false if a limit was reached before its end.
@@ -74,11 +87,14 @@ final class RecordDecoder {
                 }
                 long size = RecordCopies.sizeOf(record);
                 boolean isFull = records.size() >= maxRecords || bytes + size > maxBytes;
-                if (isFull && !records.isEmpty()) {
+                if ((isFull && !records.isEmpty())
+                        || (selector != null && selector.isExhausted())) {
                     return false;
                 }
-                records.add(RecordCopies.copy(record, Integer.MAX_VALUE));
-                bytes += size;
+                if (selector == null || selector.select(record)) {
+                    records.add(RecordCopies.copy(record, Integer.MAX_VALUE));
+                    bytes += size;
+                }
                 nextOffset = record.offset() + 1;
             }
         }

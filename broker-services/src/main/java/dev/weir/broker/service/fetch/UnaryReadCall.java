@@ -12,13 +12,18 @@ import dev.weir.broker.foundation.limits.OpenStreamRegistry;
 import dev.weir.broker.foundation.limits.OverloadErrors;
 import dev.weir.broker.foundation.limits.memory.FetchMemoryLimiter;
 import dev.weir.broker.foundation.security.RequestContext;
+import dev.weir.broker.service.fetch.filter.RecordMatcher;
 import dev.weir.broker.service.fetch.model.ReadQuery;
+import dev.weir.broker.service.fetch.model.RecordSelector;
+import dev.weir.broker.service.fetch.model.TimeRange;
 import dev.weir.replica.FetchOutcome;
 import dev.weir.replica.FetchParams;
 import dev.weir.replica.ListOffsetsOutcome;
 import dev.weir.replica.Partition;
 import dev.weir.replica.PendingFetch;
 import dev.weir.time.Clock;
+
+import org.jspecify.annotations.Nullable;
 
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
@@ -27,15 +32,15 @@ import java.util.concurrent.atomic.AtomicInteger;
 /// Executes one [ReadQuery] on a local replica: resolves the start offset, optionally waits for
 /// records, and decodes them.
 ///
-/// Each step continues on the thread that completed the previous one, except decoding, which runs
-/// on a worker.
+/// Each step continues on the thread that completed the previous one, except decoding and
+/// filtering, which run on a worker.
 final class UnaryReadCall implements OpenStreamRegistry.Stream {
 
     private static final int DEFAULT_RECORDS = 500;
     private static final int MAX_RECORDS = 10_000;
     private static final int MAX_WAIT_MS = 30_000;
 
-    /// The maximum number of fetches in one call that return only markers and aborted batches.
+    /// The maximum number of fetches in one call that yield no record to return.
     private static final int MAX_SKIPPED_FETCHES = 16;
 
     private final FetchService service;
@@ -53,6 +58,9 @@ final class UnaryReadCall implements OpenStreamRegistry.Stream {
 
     private final AtomicInteger skippedFetches = new AtomicInteger();
     private final long waitUntilMs;
+
+    /// Set before the first fetch if the read has a filter, and used by one worker at a time.
+    private volatile @Nullable RecordSelector selector;
 
     UnaryReadCall(
             FetchService service,
@@ -77,6 +85,28 @@ final class UnaryReadCall implements OpenStreamRegistry.Stream {
 
     /// Starts the read. Cancelling the result cancels it.
     CompletableFuture<ReadQuery.Result> start() {
+        if (query.filter().isNone()) {
+            resolveStart();
+            return result;
+        }
+        try {
+            service.workers(caller, query.filter()).execute(this::compileAndResolveStart);
+        } catch (RejectedExecutionException full) {
+            reject(OverloadErrors.ofWorkers());
+        }
+        return result;
+    }
+
+    private void compileAndResolveStart() {
+        try {
+            selector = new RecordSelector(RecordMatcher.compile(query.filter()), TimeRange.ALL);
+            resolveStart();
+        } catch (RuntimeException | Error e) {
+            reject(Failures.toError("the read", e));
+        }
+    }
+
+    private void resolveStart() {
         switch (query.start()) {
             case ReadStartPosition.Lookup(var lookup) ->
                     replica.listOffsets(lookup, errors.requestEpoch(), this::onFound);
@@ -86,7 +116,6 @@ final class UnaryReadCall implements OpenStreamRegistry.Stream {
             }
             case ReadStartPosition.At(long offset) -> fetch(offset, query.maxWaitMs() > 0);
         }
-        return result;
     }
 
     /// Fails a waiting read because the node is shutting down.
@@ -147,7 +176,7 @@ final class UnaryReadCall implements OpenStreamRegistry.Stream {
             return;
         }
         try {
-            service.workers.execute(() -> decode(offset, data));
+            service.workers(caller, query.filter()).execute(() -> decode(offset, data));
         } catch (RejectedExecutionException full) {
             data.slice().release();
             reject(OverloadErrors.ofWorkers());
@@ -156,7 +185,8 @@ final class UnaryReadCall implements OpenStreamRegistry.Stream {
 
     private void decode(long offset, FetchOutcome.Data data) {
         try {
-            var records = new RecordDecoder(offset, maxRecords, maxBytes).decode(data, errors);
+            var records =
+                    new RecordDecoder(offset, maxRecords, maxBytes, selector).decode(data, errors);
             service.resources.meters(caller).fetched(data.slice().sizeBytes());
             if (shouldReadOn(offset, records)) {
                 memory.release();
@@ -175,6 +205,7 @@ final class UnaryReadCall implements OpenStreamRegistry.Stream {
     private boolean shouldReadOn(long offset, ReadQuery.Result read) {
         return read.records().isEmpty()
                 && read.nextOffset() > offset
+                && (selector == null || !selector.isExhausted())
                 && !result.isDone()
                 && skippedFetches.incrementAndGet() < MAX_SKIPPED_FETCHES;
     }

@@ -3,7 +3,7 @@
 /// Serves records to consumers, independently of the wire protocol. [FetchService] is the entry
 /// point. A [FetchStream] pushes the records of its [FetchSubscription]s, each of which follows its
 /// partition's leader. [UnaryReadCall] and [RecordSearchCall] serve single reads and searches, and
-/// `RecordSearchFilter` matches records for searches.
+/// `RecordMatcher` applies their filters.
 ///
 /// This package must not depend on the produce path.
 @NullMarked

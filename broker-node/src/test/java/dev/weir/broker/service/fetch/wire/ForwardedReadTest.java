@@ -2,15 +2,18 @@
 package dev.weir.broker.service.fetch.wire;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 
 import dev.weir.api.v1.FetchServiceGrpc;
+import dev.weir.api.v1.FilterCounts;
 import dev.weir.api.v1.FoundRecord;
 import dev.weir.api.v1.Header;
 import dev.weir.api.v1.IsolationLevel;
 import dev.weir.api.v1.ReadRequest;
 import dev.weir.api.v1.ReadResponse;
+import dev.weir.api.v1.RecordFilter;
 import dev.weir.api.v1.SearchRequest;
 import dev.weir.api.v1.SearchResponse;
 import dev.weir.api.v1.StartPosition;
@@ -24,6 +27,7 @@ import dev.weir.broker.foundation.security.TestCallers;
 import dev.weir.broker.grpc.InProcessGrpcServer;
 import dev.weir.broker.service.fetch.TestFetchService;
 import dev.weir.broker.service.fetch.model.ReadTarget;
+import dev.weir.broker.service.fetch.model.SearchQuery;
 import dev.weir.common.limits.ResourceOwner;
 
 import io.grpc.ManagedChannel;
@@ -43,6 +47,7 @@ class ForwardedReadTest {
 
     private static final TopicRef TOPIC = TopicRefs.ref(TestFetchService.PARTITION.topicId());
     private static final ByteString TEXT = ByteString.copyFromUtf8("text");
+    private static final RecordFilter FILTER = RecordFilter.newBuilder().setWords("text").build();
     private static final StoredRecord RECORD =
             StoredRecord.newBuilder()
                     .setOffset(1)
@@ -82,9 +87,11 @@ class ForwardedReadTest {
                     .setHighWatermark(8)
                     .setLastStableOffset(7)
                     .setSkippedRecords(9)
+                    .setFilterCounts(FilterCounts.newBuilder().setTooExpensiveRecords(9))
                     .build();
 
     private volatile ReadResponse readResponse = READ;
+    private volatile SearchResponse searchResponse = SEARCH;
     private final List<Object> received = new ArrayList<>();
     private final InProcessGrpcServer leader =
             new InProcessGrpcServer(
@@ -131,7 +138,8 @@ class ForwardedReadTest {
         var request =
                 SearchRequest.newBuilder()
                         .setTopic(TOPIC)
-                        .setFilter("text")
+                        .setRecordFilter(FILTER)
+                        .setUntilMs(5)
                         .setBeforeOffset(1)
                         .setSinceMs(2)
                         .setMaxRecords(3)
@@ -165,6 +173,46 @@ class ForwardedReadTest {
         assertThat(result.join().bounds().lastStableOffset()).isEqualTo(READ.getHighWatermark());
     }
 
+    @Test
+    void filteredReadFailsIfLeaderOfOlderVersionIgnoresTheFilter() {
+        var request =
+                ReadRequest.newBuilder()
+                        .setStart(StartPosition.newBuilder().setOffset(1))
+                        .setRecordFilter(FILTER);
+
+        var result =
+                node.service.read(
+                        TestCallers.ANONYMOUS,
+                        target(OptionalInt.empty()),
+                        ReadCodec.query(request.build()),
+                        memory);
+
+        assertThatThrownBy(result::join).hasMessageContaining("upgrade that node");
+    }
+
+    @Test
+    void searchFailsIfLeaderOfOlderVersionIgnoresACondition() {
+        searchResponse = SEARCH.toBuilder().clearFilterCounts().build();
+
+        for (var request :
+                List.of(
+                        SearchRequest.newBuilder().setRecordFilter(FILTER),
+                        SearchRequest.newBuilder().setOldestFirst(true),
+                        SearchRequest.newBuilder().setFromOffset(1),
+                        SearchRequest.newBuilder().setSinceMs(1),
+                        SearchRequest.newBuilder().setUntilMs(1))) {
+            assertThatThrownBy(() -> search(request)).hasMessageContaining("upgrade that node");
+        }
+        assertThat(search(SearchRequest.newBuilder()).records()).hasSize(2);
+    }
+
+    private SearchQuery.Result search(SearchRequest.Builder request) {
+        var query = SearchCodec.query(request.build());
+        return node.service
+                .search(TestCallers.ANONYMOUS, target(OptionalInt.empty()), query, memory)
+                .join();
+    }
+
     private static ReadTarget target(OptionalInt leaderEpoch) {
         return new ReadTarget(TopicRefs.key(TOPIC), 0, leaderEpoch);
     }
@@ -181,7 +229,7 @@ class ForwardedReadTest {
         @Override
         public void search(SearchRequest request, StreamObserver<SearchResponse> observer) {
             received.add(request);
-            observer.onNext(SEARCH);
+            observer.onNext(searchResponse);
             observer.onCompleted();
         }
     }

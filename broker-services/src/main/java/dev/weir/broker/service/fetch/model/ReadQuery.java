@@ -4,10 +4,12 @@ package dev.weir.broker.service.fetch.model;
 import dev.weir.broker.cluster.routing.model.ReadStartPosition;
 import dev.weir.broker.foundation.error.ApiError;
 import dev.weir.broker.foundation.error.ApiException;
+import dev.weir.broker.service.fetch.filter.FilterSpec;
 import dev.weir.record.Record;
 import dev.weir.replica.core.IsolationLevel;
 
 import java.util.List;
+import java.util.Optional;
 
 /// The parameters of a single read of decoded records.
 ///
@@ -15,17 +17,26 @@ import java.util.List;
 /// @param maxBytes the maximum size of the records' keys, values and headers, or 0 for the node's
 ///   limit
 /// @param maxWaitMs how long to wait if there are no records yet
+/// @param filter the condition that records must match; validated by the partition's leader
 public record ReadQuery(
         ReadStartPosition start,
         int maxRecords,
         int maxBytes,
         int maxWaitMs,
-        IsolationLevel isolation) {
+        IsolationLevel isolation,
+        FilterSpec filter) {
 
     /// The records of a read, which share no memory with the log.
     ///
     /// @param nextOffset the offset at which the next read continues
-    public record Result(List<Record> records, long nextOffset, ReadBounds bounds) {}
+    /// @param counts empty if the read has no filter
+    /// @param filteredBytes the size of the scanned records that the filter left out
+    public record Result(
+            List<Record> records,
+            long nextOffset,
+            ReadBounds bounds,
+            Optional<FilterCounts> counts,
+            long filteredBytes) {}
 
     /// @throws ApiException `INVALID_REQUEST` if a limit is negative
     public ReadQuery {
@@ -34,7 +45,7 @@ public record ReadQuery(
         requireNonNegative("max_wait_ms", maxWaitMs);
     }
 
-    static void requireNonNegative(String field, int value) {
+    static void requireNonNegative(String field, long value) {
         if (value < 0) {
             throw new ApiException(ApiError.badField(field, "must be 0 or more, not " + value));
         }

@@ -13,6 +13,7 @@ import dev.weir.broker.foundation.security.RequestContext;
 import dev.weir.broker.service.fetch.model.ReadBounds;
 import dev.weir.broker.service.fetch.model.ReadQuery;
 
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /// Converts a [ReadQuery] and its result to and from the protobuf messages of the unary `Read` RPC.
@@ -37,8 +38,21 @@ public final class ReadCodec {
                         .setMaxBytes(query.maxBytes())
                         .setMaxWaitMs(query.maxWaitMs());
         target.errors().requestEpoch().ifPresent(request::setLeaderEpoch);
+        if (!query.filter().isNone()) {
+            request.setRecordFilter(FilterProtos.toProto(query.filter()));
+        }
         var method = FetchServiceGrpc.getReadMethod();
-        return peers.call(nodeId, caller, method, request.build(), ReadCodec::result);
+        return peers.call(
+                nodeId,
+                caller,
+                method,
+                request.build(),
+                response -> {
+                    if (!response.hasFilterCounts() && !query.filter().isNone()) {
+                        throw FilterProtos.ignoredBy(nodeId);
+                    }
+                    return result(response);
+                });
     }
 
     /// Returns the query in a request.
@@ -52,18 +66,22 @@ public final class ReadCodec {
                 request.getMaxRecords(),
                 request.getMaxBytes(),
                 request.getMaxWaitMs(),
-                isolation);
+                isolation,
+                FilterProtos.fromProto(request.getRecordFilter()));
     }
 
     public static ReadResponse response(ReadQuery.Result result) {
-        return ReadResponse.newBuilder()
-                .addAllRecords(result.records().stream().map(RecordProtos::wrap).toList())
-                .setNextOffset(result.nextOffset())
-                .setHighWatermark(result.bounds().highWatermark())
-                .setLastStableOffset(result.bounds().lastStableOffset())
-                .setLogStartOffset(result.bounds().logStartOffset())
-                .setLeaderEpoch(result.bounds().leaderEpoch())
-                .build();
+        var response =
+                ReadResponse.newBuilder()
+                        .addAllRecords(result.records().stream().map(RecordProtos::wrap).toList())
+                        .setNextOffset(result.nextOffset())
+                        .setHighWatermark(result.bounds().highWatermark())
+                        .setLastStableOffset(result.bounds().lastStableOffset())
+                        .setLogStartOffset(result.bounds().logStartOffset())
+                        .setLeaderEpoch(result.bounds().leaderEpoch())
+                        .setFilteredBytes(result.filteredBytes());
+        result.counts().map(FilterProtos::toProto).ifPresent(response::setFilterCounts);
+        return response.build();
     }
 
     private static ReadQuery.Result result(ReadResponse response) {
@@ -76,6 +94,10 @@ public final class ReadCodec {
                                 ? response.getLastStableOffset()
                                 : response.getHighWatermark(),
                         response.getLogStartOffset(),
-                        response.getLeaderEpoch()));
+                        response.getLeaderEpoch()),
+                response.hasFilterCounts()
+                        ? Optional.of(FilterProtos.fromProto(response.getFilterCounts()))
+                        : Optional.empty(),
+                response.getFilteredBytes());
     }
 }
