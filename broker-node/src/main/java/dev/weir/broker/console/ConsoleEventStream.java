@@ -7,6 +7,7 @@ import dev.weir.broker.foundation.error.ApiException;
 import dev.weir.broker.foundation.limits.NodeReadiness;
 import dev.weir.broker.foundation.net.ApiErrorMapper;
 import dev.weir.broker.service.catalog.MetadataView;
+import dev.weir.broker.service.fetch.filter.FilterThreads;
 import dev.weir.client.ClientException;
 import dev.weir.client.WeirClient;
 
@@ -99,7 +100,10 @@ final class ConsoleEventStream {
     private TopicTail openTail(WeirClient client, String topic) {
         return TopicTail.open(
                 client,
-                new TopicTail.Request(topic, query.get("partition"), query.get("filter")),
+                new TopicTail.Request(
+                        topic,
+                        query.get("partition"),
+                        FilterParameters.parse(query.get("mode"), query.get("filter"))),
                 lastEventId.contains("/")
                         ? lastEventId.substring(lastEventId.indexOf('/') + 1)
                         : "",
@@ -129,7 +133,8 @@ final class ConsoleEventStream {
                 events.send("change", eventId(sentOffset, tail), "{\"offset\":\"" + offset + "\"}");
             }
             if (tail != null) {
-                var found = tail.poll(COALESCE_MS);
+                var found =
+                        tail.poll(COALESCE_MS, FilterThreads.forStream(caller.context().owner()));
                 requireValidLogin();
                 if (found.isPresent()) {
                     events.send("records", eventId(sentOffset, tail), found.get());

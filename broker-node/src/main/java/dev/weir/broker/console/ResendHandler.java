@@ -9,7 +9,8 @@ import com.google.gson.JsonParser;
 import dev.weir.broker.foundation.error.ApiError;
 import dev.weir.broker.foundation.error.ApiException;
 import dev.weir.broker.foundation.security.RequestContext;
-import dev.weir.broker.service.fetch.filter.RecordSearchFilter;
+import dev.weir.broker.service.fetch.filter.RecordMatcher;
+import dev.weir.broker.service.fetch.model.TimeRange;
 import dev.weir.broker.service.resend.RecordResender;
 import dev.weir.broker.service.resend.ResendResult;
 import dev.weir.client.TopicPartition;
@@ -17,17 +18,33 @@ import dev.weir.client.WeirClient;
 
 import org.jspecify.annotations.Nullable;
 
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
 /// Handles the console's `POST /resend` request, which copies matching records to another topic.
 /// Each request runs one step of a [RecordResender].
 ///
-/// The request has `topic`, `partition`, `fromOffset`, `endOffset`, and optionally `filter` and
-/// `target`. The response has the components of [ResendResult]. Offsets are JSON strings.
+/// The request has `topic`, `partition`, `fromOffset`, `endOffset`, and optionally `target`,
+/// `filter` with its `mode`, `sinceMs` and `untilMs`. Other fields are rejected, because ignoring a
+/// misspelled condition would send too many records. The response has the components of
+/// [ResendResult]. Offsets are JSON strings.
 final class ResendHandler {
 
     /// Far above any valid request; it keeps the parsed JSON tree small.
     private static final int MAX_BODY_LENGTH = 32 << 10;
+
+    private static final List<String> FIELDS =
+            List.of(
+                    "topic",
+                    "partition",
+                    "fromOffset",
+                    "endOffset",
+                    "target",
+                    "filter",
+                    "mode",
+                    "sinceMs",
+                    "untilMs");
 
     private final Function<RequestContext, WeirClient> clients;
 
@@ -50,6 +67,12 @@ final class ResendHandler {
 
     /// Runs one step on behalf of the caller. Thread-safe.
     ConsoleResponse handle(RequestContext caller, String body) {
+        // The request's virtual thread would not be preempted while it evaluates a filter.
+        var threads = Thread.ofPlatform().name("weir-resend").daemon();
+        return CompletableFuture.supplyAsync(() -> runStep(caller, body), threads::start).join();
+    }
+
+    private ConsoleResponse runStep(RequestContext caller, String body) {
         var session = take(caller);
         try {
             return ConsoleResponse.json(json(session.resender().step(request(body))).toString());
@@ -89,13 +112,28 @@ final class ResendHandler {
 
     private static RecordResender.Request request(String body) {
         var json = parse(body);
+        for (var field : json.keySet()) {
+            if (!FIELDS.contains(field)) {
+                throw new ApiException(
+                        ApiError.badField(
+                                "request", "has the unknown field '" + field + "'; use " + FIELDS));
+            }
+        }
         var target = text(json, "target");
         int partition = (int) number(json, "partition", Integer.MAX_VALUE);
         return new RecordResender.Request(
                 new TopicPartition(text(json, "topic"), partition),
                 number(json, "fromOffset", Long.MAX_VALUE),
                 number(json, "endOffset", Long.MAX_VALUE),
-                RecordSearchFilter.of(text(json, "filter")),
+                new TimeRange(
+                        json.has("sinceMs")
+                                ? number(json, "sinceMs", Long.MAX_VALUE)
+                                : Long.MIN_VALUE,
+                        json.has("untilMs")
+                                ? number(json, "untilMs", Long.MAX_VALUE)
+                                : Long.MAX_VALUE),
+                RecordMatcher.compile(
+                        FilterParameters.parse(text(json, "mode"), text(json, "filter"))),
                 target.isEmpty() ? null : target);
     }
 
@@ -136,7 +174,7 @@ final class ResendHandler {
         json.addProperty("nextOffset", String.valueOf(result.nextOffset()));
         json.addProperty("matched", result.matched());
         json.addProperty("sent", result.sent());
-        json.addProperty("skipped", result.skipped());
+        json.add("filterCounts", FilterParameters.json(result.counts()));
         var failed = new JsonArray();
         result.failedOffsets().forEach(offset -> failed.add(String.valueOf(offset)));
         json.add("failedOffsets", failed);

@@ -7,8 +7,12 @@ import com.google.protobuf.util.JsonFormat;
 import dev.weir.api.v1.SearchResponse;
 import dev.weir.broker.foundation.error.ApiError;
 import dev.weir.broker.foundation.error.ApiException;
-import dev.weir.broker.service.fetch.filter.RecordSearchFilter;
+import dev.weir.broker.service.fetch.filter.FilterSpec;
+import dev.weir.broker.service.fetch.filter.RecordMatcher;
+import dev.weir.broker.service.fetch.model.FilterCounts;
 import dev.weir.broker.service.fetch.model.RecordCopies;
+import dev.weir.broker.service.fetch.model.RecordSelector;
+import dev.weir.broker.service.fetch.model.TimeRange;
 import dev.weir.broker.service.fetch.wire.RecordProtos;
 import dev.weir.client.FetchedBatch;
 import dev.weir.client.Reader;
@@ -26,6 +30,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.function.IntPredicate;
 import java.util.stream.Collectors;
 
@@ -45,7 +51,7 @@ final class TopicTail implements AutoCloseable {
             JsonFormat.printer().omittingInsignificantWhitespace();
 
     private final String topic;
-    private final RecordSearchFilter filter;
+    private final RecordMatcher filter;
     private final Reader reader;
 
     /// The next offset of each partition.
@@ -53,21 +59,23 @@ final class TopicTail implements AutoCloseable {
 
     /// Counts of the event that is being collected.
     private static final class Counts {
+        final RecordSelector selector;
         int matches;
 
-        /// Records that were not tested, because they exceeded the limit on filter steps.
+        /// Records that were not tested, because earlier ones took all the work of this event.
         int skipped;
 
-        long steps;
+        Counts(RecordMatcher filter) {
+            selector = new RecordSelector(filter, TimeRange.ALL);
+        }
     }
 
     /// The records to tail.
     ///
     /// @param partition the partition number, or an empty string for all partitions
-    /// @param filter as in `SearchRequest`
-    record Request(String topic, String partition, String filter) {}
+    record Request(String topic, String partition, FilterSpec filter) {}
 
-    private TopicTail(String topic, RecordSearchFilter filter, Reader reader) {
+    private TopicTail(String topic, RecordMatcher filter, Reader reader) {
         this.topic = topic;
         this.filter = filter;
         this.reader = reader;
@@ -81,7 +89,7 @@ final class TopicTail implements AutoCloseable {
     /// @throws ApiException if the filter or the partition is invalid
     static TopicTail open(
             WeirClient client, Request request, String resumePositions, IntPredicate hasLeader) {
-        var filter = RecordSearchFilter.of(request.filter);
+        var filter = RecordMatcher.compile(request.filter);
         var partitions =
                 client.admin().partitionsFor(request.topic).stream()
                         .filter(
@@ -148,19 +156,27 @@ final class TopicTail implements AutoCloseable {
     }
 
     /// Reads for `timeoutMs` and returns the matches as JSON:
-    /// `{"partitions":[{"partition":0,"found":SearchResponse}],"more":0,"skipped":0}`. Returns
-    /// empty if no record matched or was skipped.
-    Optional<String> poll(long timeoutMs) {
+    /// `{"partitions":[{"partition":0,"found":SearchResponse}],"more":0,"skipped":0}`, with the
+    /// further field `filterCounts`. Returns empty if there are no matches and all counts are 0.
+    ///
+    /// @param filterThreads evaluates the filter, because a virtual thread would not be preempted
+    Optional<String> poll(long timeoutMs, Executor filterThreads) {
         long endMs = Clock.SYSTEM.monotonicMs() + timeoutMs;
         var found = new TreeMap<Integer, SearchResponse.Builder>();
-        var counts = new Counts();
+        var counts = new Counts(filter);
         for (long remainingMs = timeoutMs;
                 remainingMs > 0;
                 remainingMs = endMs - Clock.SYSTEM.monotonicMs()) {
             var batch = reader.pollBatch(Duration.ofMillis(remainingMs));
-            batch.ifPresent(each -> collectMatches(each, found, counts));
+            batch.ifPresent(
+                    each ->
+                            CompletableFuture.runAsync(
+                                            () -> collectMatches(each, found, counts),
+                                            filterThreads)
+                                    .join());
         }
-        if (found.isEmpty() && counts.skipped == 0) {
+        var filterCounts = counts.selector.counts();
+        if (found.isEmpty() && counts.skipped == 0 && filterCounts.equals(FilterCounts.ZERO)) {
             return Optional.empty();
         }
         var partitions = new ArrayList<String>();
@@ -179,6 +195,8 @@ final class TopicTail implements AutoCloseable {
                         + Math.max(0, counts.matches - MAX_RECORDS_PER_EVENT)
                         + ",\"skipped\":"
                         + counts.skipped
+                        + ",\"filterCounts\":"
+                        + FilterParameters.json(filterCounts)
                         + "}");
     }
 
@@ -193,14 +211,9 @@ final class TopicTail implements AutoCloseable {
                 if (record.offset() < fetched.fromOffset()) {
                     continue;
                 }
-                var result =
-                        counts.steps > RecordSearchFilter.MAX_STEPS_PER_RECORD
-                                ? RecordSearchFilter.Result.SKIPPED
-                                : filter.test(record);
-                counts.steps += filter.steps(record);
-                if (result == RecordSearchFilter.Result.SKIPPED) {
+                if (counts.selector.isExhausted()) {
                     counts.skipped++;
-                } else if (result == RecordSearchFilter.Result.MATCH) {
+                } else if (counts.selector.select(record)) {
                     counts.matches++;
                     if (counts.matches <= MAX_RECORDS_PER_EVENT) {
                         found.computeIfAbsent(partition, _ -> SearchResponse.newBuilder())

@@ -2,8 +2,12 @@
 package dev.weir.cli.resend;
 
 import dev.weir.broker.foundation.error.ApiException;
-import dev.weir.broker.service.fetch.filter.RecordSearchFilter;
+import dev.weir.broker.service.fetch.filter.RecordMatcher;
+import dev.weir.broker.service.fetch.model.FilterCounts;
+import dev.weir.broker.service.fetch.model.TimeRange;
+import dev.weir.broker.service.fetch.wire.FilterProtos;
 import dev.weir.broker.service.resend.RecordResender;
+import dev.weir.cli.argument.FilterOptions;
 import dev.weir.cli.argument.OffsetConverter;
 import dev.weir.cli.argument.PartitionArgumentResolver;
 import dev.weir.cli.argument.TimestampParser;
@@ -20,6 +24,7 @@ import dev.weir.client.WeirClient;
 
 import org.jspecify.annotations.Nullable;
 
+import picocli.CommandLine.ArgGroup;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -42,7 +47,7 @@ import java.util.stream.Collectors;
         footer = {
             "",
             "Examples:",
-            "  weir topic resend orders-dlq orders --filter timeout --dry-run",
+            "  weir topic resend orders-dlq orders --words timeout --dry-run",
             "  weir topic resend orders-dlq orders --partition 0 --from 1200"
         })
 public final class ResendCommand extends ClientCommand {
@@ -55,13 +60,7 @@ public final class ResendCommand extends ClientCommand {
     @Parameters(index = "1", paramLabel = "TARGET")
     private String target = "";
 
-    @Option(
-            names = "--filter",
-            paramLabel = "FILTER",
-            description =
-                    "Words, a /regular expression/ or a comparison such as 'value.total > 100', as"
-                            + " in the console. Default: all records.")
-    private String filter = "";
+    @ArgGroup private FilterOptions filter = new FilterOptions();
 
     @Option(
             names = "--partition",
@@ -84,10 +83,17 @@ public final class ResendCommand extends ClientCommand {
     private long beforeOffset = Long.MAX_VALUE;
 
     @Option(
-            names = "--before-timestamp",
+            names = "--from-timestamp",
             paramLabel = "T",
             description =
-                    "Stop before the first record at or after T: " + TimestampParser.SYNTAX_HELP)
+                    "Select the records with a timestamp at or after T: "
+                            + TimestampParser.SYNTAX_HELP)
+    private @Nullable String fromTimestamp;
+
+    @Option(
+            names = "--before-timestamp",
+            paramLabel = "T",
+            description = "Select the records with a timestamp before T.")
     private @Nullable String beforeTimestamp;
 
     @Option(names = "--dry-run", description = "Count the matching records, and send nothing.")
@@ -103,7 +109,7 @@ public final class ResendCommand extends ClientCommand {
         long endOffset;
         long matched;
         long sent;
-        long skipped;
+        FilterCounts counts = FilterCounts.ZERO;
         List<Long> failedOffsets = List.of();
         @Nullable String failure;
 
@@ -129,19 +135,21 @@ public final class ResendCommand extends ClientCommand {
                     "--before is %d: use an offset of %d or more"
                             .formatted(beforeOffset, fromOffset));
         }
+        var times = timeRange();
         List<Task> tasks;
         try (var resender = new RecordResender(client)) {
-            var parsed = RecordSearchFilter.of(filter);
+            var parsed = RecordMatcher.compile(FilterProtos.fromProto(filter.toProto()));
             RecordResender.checkTarget(source, target);
             isCheckingTarget = true;
             var _ = client.admin().partitionsFor(target);
             isCheckingTarget = false;
-            tasks = plan(client);
-            tasks.forEach(task -> send(resender, parsed, task));
+            tasks = plan(client, times);
+            tasks.forEach(task -> send(resender, times, parsed, task));
         } catch (ApiException e) {
             throw new CommandFailedException(e.error().message());
         }
         report(tasks);
+        tasks.forEach(this::reportUnevaluated);
         var problems = tasks.stream().flatMap(task -> problems(task).stream()).toList();
         problems.forEach(err()::println);
         if (!problems.isEmpty()) {
@@ -152,17 +160,31 @@ public final class ResendCommand extends ClientCommand {
         }
     }
 
+    private TimeRange timeRange() {
+        long nowMs = System.currentTimeMillis();
+        long sinceMs =
+                fromTimestamp == null
+                        ? Long.MIN_VALUE
+                        : TimestampParser.parse("--from-timestamp", fromTimestamp, nowMs);
+        long untilMs =
+                beforeTimestamp == null
+                        ? Long.MAX_VALUE
+                        : TimestampParser.parse("--before-timestamp", beforeTimestamp, nowMs) - 1;
+        if (untilMs < sinceMs) {
+            throw new CommandFailedException(
+                    "--before-timestamp is %s: use a time after %s"
+                            .formatted(beforeTimestamp, fromTimestamp));
+        }
+        return new TimeRange(sinceMs, untilMs);
+    }
+
     /// Determines all offset ranges up front, so that records that come back to the source topic
     /// are not sent again.
-    private List<Task> plan(WeirClient client) {
-        var end =
-                beforeTimestamp == null
-                        ? StartPosition.LATEST
-                        : StartPosition.atTimestamp(
-                                TimestampParser.parse(
-                                        "--before-timestamp",
-                                        beforeTimestamp,
-                                        System.currentTimeMillis()));
+    private List<Task> plan(WeirClient client, TimeRange times) {
+        var start =
+                times.sinceMs() > 0
+                        ? StartPosition.atTimestamp(times.sinceMs())
+                        : StartPosition.EARLIEST;
         var tasks =
                 PartitionArgumentResolver.partitions(client, source, partition).stream()
                         .map(Task::new)
@@ -173,11 +195,11 @@ public final class ResendCommand extends ClientCommand {
         try (var reader = client.reader(config)) {
             for (var task : tasks) {
                 try {
-                    task.nextOffset =
-                            Math.max(
-                                    fromOffset,
-                                    reader.offsetFor(task.source, StartPosition.EARLIEST));
-                    task.endOffset = Math.min(beforeOffset, reader.offsetFor(task.source, end));
+                    task.nextOffset = Math.max(fromOffset, reader.offsetFor(task.source, start));
+                    task.endOffset =
+                            Math.min(
+                                    beforeOffset,
+                                    reader.offsetFor(task.source, StartPosition.LATEST));
                 } catch (ClientException e) {
                     task.failure = e.getMessage();
                 }
@@ -186,7 +208,7 @@ public final class ResendCommand extends ClientCommand {
         return tasks;
     }
 
-    private void send(RecordResender resender, RecordSearchFilter parsed, Task task) {
+    private void send(RecordResender resender, TimeRange times, RecordMatcher parsed, Task task) {
         while (task.failure == null && task.nextOffset < task.endOffset) {
             var result =
                     resender.step(
@@ -194,25 +216,46 @@ public final class ResendCommand extends ClientCommand {
                                     task.source,
                                     task.nextOffset,
                                     task.endOffset,
+                                    times,
                                     parsed,
                                     dryRun ? null : target));
             task.nextOffset = result.nextOffset();
             task.matched += result.matched();
             task.sent += result.sent();
-            task.skipped += result.skipped();
+            task.counts = task.counts.plus(result.counts());
             task.failedOffsets = result.failedOffsets();
             task.failure = result.failure().orElse(null);
+        }
+    }
+
+    /// A topic may mix several formats, so these records do not fail the command.
+    private void reportUnevaluated(Task task) {
+        var format = "partition %d: left out %d record(s) %s%n";
+        int number = task.source.partition();
+        if (task.counts.inapplicableRecords() > 0) {
+            err().printf(
+                            format,
+                            number,
+                            task.counts.inapplicableRecords(),
+                            "in which a field of the filter is missing or has another type");
+        }
+        if (task.counts.undecodableRecords() > 0) {
+            err().printf(
+                            format,
+                            number,
+                            task.counts.undecodableRecords(),
+                            "that the filter cannot decode as JSON or UTF-8");
         }
     }
 
     private static List<String> problems(Task task) {
         var problems = new ArrayList<String>();
         var name = "partition " + task.source.partition();
-        if (task.skipped > 0) {
+        if (task.counts.tooExpensiveRecords() > 0) {
             problems.add(
                     name
                             + ": "
-                            + task.skipped
+                            + task.counts.tooExpensiveRecords()
                             + " record(s) are too large for this filter; use a simpler one");
         }
         if (task.failure == null) {
@@ -265,7 +308,9 @@ public final class ResendCommand extends ClientCommand {
                 .put("partition", task.source.partition())
                 .put("matched", task.matched)
                 .put("sent", task.sent)
-                .put("skipped", task.skipped)
+                .put("inapplicableRecords", task.counts.inapplicableRecords())
+                .put("undecodableRecords", task.counts.undecodableRecords())
+                .put("tooExpensiveRecords", task.counts.tooExpensiveRecords())
                 .put("nextOffset", task.nextOffset)
                 .put("failedOffsets", task.failedOffsets)
                 .put("failure", task.failure);

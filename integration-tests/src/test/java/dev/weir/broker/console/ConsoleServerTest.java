@@ -279,7 +279,8 @@ class ConsoleServerTest {
     @Test
     void topicTailFiltersRecordsAndResumesFromEventId() {
         String eventId;
-        try (var events = new ServerSentEventReader(uri("events?topic=orders&filter=refused"))) {
+        try (var events =
+                new ServerSentEventReader(uri("events?topic=orders&mode=words&filter=refused"))) {
             assertThat(events.next().name()).isEqualTo("begin");
             append("paid", "refused-1");
 
@@ -292,11 +293,38 @@ class ConsoleServerTest {
         append("refused-2");
         try (var events =
                 new ServerSentEventReader(
-                        uri("events?topic=orders&filter=refused&after=" + eventId))) {
+                        uri("events?topic=orders&mode=words&filter=refused&after=" + eventId))) {
             assertThat(events.next("records").data())
                     .contains("cmVmdXNlZC0y")
                     .doesNotContain("cmVmdXNlZC0x");
         }
+    }
+
+    @Test
+    void topicTailCountsRecordsThatTheFilterCannotEvaluate() {
+        try (var events =
+                new ServerSentEventReader(
+                        uri("events?topic=orders&mode=expression&filter=value.n%3E1"))) {
+            assertThat(events.next().name()).isEqualTo("begin");
+            append("{}", "{}", "text");
+
+            assertThat(events.next("records").data())
+                    .contains("\"inapplicableRecords\":\"2\"", "\"undecodableRecords\":\"1\"");
+        }
+    }
+
+    @Test
+    void resendAppliesTimeBoundsAndRejectsUnknownConditions() {
+        append("paid");
+        var step = "{\"topic\":\"orders\",\"partition\":0,\"fromOffset\":0,\"endOffset\":1,%s}";
+
+        assertThat(post("resend", step.formatted("\"sinceMs\":1")).body())
+                .contains("\"matched\":1");
+        assertThat(post("resend", step.formatted("\"untilMs\":1")).body())
+                .contains("\"matched\":0");
+        assertThat(post("resend", step.formatted("\"until\":1")).body()).contains("unknown field");
+        assertThat(post("resend", step.formatted("\"filter\":\"a\"")).body())
+                .contains("mode must be");
     }
 
     private static void append(String... values) {
@@ -335,7 +363,9 @@ class ConsoleServerTest {
     @Test
     void rejectsInvalidEventStreamWithReason() {
         assertThat(get("events?topic=none").body()).contains("UNKNOWN_TOPIC_OR_PARTITION");
-        assertThat(get("events?topic=orders&filter=/(/").body()).contains("INVALID_REQUEST");
+        assertThat(get("events?topic=orders&mode=regex&filter=(").body())
+                .contains("INVALID_REQUEST");
+        assertThat(get("events?topic=orders&filter=a").body()).contains("mode must be");
     }
 
     @Test
@@ -476,9 +506,12 @@ class ConsoleServerTest {
         var text = "İ".repeat(900_000);
         var fields =
                 List.of(
-                        "\"filter\":\"" + "word ".repeat(20_000) + "\"",
-                        "\"filter\":\"/" + "(".repeat(20_000) + ")".repeat(20_000) + "/\"",
-                        "\"filter\":\"/(((a{100}){100}){100}){100}/\"",
+                        "\"recordFilter\":{\"words\":\"" + "word ".repeat(20_000) + "\"}",
+                        "\"recordFilter\":{\"regex\":\""
+                                + "(".repeat(20_000)
+                                + ")".repeat(20_000)
+                                + "\"}",
+                        "\"recordFilter\":{\"regex\":\"(((a{100}){100}){100}){100}\"}",
                         "\"partition\":" + digits,
                         "\"beforeOffset\":\"" + digits + "\"",
                         "\"beforeOffset\":1e999999999",

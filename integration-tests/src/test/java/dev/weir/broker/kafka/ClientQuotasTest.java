@@ -12,13 +12,16 @@ import dev.weir.api.v1.ConsumeResponse;
 import dev.weir.api.v1.ConsumeStart;
 import dev.weir.api.v1.FetchServiceGrpc;
 import dev.weir.api.v1.GroupServiceGrpc;
+import dev.weir.api.v1.ReadRequest;
 import dev.weir.api.v1.SearchRequest;
 import dev.weir.api.v1.Subscription;
 import dev.weir.broker.TestCluster;
 import dev.weir.broker.api.TestApiClient;
 import dev.weir.broker.foundation.error.ErrorReason;
 import dev.weir.broker.kafka.protocol.KafkaApi;
-import dev.weir.broker.service.fetch.filter.RecordSearchFilter;
+import dev.weir.broker.service.fetch.filter.FilterSpec;
+import dev.weir.broker.service.fetch.filter.RecordMatcher;
+import dev.weir.broker.service.fetch.model.TimeRange;
 import dev.weir.broker.service.resend.RecordResender;
 import dev.weir.client.ConnectionConfig;
 import dev.weir.client.ConsumerConfig;
@@ -468,11 +471,29 @@ class ClientQuotasTest {
     }
 
     @Test
+    void filteredReadIsChargedForRecordsThatDoNotMatch() throws Exception {
+        set(ANONYMOUS, FETCH, 1);
+        var read = ReadRequest.newBuilder().setTopic(TestApiClient.topic(FILLED));
+        read.getStartBuilder().setOffset(0);
+        read.getRecordFilterBuilder().setWords("absent");
+
+        assertThat(api(2).fetch().read(read.build()).getRecordsList()).isEmpty();
+
+        assertThat(TestApiClient.rejection(() -> api(2).fetch().read(read.build())).reason())
+                .isEqualTo(ErrorReason.QUOTA_EXCEEDED);
+    }
+
+    @Test
     void resendEndsItsStepEarlyInsteadOfLettingRecordsExpire() throws Exception {
         var source = new dev.weir.client.TopicPartition(FILLED, 0);
         var request =
                 new RecordResender.Request(
-                        source, 0, 2 * RECORDS, RecordSearchFilter.of(""), newTopic());
+                        source,
+                        0,
+                        2 * RECORDS,
+                        TimeRange.ALL,
+                        RecordMatcher.compile(FilterSpec.NONE),
+                        newTopic());
         set(ANONYMOUS, PRODUCE, 5_000);
         try (var client = client(1);
                 var resender = new RecordResender(client)) {

@@ -10,6 +10,8 @@ import dev.weir.broker.TestNode;
 import dev.weir.cli.Weir;
 import dev.weir.client.ConsumerRecord;
 import dev.weir.client.NewTopic;
+import dev.weir.client.ProducerConfig;
+import dev.weir.client.ProducerRecord;
 import dev.weir.client.ReaderConfig;
 import dev.weir.client.StartPosition;
 import dev.weir.client.TopicPartition;
@@ -226,7 +228,7 @@ class RecordCommandsTest {
         produce("dlq", lines.toString(), "--key-separator", ":");
         produce("reference", matching.toString(), "--key-separator", ":");
 
-        assertThat(run("topic", "resend", "dlq", "retried", "--filter", "timeout", "--dry-run"))
+        assertThat(run("topic", "resend", "dlq", "retried", "--words", "timeout", "--dry-run"))
                 .isZero();
         assertThat(out.toString().lines().toList().getLast().strip().split("\\s+"))
                 .containsExactly("0", "6000", "0", "12000");
@@ -236,8 +238,8 @@ class RecordCommandsTest {
                                 "resend",
                                 "dlq",
                                 "retried",
-                                "--filter",
-                                "timeout",
+                                "--regex",
+                                "^timeout",
                                 "--from",
                                 "100",
                                 "--output",
@@ -247,6 +249,43 @@ class RecordCommandsTest {
         assertThat(out.toString()).contains("\"sent\":5950");
         assertThat(valuesByPartition("retried", 5_950))
                 .isEqualTo(valuesByPartition("reference", 5_950));
+    }
+
+    @Test
+    void resendAppliesExpressionAndTimeBoundsToEachRecord() {
+        createTopic("unordered", 1);
+        createTopic("selected", 1);
+        long nowMs = System.currentTimeMillis();
+        try (var producer = client.producer(ProducerConfig.DEFAULT)) {
+            for (long timeMs : List.of(nowMs, nowMs - 1, nowMs - 2)) {
+                for (var value : List.of("{\"n\":1}", "{\"n\":2}", "{\"n\":3}", "{}", "text")) {
+                    var _ =
+                            producer.send(
+                                            new ProducerRecord(
+                                                    "unordered",
+                                                    0,
+                                                    null,
+                                                    value.getBytes(UTF_8),
+                                                    List.of(),
+                                                    timeMs))
+                                    .join();
+                }
+            }
+        }
+        var command =
+                "topic resend unordered selected --filter value.n>1&&value.n<3"
+                        + " --from-timestamp "
+                        + (nowMs - 1)
+                        + " --before-timestamp "
+                        + nowMs;
+
+        assertThat(run(command.split(" "))).isZero();
+
+        assertThat(err.toString())
+                .contains(
+                        "1 record(s) in which a field",
+                        "1 record(s) that the filter cannot decode");
+        assertThat(endOf("selected", 0)).isOne();
     }
 
     private static Map<Integer, List<String>> valuesByPartition(String topic, int count) {
@@ -292,6 +331,7 @@ class RecordCommandsTest {
         produce("origin", "1\n2\n");
 
         assertResendFails("there is no topic absent", "origin absent");
+        assertResendFails("filter", "origin untouched --filter timeout");
         assertResendFails("there is no topic gone", "gone untouched");
         assertResendFails("must not be the source topic", "untouched untouched --dry-run");
         assertResendFails("must not be an internal topic", "origin __consumer_offsets");

@@ -3,7 +3,9 @@ package dev.weir.broker.service.resend;
 
 import dev.weir.broker.foundation.error.ApiError;
 import dev.weir.broker.foundation.error.ApiException;
-import dev.weir.broker.service.fetch.filter.RecordSearchFilter;
+import dev.weir.broker.service.fetch.filter.RecordMatcher;
+import dev.weir.broker.service.fetch.model.RecordSelector;
+import dev.weir.broker.service.fetch.model.TimeRange;
 import dev.weir.broker.service.resend.wire.CleanupPolicyLookup;
 import dev.weir.client.ClientException;
 import dev.weir.client.Producer;
@@ -45,7 +47,6 @@ public final class RecordResender implements AutoCloseable {
 
     private static final int MAX_STEP_RECORDS = 5_000;
     private static final long MAX_STEP_BYTES = 2 << 20;
-    private static final long MAX_STEP_FILTER_STEPS = 64_000_000;
 
     /// A step that has made progress stops reading after this time.
     private static final long STEP_MS = 1_000;
@@ -75,7 +76,8 @@ public final class RecordResender implements AutoCloseable {
             TopicPartition source,
             long fromOffset,
             long endOffset,
-            RecordSearchFilter filter,
+            TimeRange times,
+            RecordMatcher filter,
             @Nullable String target) {}
 
     /// Creates a resender. [#close] does not close `client`.
@@ -131,6 +133,7 @@ public final class RecordResender implements AutoCloseable {
     private final class Step {
 
         private final Request request;
+        private final RecordSelector selector;
         private final long startMs = Clock.SYSTEM.monotonicMs();
 
         /// Acknowledgements by source offset, ascending.
@@ -140,9 +143,7 @@ public final class RecordResender implements AutoCloseable {
         private int keylessPartition;
         private boolean isTargetCompacted;
         private int matched;
-        private int skipped;
         private long sentBytes;
-        private long filterSteps;
         private long checkpointBytes = FIRST_CHECKPOINT_BYTES;
         private boolean isSlow;
         private boolean hasRejectedRecord;
@@ -150,6 +151,7 @@ public final class RecordResender implements AutoCloseable {
 
         Step(Request request) {
             this.request = request;
+            this.selector = new RecordSelector(request.filter, request.times);
             this.nextOffset = request.fromOffset;
         }
 
@@ -193,7 +195,7 @@ public final class RecordResender implements AutoCloseable {
                     && !isSlow
                     && sends.size() < MAX_STEP_RECORDS
                     && sentBytes < MAX_STEP_BYTES
-                    && filterSteps < MAX_STEP_FILTER_STEPS;
+                    && !selector.isExhausted();
         }
 
         private boolean isOutOfTime() {
@@ -232,13 +234,10 @@ public final class RecordResender implements AutoCloseable {
         }
 
         private void process(Record record) {
-            if (record.offset() >= nextOffset && record.offset() < request.endOffset) {
-                filterSteps += request.filter.steps(record);
-                switch (request.filter.test(record)) {
-                    case MATCH -> send(record);
-                    case SKIPPED -> skipped++;
-                    case NO_MATCH -> {}
-                }
+            if (record.offset() >= nextOffset
+                    && record.offset() < request.endOffset
+                    && selector.select(record)) {
+                send(record);
             }
             advanceTo(record.offset() + 1);
         }
@@ -265,7 +264,7 @@ public final class RecordResender implements AutoCloseable {
                             record.valueBytes(),
                             record.headers(),
                             null);
-            sentBytes += RecordSearchFilter.sizeBytes(record);
+            sentBytes += RecordMatcher.sizeBytes(record);
             try {
                 var sent = producer().send(copy);
                 sends.put(record.offset(), sent);
@@ -308,7 +307,7 @@ public final class RecordResender implements AutoCloseable {
                     nextOffset,
                     matched,
                     sends.size() - failedOffsets.size(),
-                    skipped,
+                    selector.counts(),
                     failedOffsets,
                     Optional.ofNullable(failure).map(message -> message + note));
         }
