@@ -74,6 +74,7 @@ import dev.weir.broker.service.audit.AuditRecorder;
 import dev.weir.broker.service.audit.AuditService;
 import dev.weir.broker.service.audit.AuditTopic;
 import dev.weir.broker.service.catalog.MetadataReadService;
+import dev.weir.broker.service.catalog.NodeConfigService;
 import dev.weir.broker.service.catalog.NodeInfoService;
 import dev.weir.broker.service.catalog.QuorumProgressService;
 import dev.weir.broker.service.catalog.RecentlyFencedNodes;
@@ -365,6 +366,8 @@ public final class ServiceWiring implements AutoCloseable {
                 new MetadataGrpcHandler(
                                 metadataReads,
                                 nodes,
+                                new NodeConfigService(
+                                        nodeId, metadataReads, metadataPeers::configs),
                                 usages,
                                 quorum,
                                 calls("metadata"),
@@ -385,11 +388,14 @@ public final class ServiceWiring implements AutoCloseable {
                                 access),
                         offsets,
                         electionPreviews::tails,
-                        peers);
+                        peers,
+                        dependencies.node().audit());
+        subscribe(groups.filters());
         var consume =
                 new ConsumeService(
                         caller -> new ClientConsumeBackend(inProcessServer.client(caller)),
                         wireTransact(produce, groups)::openResults,
+                        groups.filters()::of,
                         budgets.consumeStreams(),
                         budgets.consume(),
                         resources,
@@ -482,6 +488,7 @@ public final class ServiceWiring implements AutoCloseable {
                         resolver,
                         groups,
                         offsets,
+                        status.collector()::withoutUnreadRecords,
                         peers,
                         electionPreviews,
                         configs,

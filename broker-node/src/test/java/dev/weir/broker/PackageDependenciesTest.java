@@ -67,7 +67,8 @@ class PackageDependenciesTest {
                     // Services.
                     "produce: error limits metadata metrics net routing security GRPC",
                     "fetch: error limits metrics net routing security GRPC",
-                    "admin: config error limits metadata metrics net problem routing security GRPC",
+                    "admin: config error fetch limits metadata metrics net problem routing"
+                            + " security GRPC",
                     "group: coordinator error limits metadata net routing security GRPC",
                     "transaction: coordinator error limits metadata metrics net problem routing"
                             + " security GRPC",
@@ -81,8 +82,8 @@ class PackageDependenciesTest {
                     "audit: admin coordinator error fetch limits metadata problem produce routing"
                             + " security",
                     "explain: admin coordinator error group metadata net routing security GRPC",
-                    "status: admin error explain group limits metadata metrics net problem routing"
-                            + " security GRPC",
+                    "status: admin coordinator error explain group limits metadata metrics net"
+                        + " problem routing security GRPC",
                     "health: admin explain group metadata problem security status",
                     "reassignment: admin error explain metadata net security status GRPC",
                     // Parts of the node that only the root package uses.

@@ -28,6 +28,7 @@ import java.util.List;
 ///   before it loses all of its partitions; from 1 ms to `Integer.MAX_VALUE` ms
 /// @param clientId a label that is shown in the group's description; may be empty
 /// @param reader the fetch settings
+/// @param appliedFilter see [Builder#appliedFilter]; empty for none
 public record ConsumerConfig(
         String groupId,
         List<String> topics,
@@ -39,7 +40,8 @@ public record ConsumerConfig(
         String groupInstanceId,
         Duration rebalanceTimeout,
         String clientId,
-        ReaderConfig reader) {
+        ReaderConfig reader,
+        String appliedFilter) {
 
     /// Validates the settings.
     ///
@@ -87,6 +89,23 @@ public record ConsumerConfig(
         return new Builder(groupId);
     }
 
+    /// Returns a copy with another [declared filter][Builder#appliedFilter].
+    public ConsumerConfig withAppliedFilter(String expression) {
+        return new ConsumerConfig(
+                groupId,
+                topics,
+                topicPattern,
+                autoOffsetReset,
+                autoCommitInterval,
+                assignor,
+                rack,
+                groupInstanceId,
+                rebalanceTimeout,
+                clientId,
+                reader,
+                expression);
+    }
+
     /// Builds a [ConsumerConfig], starting from the default settings. Not thread-safe.
     public static final class Builder {
 
@@ -113,6 +132,7 @@ public record ConsumerConfig(
         private Duration rebalanceTimeout = Duration.ofSeconds(60);
 
         private String clientId = "";
+        private String appliedFilter = "";
         private ReaderConfig reader = ReaderConfig.DEFAULT;
         private boolean skipCorrupt;
         private @Nullable IsolationLevel isolationLevel;
@@ -220,6 +240,18 @@ public record ConsumerConfig(
             return this;
         }
 
+        /// Declares that the application itself applies the group's filter. **The consumer does not
+        /// filter**: polls return all records. They fail with `GROUP_FILTER_MISMATCH` as soon as
+        /// the declared filter differs from the group's. The default is empty, for a group without
+        /// one.
+        ///
+        /// @param expression the value of `filter` that [Admin#describeConfigs] returns for the
+        ///   group
+        public Builder appliedFilter(String expression) {
+            appliedFilter = expression;
+            return this;
+        }
+
         /// Returns the configuration.
         ///
         /// @throws IllegalArgumentException if there is neither a topic nor a pattern, or a value
@@ -238,7 +270,8 @@ public record ConsumerConfig(
                     groupInstanceId,
                     rebalanceTimeout,
                     clientId,
-                    skipCorrupt ? isolated.withSkipCorrupt(true) : isolated);
+                    skipCorrupt ? isolated.withSkipCorrupt(true) : isolated,
+                    appliedFilter);
         }
     }
 }

@@ -20,6 +20,8 @@ public final class ErrorReasons {
     public static final String FEATURE_LEVEL_TOO_LOW = "FEATURE_LEVEL_TOO_LOW";
     public static final String FENCED_LEADER_EPOCH = "FENCED_LEADER_EPOCH";
     public static final String FENCED_MEMBER_EPOCH = "FENCED_MEMBER_EPOCH";
+    public static final String GROUP_FILTER_CHANGED = "GROUP_FILTER_CHANGED";
+    public static final String GROUP_FILTER_MISMATCH = "GROUP_FILTER_MISMATCH";
     public static final String GROUP_FULL = "GROUP_FULL";
     public static final String GROUP_NOT_EMPTY = "GROUP_NOT_EMPTY";
     public static final String HIGH_WATERMARK_NOT_READY = "HIGH_WATERMARK_NOT_READY";

@@ -113,6 +113,13 @@ class DataDirectoryIT {
                 if (archive.featureLevel() >= FeatureLevels.KAFKA_COMPATIBILITY_LEVEL) {
                     assertOverlappingOffsets(admin);
                 }
+                if (archive.featureLevel() >= FeatureLevels.GROUP_FILTERS_LEVEL) {
+                    assertThat(
+                                    admin.describeConfigs(DataDirectoryWriter.FILTERED_GROUP)
+                                            .getConfigsList())
+                            .extracting(ConfigEntry::getName, ConfigEntry::getValue)
+                            .contains(tuple("filter", DataDirectoryWriter.GROUP_FILTER));
+                }
                 assertSecurityMetadata(admin);
                 assertLoginsAndAcls(node);
             }

@@ -67,6 +67,9 @@ final class DataDirectoryWriter {
                     readAcl("bob", "orders", AclPatternType.ACL_PATTERN_TYPE_LITERAL, false));
     static final Map<String, Double> QUOTA_LIMITS = Map.of("producer_byte_rate", 1_000_000.0);
 
+    static final ConfigResource FILTERED_GROUP = new ConfigResource.Group("filtered");
+    static final String GROUP_FILTER = "key == 'gzip'";
+
     private static final Duration POLL_TIMEOUT = Duration.ofMillis(100);
 
     private final SecureNodeProcess node;
@@ -100,6 +103,7 @@ final class DataDirectoryWriter {
                             new ConfigResource.Cluster(),
                             Map.of("offsets.retention.ms", String.valueOf(Long.MAX_VALUE)),
                             List.of());
+            client.admin().alterConfigs(FILTERED_GROUP, Map.of("filter", GROUP_FILTER), List.of());
             addUser(client, "alice", List.of(ALICE_READS_ORDERS));
             writeCompactedTopic(client);
             createTopic(client, "orders", Map.of());

@@ -81,7 +81,7 @@ public final class KafkaErrors {
             case CONCURRENT_TRANSACTIONS -> Errors.CONCURRENT_TRANSACTIONS;
             case INVALID_TRANSACTION_STATE -> Errors.INVALID_TXN_STATE;
             case INVALID_TRANSACTION_TIMEOUT -> Errors.INVALID_TRANSACTION_TIMEOUT;
-            case NOT_COORDINATOR -> Errors.NOT_COORDINATOR;
+            case NOT_COORDINATOR, GROUP_FILTER_CHANGED -> Errors.NOT_COORDINATOR;
             case UNKNOWN_GROUP -> Errors.GROUP_ID_NOT_FOUND;
             case UNKNOWN_MEMBER,
                     MEMBER_MOVED,
@@ -91,6 +91,7 @@ public final class KafkaErrors {
                     Errors.UNKNOWN_MEMBER_ID;
             case FENCED_MEMBER_EPOCH -> Errors.FENCED_MEMBER_EPOCH;
             case INSTANCE_ID_IN_USE -> Errors.UNRELEASED_INSTANCE_ID;
+            case GROUP_FILTER_MISMATCH -> Errors.INCONSISTENT_GROUP_PROTOCOL;
             case GROUP_FULL -> Errors.GROUP_MAX_SIZE_REACHED;
             case GROUP_NOT_EMPTY -> Errors.NON_EMPTY_GROUP;
             case NO_CONTROLLER -> Errors.NOT_CONTROLLER;

@@ -27,6 +27,7 @@ import dev.weir.broker.foundation.net.ApiErrorMapper;
 import dev.weir.broker.foundation.net.ContextHeader;
 import dev.weir.broker.foundation.net.PeerClient;
 import dev.weir.broker.foundation.security.AccessControl;
+import dev.weir.broker.foundation.security.AuditLog;
 import dev.weir.broker.foundation.security.Authenticator;
 import dev.weir.broker.foundation.security.Authorizer.Resource;
 import dev.weir.broker.foundation.security.TestCallers;
@@ -209,8 +210,8 @@ class ForwardedJoinTest {
                                 new GroupRouter(SELF, groups, source, leaders, access),
                                 null,
                                 null,
-                                new PeerClient(
-                                        nodeId -> Optional.ofNullable(channels.get(nodeId)))),
+                                new PeerClient(nodeId -> Optional.ofNullable(channels.get(nodeId))),
+                                AuditLog.NONE),
                         new UnaryCallExecutor("group", Runnable::run, TestResources.create()),
                         new OpenStreamRegistry(),
                         null);
@@ -375,6 +376,24 @@ class ForwardedJoinTest {
 
                 assertThat(member.awaitError()).isEqualTo(ErrorReason.ACL_DENIED);
             }
+        } finally {
+            internal.close();
+        }
+    }
+
+    @Test
+    void coordinatorWithAnotherFilterMakesForwardedMemberRetry() {
+        var internal = new InProcessEndpoint(service, true);
+        try {
+            var forwarded =
+                    ClientInterceptors.intercept(
+                            internal.channel, ContextHeader.interceptor(TestCallers.ANONYMOUS));
+            var join = TestGroupMember.of("g", "t").setAppliedFilter("false").build();
+
+            var rejection = new TestGroupMember(forwarded, join).awaitRejection();
+
+            assertThat(rejection.reason()).isEqualTo(ErrorReason.NOT_COORDINATOR);
+            assertThat(rejection.message()).contains("filter");
         } finally {
             internal.close();
         }

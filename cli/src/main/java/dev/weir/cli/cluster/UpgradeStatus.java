@@ -177,6 +177,7 @@ record UpgradeStatus(int featureLevel, List<Node> nodes, Binary binary) {
                             + " configuration ranges";
             case FeatureLevels.GROWTH_LEVEL ->
                     "topics that are created with more than 5,000 partitions";
+            case FeatureLevels.GROUP_FILTERS_LEVEL -> "filters of consumer groups";
             default -> "the features that the changelog lists for it";
         };
     }

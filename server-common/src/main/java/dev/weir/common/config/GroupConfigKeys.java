@@ -5,7 +5,8 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 
-/// The configuration keys of a consumer group (KIP-848), under Kafka's names. Stateless.
+/// The configuration keys of a consumer group (KIP-848). All but [#FILTER] have Kafka's names.
+/// Stateless.
 ///
 /// A group's values are part of the cluster metadata. They can be set before the group exists and
 /// outlive its deletion. The keys of share groups and streams groups are stored and returned, but
@@ -43,11 +44,26 @@ public final class GroupConfigKeys {
                     0,
                     "The minimum time between two computations of the group's target assignment.");
 
+    /// The expression that selects the group's records. Its length is limited because every node
+    /// keeps the values of all groups in memory.
+    public static final ConfigKey FILTER =
+            new ConfigKey(
+                    "filter",
+                    new ConfigKey.Type.Regex(
+                            "(?s).{0,1024}", "an expression of at most 1,024 characters"),
+                    "",
+                    "",
+                    false,
+                    Set.of(ConfigKey.Level.GROUP),
+                    "An expression that selects the records that the group receives. Members that"
+                            + " cannot apply it, such as Kafka consumers, are refused.");
+
     private static final List<ConfigKey> ALL =
             List.of(
                     SESSION_TIMEOUT_MS,
                     HEARTBEAT_INTERVAL_MS,
                     ASSIGNMENT_INTERVAL_MS,
+                    FILTER,
                     unused("share.assignment.interval.ms", 0, 1_000),
                     unused(
                             "share.auto.offset.reset",

@@ -42,8 +42,12 @@ public final class FeatureLevels {
     /// `ReplicaLimitReported` adds to earlier ones.
     public static final int GROWTH_LEVEL = 9;
 
+    /// The level from which a consumer group may have a filter, which older nodes would ignore. It
+    /// adds no type of metadata record.
+    public static final int GROUP_FILTERS_LEVEL = 10;
+
     /// The highest level that this build supports, and the level of a new cluster.
-    public static final int MAX_WEIR_VERSION_LEVEL = GROWTH_LEVEL;
+    public static final int MAX_WEIR_VERSION_LEVEL = GROUP_FILTERS_LEVEL;
 
     private FeatureLevels() {}
 }

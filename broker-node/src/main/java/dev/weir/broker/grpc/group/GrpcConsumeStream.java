@@ -197,6 +197,8 @@ final class GrpcConsumeStream implements StreamObserver<ConsumeRequest>, Consume
                         .setTopic(delivery.partition().topic())
                         .setPartition(delivery.partition().partition())
                         .addAllRecords(delivery.records().stream().map(RecordProtos::wrap).toList())
+                        .addAllUndecodableOffsets(delivery.undecodableOffsets())
+                        .addAllTooExpensiveOffsets(delivery.tooExpensiveOffsets())
                         .build();
         chargeQuota.accept(response.getSerializedSize());
         call.onNext(response);

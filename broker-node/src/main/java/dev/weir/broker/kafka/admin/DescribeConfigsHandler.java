@@ -7,6 +7,7 @@ import dev.weir.broker.kafka.KafkaClusterView;
 import dev.weir.broker.service.admin.EffectiveConfigValue;
 import dev.weir.broker.service.catalog.MetadataView;
 import dev.weir.common.config.ConfigKeys;
+import dev.weir.common.config.GroupConfigKeys;
 import dev.weir.metadata.config.ConfigResolver.Source;
 
 import org.apache.kafka.common.message.DescribeConfigsRequestData;
@@ -83,6 +84,11 @@ record DescribeConfigsHandler(KafkaClusterView node)
     private static List<DescribeConfigsResourceResult> ofGroup(List<EffectiveConfigValue> values) {
         var entries = new ArrayList<DescribeConfigsResourceResult>();
         values.forEach(value -> entries.add(entry(value, "group." + value.name())));
+        // Kafka does not have this key, so it is reported only for the groups that set it.
+        entries.removeIf(
+                entry ->
+                        entry.name().equals(GroupConfigKeys.FILTER.name())
+                                && entry.configSource() == sourceId(Source.DEFAULT));
         return entries;
     }
 

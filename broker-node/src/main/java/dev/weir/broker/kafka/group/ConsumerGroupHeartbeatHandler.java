@@ -123,6 +123,11 @@ record ConsumerGroupHeartbeatHandler(GroupService groups)
             return errorResponse(Errors.GROUP_ID_NOT_FOUND)
                     .setErrorMessage(Failures.unwrap(failure).getMessage());
         }
+        if (GroupErrorMapper.hasReason(failure, ErrorReason.GROUP_FILTER_MISMATCH)) {
+            // Clients treat this code as fatal, and show the message.
+            return errorResponse(Errors.INVALID_REQUEST)
+                    .setErrorMessage(Failures.unwrap(failure).getMessage());
+        }
         return errorResponse(GroupErrorMapper.ofGroupOrTopic(failure));
     }
 

@@ -343,6 +343,17 @@ public enum ErrorReason {
             Retry.NO,
             "A live member of the group already has this group instance ID.",
             "Give each member a unique instance ID, or do not set one."),
+    GROUP_FILTER_MISMATCH(
+            Retry.NO,
+            "The member does not apply the `filter` in the group's configuration, so"
+                    + " it was refused or removed.",
+            "Read with `Consume` or `weir consume`, which apply the filter, or use"
+                    + " another group."),
+    GROUP_FILTER_CHANGED(
+            Retry.YES,
+            "The group's `filter` was set, changed or removed while the `Consume`"
+                    + " stream was open.",
+            "Open a new stream. It resumes at the committed offsets, with the new" + " filter."),
     GROUP_FULL(
             Retry.NO,
             "The group has reached its maximum number of members, or its coordinator has no memory"

@@ -57,6 +57,7 @@ public final class StatusCodes {
                     INVALID_TRANSACTION_STATE,
                     FENCED_MEMBER_EPOCH,
                     GROUP_NOT_EMPTY,
+                    GROUP_FILTER_MISMATCH,
                     HTTP2_REQUIRED,
                     WRONG_CLUSTER ->
                     Status.Code.FAILED_PRECONDITION;
@@ -67,6 +68,7 @@ public final class StatusCodes {
                     NOT_ENOUGH_REPLICAS,
                     HIGH_WATERMARK_NOT_READY,
                     NOT_COORDINATOR,
+                    GROUP_FILTER_CHANGED,
                     CONCURRENT_TRANSACTIONS,
                     UNSTABLE_OFFSET_COMMIT,
                     NO_CONTROLLER,

@@ -12,8 +12,11 @@ import dev.weir.broker.foundation.security.RequestContext;
 import dev.weir.broker.foundation.security.RequestedTopic;
 import dev.weir.broker.service.admin.command.CommandSubmitter;
 import dev.weir.broker.service.admin.command.CommittedCommandResult;
+import dev.weir.broker.service.fetch.filter.FilterSpec;
+import dev.weir.broker.service.fetch.filter.RecordMatcher;
 import dev.weir.common.config.ConfigKeys;
 import dev.weir.common.config.ConfigScope;
+import dev.weir.common.config.GroupConfigKeys;
 import dev.weir.common.validation.GroupIdValidator;
 import dev.weir.metadata.config.GroupConfigPolicy;
 import dev.weir.metadata.controller.core.CommandResult.Done;
@@ -89,6 +92,8 @@ public final class ConfigAdminService {
     /// otherwise on the cluster. For [operational][ConfigKeys#isOperational] keys, `OPERATE` on the
     /// cluster is enough.
     ///
+    /// A group's filter is compiled on the calling thread, which must not be an event loop.
+    ///
     /// @param values the new values by key; an empty value removes the resource's override
     /// @param validateOnly whether to validate the change without applying it
     public CompletionStage<CommittedCommandResult<Done>> alter(
@@ -97,6 +102,10 @@ public final class ConfigAdminService {
             boolean validateOnly,
             RequestContext caller) {
         var resolved = resolveScope(scope, values.keySet(), caller);
+        if (resolved instanceof ConfigScope.Group) {
+            values.getOrDefault(GroupConfigKeys.FILTER.name(), Optional.empty())
+                    .ifPresent(ConfigAdminService::requireValidFilter);
+        }
         var command =
                 new ControllerCommand.AlterConfigs(
                         new ControllerCommand.ConfigTarget.OfScope(resolved), values, validateOnly);
@@ -107,6 +116,19 @@ public final class ConfigAdminService {
                     image, caller, () -> submitter.submit(command, Done.class, caller));
         }
         return submitter.submit(command, Done.class, caller);
+    }
+
+    /// The controller checks only the length, because compiling would delay all other changes.
+    private static void requireValidFilter(String expression) {
+        try {
+            if (!expression.isBlank()) {
+                var _ =
+                        RecordMatcher.compile(
+                                new FilterSpec(FilterSpec.Mode.EXPRESSION, expression));
+            }
+        } catch (ApiException e) {
+            throw new ApiException(ApiError.of(ErrorReason.INVALID_CONFIG, e.error().message()));
+        }
     }
 
     /// Authorizes a change of `keys`.

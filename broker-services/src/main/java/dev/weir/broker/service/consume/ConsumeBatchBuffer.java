@@ -30,6 +30,22 @@ final class ConsumeBatchBuffer implements AutoCloseable {
     /// messages above 4 MiB by default.
     static final int MAX_BYTES = 1024 * 1024;
 
+    /// Chooses the records of one delivery. The default methods choose all.
+    interface Selector {
+        Selector ALL = new Selector() {};
+
+        /// Returns whether to deliver a record, which is valid only during the call.
+        default boolean accepts(Record record) {
+            return true;
+        }
+
+        /// Returns whether the remaining records must wait for the next delivery. Must be false
+        /// before the first record.
+        default boolean isExhausted() {
+            return false;
+        }
+    }
+
     /// The records of one partition for one delivery.
     ///
     /// @param records empty if the batches contained nothing to deliver
@@ -77,6 +93,11 @@ final class ConsumeBatchBuffer implements AutoCloseable {
     /// @throws ClientException.CorruptBatch if the next record cannot be decoded; it stays in the
     ///   buffer
     DeliveryChunk next(int maxRecords) {
+        return next(maxRecords, Selector.ALL);
+    }
+
+    /// Like [#next(int)], but removes the records that `selector` rejects without returning them.
+    DeliveryChunk next(int maxRecords, Selector selector) {
         var partition = batches.getFirst().partition();
         var records = new ArrayList<Record>();
         long bytes = 0;
@@ -88,12 +109,14 @@ final class ConsumeBatchBuffer implements AutoCloseable {
                 for (var record = batch.peek(); record != null; record = batch.peek()) {
                     long size = RecordCopies.sizeOf(record);
                     boolean isFull = records.size() >= maxRecords || bytes + size > MAX_BYTES;
-                    if (isFull && !records.isEmpty()) {
+                    if ((isFull && !records.isEmpty()) || selector.isExhausted()) {
                         stopAt(nextOffset);
                         return new DeliveryChunk(partition, records, nextOffset);
                     }
-                    records.add(RecordCopies.copy(record, Integer.MAX_VALUE));
-                    bytes += size;
+                    if (selector.accepts(record)) {
+                        records.add(RecordCopies.copy(record, Integer.MAX_VALUE));
+                        bytes += size;
+                    }
                     nextOffset = record.offset() + 1;
                     batch.advance();
                 }

@@ -12,4 +12,11 @@ import java.util.List;
 ///   deliveries from 1
 /// @param records at least one record, in offset order. They share no memory with their batches, so
 ///   the receiver may keep them
-public record ConsumeDelivery(long id, TopicPartition partition, List<Record> records) {}
+/// @param undecodableOffsets the offsets of those records that the group's filter could not decode
+/// @param tooExpensiveOffsets the offsets of those that exceed the filter's cost limit
+public record ConsumeDelivery(
+        long id,
+        TopicPartition partition,
+        List<Record> records,
+        List<Long> undecodableOffsets,
+        List<Long> tooExpensiveOffsets) {}

@@ -13,6 +13,7 @@ import dev.weir.broker.service.transaction.session.TransactService;
 import dev.weir.time.Clock;
 
 import java.util.function.Function;
+import java.util.function.UnaryOperator;
 
 /// Serves the gRPC `Consume` call, in which the broker joins a consumer group, fetches records and
 /// commits offsets on behalf of a client. Each call is a [ConsumeStream] that runs on its own
@@ -36,6 +37,7 @@ public final class ConsumeService {
     // Shared with the streams.
     final Function<RequestContext, ConsumeBackend> backends;
     final CommitterFactory committers;
+    final UnaryOperator<String> groupFilters;
     final FetchMemoryLimiter largeBatches;
     final RequestResources resources;
     final Clock clock;
@@ -45,6 +47,8 @@ public final class ConsumeService {
     private final OpenStreamRegistry streams;
 
     /// @param backends creates the backend of one stream, on that stream's thread
+    /// @param groupFilters returns the current filter of a group, or an empty string; must not
+    ///   block
     /// @param readAheadMemory limits the read-ahead of all streams together
     /// @param largeBatches limits the batches that are larger than a stream's read-ahead
     /// @param streams ends the streams at shutdown
@@ -52,6 +56,7 @@ public final class ConsumeService {
     public ConsumeService(
             Function<RequestContext, ConsumeBackend> backends,
             CommitterFactory committers,
+            UnaryOperator<String> groupFilters,
             MemoryBudget readAheadMemory,
             FetchMemoryLimiter largeBatches,
             RequestResources resources,
@@ -60,6 +65,7 @@ public final class ConsumeService {
             long sessionTimeoutMs) {
         this.backends = backends;
         this.committers = committers;
+        this.groupFilters = groupFilters;
         this.readAheadMemory = readAheadMemory;
         this.largeBatches = largeBatches;
         this.resources = resources;

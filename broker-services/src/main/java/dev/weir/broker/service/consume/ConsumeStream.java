@@ -13,6 +13,7 @@ import dev.weir.broker.foundation.limits.memory.FetchMemoryLimiter;
 import dev.weir.broker.foundation.limits.quota.Throttle;
 import dev.weir.broker.foundation.net.ApiErrorMapper;
 import dev.weir.broker.foundation.security.RequestContext;
+import dev.weir.broker.service.fetch.filter.FilterThreads;
 import dev.weir.broker.service.group.MemberLiveness;
 import dev.weir.broker.service.transaction.session.SessionRequest;
 import dev.weir.client.ClientException;
@@ -57,6 +58,9 @@ import java.util.function.Predicate;
 /// ([ConsumeResults]). A result cannot be split by partition, so the stream then ends with
 /// `TRANSACTION_ABORTED` whenever it gives up a partition that has uncommitted deliveries.
 ///
+/// The stream applies the filter that its group had when it was opened ([ConsumeFilter]), and ends
+/// with `GROUP_FILTER_CHANGED` if that changes.
+///
 /// If the client hangs, the stream ends and the member leaves the group; see [MemberLiveness].
 ///
 /// Thread-safe. All blocking work runs on the stream's own virtual thread, which the public methods
@@ -88,6 +92,10 @@ public final class ConsumeStream implements OpenStreamRegistry.Stream {
     }
 
     private static final Duration POLL_TIMEOUT = Duration.ofSeconds(5);
+
+    /// The longest time for which filtering postpones a rebalance, apart from one record.
+    private static final long MAX_POLL_INTERVAL_MS = 1_000;
+
     private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(2);
     private static final long SIGNAL_WAIT_MS = 100;
 
@@ -119,6 +127,7 @@ public final class ConsumeStream implements OpenStreamRegistry.Stream {
     private final FetchMemoryLimiter.Lease memory;
 
     private final Throttle throttle;
+    private final ConsumeFilter filter;
     private final ConsumeBatchBuffer buffered;
     private final List<SentDelivery> unprocessed = new ArrayList<>();
     private final Map<TopicPartition, Long> uncommitted = new HashMap<>();
@@ -139,6 +148,8 @@ public final class ConsumeStream implements OpenStreamRegistry.Stream {
 
     /// Whether fetching is paused because the client is slow or memory is short.
     private boolean isPaused;
+
+    private long lastPollMs;
 
     /// Null unless the client has set `until_end`.
     private @Nullable ConsumeEndOffsets endOffsets;
@@ -161,10 +172,15 @@ public final class ConsumeStream implements OpenStreamRegistry.Stream {
                         caller.withClientId(options.config().clientId()),
                         this::onTimeout);
         this.memory = service.largeBatches.lease(caller.owner(), this::revokeMemory);
-        this.throttle =
-                service.resources
-                        .quotas()
-                        .throttle(QuotaKey.CONSUMER_BYTE_RATE, caller, options.config().clientId());
+        var quotas = service.resources.quotas();
+        var clientId = options.config().clientId();
+        this.throttle = quotas.throttle(QuotaKey.CONSUMER_BYTE_RATE, caller, clientId);
+        this.filter =
+                new ConsumeFilter(
+                        service.groupFilters.apply(options.config().groupId()),
+                        FilterThreads.forStream(caller.owner()),
+                        throttle,
+                        quotas.throttle(QuotaKey.REQUEST_PERCENTAGE, caller, clientId));
         this.results =
                 new ConsumeResults(
                         () ->
@@ -312,7 +328,11 @@ public final class ConsumeStream implements OpenStreamRegistry.Stream {
         try (var backend = service.backends.apply(caller)) {
             reason = consume(backend);
         } catch (ClientException e) {
-            reason = new EndReason(Optional.of(ApiErrorMapper.toError(e)));
+            var error = ApiErrorMapper.toError(e);
+            boolean isFilterChanged = error.reason() == ErrorReason.GROUP_FILTER_MISMATCH;
+            reason = new EndReason(Optional.of(isFilterChanged ? filterChanged() : error));
+        } catch (ApiException e) {
+            reason = new EndReason(Optional.of(e.error()));
         } catch (RuntimeException | Error e) {
             reason =
                     new EndReason(
@@ -327,6 +347,15 @@ public final class ConsumeStream implements OpenStreamRegistry.Stream {
         }
     }
 
+    private ApiError filterChanged() {
+        return ApiError.of(
+                ErrorReason.GROUP_FILTER_CHANGED,
+                "the filter of group '"
+                        + options.config().groupId()
+                        + "' has changed; open a new stream, which resumes at the committed"
+                        + " offsets");
+    }
+
     private void sendError(ApiError error) {
         service.recordRejection(caller, error);
         responder.end(error);
@@ -339,11 +368,14 @@ public final class ConsumeStream implements OpenStreamRegistry.Stream {
                 return new EndReason(Optional.empty());
             }
         }
-        var member = backend.join(options.config(), new RebalanceHandler());
+        filter.compile();
+        var config = options.config().withAppliedFilter(filter.expression());
+        var member = backend.join(config, new RebalanceHandler());
         joinedMember = member;
         try (buffered;
                 memory;
-                throttle) {
+                throttle;
+                filter) {
             return serve(member);
         } catch (ClientException.CorruptBatch corruption) {
             // Commit the records delivered before the corrupt batch, so that they are not
@@ -386,18 +418,20 @@ public final class ConsumeStream implements OpenStreamRegistry.Stream {
                 dropReadAhead(member);
             }
             if (canDeliver() && !buffered.isEmpty()) {
-                deliver(buffered.next(options.maxRecords()));
+                deliver(filter.next(buffered, options.maxRecords()));
+                // A filter can take long to empty the buffer, without ever waiting for the client.
+                if (!filter.expression().isEmpty()
+                        && service.clock.monotonicMs() - lastPollMs >= MAX_POLL_INTERVAL_MS) {
+                    pollPaused(member, Duration.ZERO);
+                }
             } else if (canDeliver() && !memory.isWaiting()) {
                 isPaused = false;
                 member.resume(
                         endOffsets == null ? member.assignment() : endOffsets.readable(member));
                 pollBatches(member);
             } else if (memory.isWaiting() || !awaitSignal()) {
-                // The client is slow or throttled, or memory is short. Keep polling while paused,
-                // because rebalances are handled in polls.
-                isPaused = true;
-                member.pause(member.assignment());
-                poll(member, pollTimeout()).ifPresent(buffered::add);
+                // The client is slow or throttled, or memory is short.
+                pollPaused(member, pollTimeout());
             }
             countSkips(member);
         }
@@ -437,15 +471,24 @@ public final class ConsumeStream implements OpenStreamRegistry.Stream {
         return endOffsets == null ? POLL_TIMEOUT : ConsumeEndOffsets.CHECK_INTERVAL;
     }
 
+    /// Polls without fetching more records, because rebalances are handled in polls.
+    private void pollPaused(ConsumeMember member, Duration timeout) {
+        isPaused = true;
+        member.pause(member.assignment());
+        poll(member, timeout).ifPresent(buffered::add);
+    }
+
     private Optional<FetchedBatch> poll(ConsumeMember member, Duration timeout) {
-        return member.pollBatch(timeout)
-                .filter(batch -> endOffsets == null || endOffsets.admit(member, batch));
+        var polled = member.pollBatch(timeout);
+        lastPollMs = service.clock.monotonicMs();
+        return polled.filter(batch -> endOffsets == null || endOffsets.admit(member, batch));
     }
 
     private boolean canDeliver() {
         return unprocessed.size() < options.maxDeliveries()
                 && responder.isReady()
-                && throttle.tryAdmit(this::wake);
+                && throttle.tryAdmit(this::wake)
+                && filter.tryAdmit(this::wake);
     }
 
     /// Waits for a batch, then adds those that are already available, so that small batches share a
@@ -490,8 +533,14 @@ public final class ConsumeStream implements OpenStreamRegistry.Stream {
         }
     }
 
-    private void deliver(ConsumeBatchBuffer.DeliveryChunk next) {
+    private void deliver(ConsumeFilter.Selection selected) {
+        var next = selected.chunk();
         var partition = next.partition();
+        if (!filter.expression().equals(service.groupFilters.apply(options.config().groupId()))) {
+            // The new filter may select these records, and the member's removal can take a moment.
+            fail(filterChanged());
+            return;
+        }
         if (next.records().isEmpty()) {
             skipTo(partition, next.nextOffset());
             return;
@@ -501,10 +550,16 @@ public final class ConsumeStream implements OpenStreamRegistry.Stream {
         lastDeliveryId = deliveryId;
         unprocessed.add(new SentDelivery(deliveryId, partition, next.nextOffset()));
         responder.send(
-                new ConsumeDelivery(deliveryId, partition, next.records()), throttle::charge);
+                new ConsumeDelivery(
+                        deliveryId,
+                        partition,
+                        next.records(),
+                        selected.undecodableOffsets(),
+                        selected.tooExpensiveOffsets()),
+                throttle::charge);
     }
 
-    /// Commits past offsets that have nothing to deliver, such as markers and aborted records:
+    /// Commits past offsets that have nothing to deliver, such as markers and filtered records:
     /// together with the partition's last unprocessed delivery, or else at once. They do not count
     /// towards `max_deliveries`.
     private void skipTo(TopicPartition partition, long nextOffset) {

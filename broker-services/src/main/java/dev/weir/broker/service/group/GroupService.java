@@ -9,9 +9,11 @@ import dev.weir.broker.foundation.error.ErrorReason;
 import dev.weir.broker.foundation.error.Failures;
 import dev.weir.broker.foundation.limits.SilenceTimer;
 import dev.weir.broker.foundation.net.PeerClient;
+import dev.weir.broker.foundation.security.AuditLog;
 import dev.weir.broker.foundation.security.Authorizer.Operation;
 import dev.weir.broker.foundation.security.Authorizer.Resource;
 import dev.weir.broker.foundation.security.RequestContext;
+import dev.weir.broker.service.group.classic.core.ClassicGroupError;
 import dev.weir.broker.service.group.classic.core.ClassicRequest;
 import dev.weir.broker.service.group.classic.core.ClassicResponse;
 import dev.weir.broker.service.group.core.GroupEffect;
@@ -52,22 +54,32 @@ public final class GroupService {
     private final OffsetLookupService bounds;
     private final RemoteGroupClient remote;
     private final CommittedOffsetValidator validator;
+    private final GroupAuditor auditor;
     private final GroupOffsetService offsets;
+    private final GroupFilters filters;
 
     public GroupService(
             GroupRouter router,
             OffsetLookupService bounds,
             CommittedOffsetValidator.LogTails tails,
-            PeerClient peers) {
+            PeerClient peers,
+            AuditLog audit) {
         this.router = router;
         this.bounds = bounds;
+        this.filters = new GroupFilters(router.metadata()::image, router.leaders().scheduler());
         this.remote = new RemoteGroupClient(peers);
         this.validator = new CommittedOffsetValidator(router.metadata(), tails);
-        this.offsets = new GroupOffsetService(router, remote, validator);
+        this.auditor = new GroupAuditor(router, audit);
+        this.offsets = new GroupOffsetService(router, remote, validator, auditor);
     }
 
     public GroupOffsetService offsets() {
         return offsets;
+    }
+
+    /// Returns the groups' filters. The owner of this service must subscribe them to the metadata.
+    public GroupFilters filters() {
+        return filters;
     }
 
     /// Returns the router, for requests that other services take to a coordinator.
@@ -202,14 +214,7 @@ public final class GroupService {
         var retry = Retry.IF_NOT_APPLIED;
         var request =
                 LeaderRequest.<Void>of(
-                        () ->
-                                router.submit(
-                                                group,
-                                                caller,
-                                                router.coordinator().nextCallId(),
-                                                retry,
-                                                GroupEvent.DeleteGroup::new)
-                                        .thenAccept(_ -> {}),
+                        () -> submitDeletion(group, caller, retry).thenAccept(_ -> {}),
                         (nodeId, context) -> remote.delete(nodeId, context, group));
         return router.authorize(caller, Operation.DELETE, group)
                 .thenCompose(
@@ -228,7 +233,16 @@ public final class GroupService {
     /// Deletes a group of this node, which must have no members.
     public CompletableFuture<?> deleteLocal(String group, RequestContext caller) {
         return router.authorize(caller, Operation.DELETE, group)
-                .thenCompose(_ -> router.submit(group, caller, GroupEvent.DeleteGroup::new));
+                .thenCompose(_ -> submitDeletion(group, caller, Retry.ALWAYS));
+    }
+
+    private CompletableFuture<GroupEffect> submitDeletion(
+            String group, RequestContext caller, Retry retry) {
+        long callId = router.coordinator().nextCallId();
+        return auditor.delete(
+                group,
+                caller,
+                () -> router.submit(group, caller, callId, retry, GroupEvent.DeleteGroup::new));
     }
 
     /// Opens the stream of a member whose assignment the coordinator pushes.
@@ -241,7 +255,7 @@ public final class GroupService {
             boolean promisesHeartbeats,
             MemberStream.Listener listener) {
         return new RoutedMemberStream(
-                router, remote, validator, caller, silence, promisesHeartbeats, listener);
+                router, remote, validator, filters, caller, silence, promisesHeartbeats, listener);
     }
 
     /// Handles a heartbeat of the consumer protocol (KIP-848), in which the coordinator assigns the
@@ -256,6 +270,7 @@ public final class GroupService {
             RequestContext caller) {
         LongFunction<GroupEvent> authorized =
                 callId -> {
+                    filters.requireApplied(group, "");
                     var event = request.apply(callId, router.mayDescribe(caller));
                     requireTopics(
                             group, event.changes().topics().stream().flatMap(Set::stream), caller);
@@ -300,6 +315,7 @@ public final class GroupService {
         return submitClassic(
                 group,
                 callId -> {
+                    filters.requireApplied(group, "");
                     var closed =
                             new GroupEvent.Classic(new ClassicRequest.ConnectionClosed(callId));
                     registerOnDisconnect.accept(
@@ -327,6 +343,12 @@ public final class GroupService {
                         effect -> {
                             var response = ((GroupEffect.ClassicReply) effect).response();
                             requireTopics(group, response.disclosedTopics(), caller);
+                            if (response instanceof ClassicResponse.HeartbeatOk
+                                    && !filters.of(group).isEmpty()) {
+                                // The member commits and rejoins, and is refused then.
+                                return new ClassicResponse.Rejected(
+                                        ClassicGroupError.REBALANCE_IN_PROGRESS);
+                            }
                             return response;
                         });
     }

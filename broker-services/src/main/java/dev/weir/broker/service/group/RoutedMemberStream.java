@@ -38,7 +38,7 @@ import java.util.function.BiConsumer;
 /// keeps checking the metadata for as long as the stream is open.
 ///
 /// Heartbeats are not passed on. If they stop, this class leaves the group on the member's behalf;
-/// see [MemberLiveness].
+/// see [MemberLiveness]. It does the same if the group's filter changes; see [GroupFilters].
 ///
 /// Thread-safe. Events are processed serially, on the threads that report them.
 final class RoutedMemberStream implements MemberStream, Route.Listener {
@@ -51,11 +51,13 @@ final class RoutedMemberStream implements MemberStream, Route.Listener {
     private final GroupRouter router;
     private final RemoteGroupClient remote;
     private final CommittedOffsetValidator validator;
+    private final GroupFilters filters;
     private final RequestContext caller;
     private final SilenceTimer silence;
     private final boolean expectsHeartbeats;
     private final Listener listener;
     private final SerialExecutor executor = new SerialExecutor(Runnable::run);
+    private final Runnable filterListener;
 
     private Runnable removeListener = () -> {};
 
@@ -68,6 +70,9 @@ final class RoutedMemberStream implements MemberStream, Route.Listener {
     /// Null until the session timeout applies.
     private @Nullable MemberLiveness liveness;
 
+    /// Set once the member is being removed because the group's filter has changed.
+    private @Nullable ApiError filterError;
+
     private int pendingCommits;
     private boolean hasResponded;
     private boolean isLeaving;
@@ -78,6 +83,7 @@ final class RoutedMemberStream implements MemberStream, Route.Listener {
             GroupRouter router,
             RemoteGroupClient remote,
             CommittedOffsetValidator validator,
+            GroupFilters filters,
             RequestContext caller,
             SilenceTimer silence,
             boolean promisesHeartbeats,
@@ -85,25 +91,29 @@ final class RoutedMemberStream implements MemberStream, Route.Listener {
         this.router = router;
         this.remote = remote;
         this.validator = validator;
+        this.filters = filters;
         this.caller = caller;
         this.silence = silence;
         this.expectsHeartbeats =
                 promisesHeartbeats && MemberLiveness.heartbeatIntervalMs(caller) > 0;
         this.listener = listener;
+        this.filterListener = () -> run(this::leaveIfFilterChanged);
     }
 
     @Override
     public void send(Request request) {
         run(
                 () -> {
+                    leaveIfFilterChanged();
                     if (firstJoin == null) {
                         open(request);
                     } else if (request instanceof Heartbeat) {
                         restartSessionTimeout(firstJoin);
                         listener.onRequestHandled();
-                    } else if (upstream != null && timeout().isEmpty()) {
+                    } else if (upstream != null && removalError().isEmpty()) {
                         if (request instanceof Join join) {
                             authorize(join, firstJoin.group());
+                            requireFilter(join);
                         } else if (request instanceof Commit) {
                             router.access().requireGroup(caller, Operation.READ, firstJoin.group());
                             addPendingCommit();
@@ -149,7 +159,44 @@ final class RoutedMemberStream implements MemberStream, Route.Listener {
         }
     }
 
-    private Optional<ApiError> timeout() {
+    /// The client's node and the coordinator both check the filter, so that one node with outdated
+    /// metadata cannot skip records. If only the coordinator objects, one of the two has not yet
+    /// applied a change, and the member must retry.
+    private void requireFilter(Join join) {
+        if (!caller.isForwarded()) {
+            filters.requireApplied(join.group(), join.appliedFilter());
+        } else if (!filters.of(join.group()).equals(join.appliedFilter())) {
+            throw new ApiException(
+                    ApiError.of(
+                            ErrorReason.NOT_COORDINATOR,
+                            "a change of the filter of group '"
+                                    + join.group()
+                                    + "' has not reached all nodes yet; retry"));
+        }
+    }
+
+    /// Removes the member at once, because it could still commit offsets in transactions during the
+    /// grace period of a disconnect.
+    private void leaveIfFilterChanged() {
+        if (lastJoin == null || isLeaving) {
+            return;
+        }
+        try {
+            requireFilter(lastJoin);
+        } catch (ApiException e) {
+            if (!hasResponded) {
+                throw e;
+            }
+            filterError = e.error();
+            leave();
+        }
+    }
+
+    /// Returns the reason for which this stream has removed its member, if it has.
+    private Optional<ApiError> removalError() {
+        if (filterError != null) {
+            return Optional.of(filterError);
+        }
         return liveness == null ? Optional.empty() : liveness.timeout();
     }
 
@@ -204,6 +251,8 @@ final class RoutedMemberStream implements MemberStream, Route.Listener {
             removeListener = router.access().addListener(() -> run(this::authorizeAgain));
         }
         authorize(join, join.group());
+        filters.addListener(filterListener);
+        requireFilter(join);
         // A new member is rejected if none of its topics exists, so that a wrong name fails
         // immediately. A missing topic does not keep a member from consuming the others.
         var names = join.subscription().topics();
@@ -253,7 +302,8 @@ final class RoutedMemberStream implements MemberStream, Route.Listener {
                 join.instanceId(),
                 client,
                 join.subscription(),
-                join.rebalanceTimeoutMs());
+                join.rebalanceTimeoutMs(),
+                join.appliedFilter());
     }
 
     /// Finds the group's partition of the offsets topic, which is created for the first group.
@@ -327,11 +377,12 @@ final class RoutedMemberStream implements MemberStream, Route.Listener {
         isEnded = true;
         silence.close();
         removeListener.run();
+        filters.removeListener(filterListener);
         if (route != null) {
             route.close();
         }
         closeUpstream();
-        listener.onEnded(error.or(this::timeout));
+        listener.onEnded(error.or(this::removalError));
     }
 
     private void closeUpstream() {

@@ -70,6 +70,7 @@ final class ConsumeFixture implements AutoCloseable {
     final AtomicLong countedSkips = new AtomicLong();
     final AtomicInteger countedStreams = new AtomicInteger();
 
+    volatile String groupFilter = "";
     volatile boolean isTransportReady = true;
     private volatile boolean isCancelled;
     private final CompletableFuture<Thread> thread = new CompletableFuture<>();
@@ -93,6 +94,7 @@ final class ConsumeFixture implements AutoCloseable {
                             return backend;
                         },
                         (_, _, _) -> transactions.newCommitter(),
+                        _ -> groupFilter,
                         readAheadMemory,
                         largeBatches,
                         resources,

@@ -60,6 +60,7 @@ final class GroupMemberMessages {
                                 .setSubscription(subscription)
                                 .setInstanceId(config.groupInstanceId())
                                 .setRebalanceTimeoutMs((int) config.rebalanceTimeout().toMillis())
+                                .setAppliedFilter(config.appliedFilter())
                                 .setClientId(config.clientId()))
                 .build();
     }

@@ -2,6 +2,7 @@
 package dev.weir.metadata.controller.core;
 
 import dev.weir.common.config.ConfigKeys;
+import dev.weir.common.config.GroupConfigKeys;
 import dev.weir.common.feature.FeatureLevels;
 import dev.weir.common.security.AclOperation;
 import dev.weir.common.security.QuotaChange;
@@ -59,9 +60,12 @@ public final class FeatureGate {
                 : Optional.empty();
     }
 
-    /// Returns a rejection if some nodes may apply a setting without limiting it.
+    /// Returns a rejection if some nodes may ignore a setting, or apply it without limiting it.
     static Optional<CommandRejection> requireForConfig(
             ClusterImage image, String key, String value) {
+        if (key.equals(GroupConfigKeys.FILTER.name())) {
+            return require(image, FeatureLevels.GROUP_FILTERS_LEVEL, "a group filter");
+        }
         return ConfigKeys.isClamped(key, value)
                 ? require(image, FeatureLevels.KAFKA_COMPATIBILITY_LEVEL, key + "=" + value)
                 : Optional.empty();

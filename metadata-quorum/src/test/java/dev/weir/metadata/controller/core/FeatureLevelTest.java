@@ -56,6 +56,19 @@ class FeatureLevelTest {
     }
 
     @Test
+    void groupFilterThatAnOlderNodeWouldIgnoreWaitsForFinalization() {
+        var changes = new TreeMap<>(Map.of("filter", Optional.of("value.total > 100")));
+        var image = cluster(10);
+        var context =
+                ControllerFixtures.allLive(image.with(records(finalizeUpgrade(image, 9, false))));
+
+        assertThat(AlterConfigsDecider.validate(GROUP, changes, context))
+                .get()
+                .asString()
+                .contains("needs feature level 10");
+    }
+
+    @Test
     void finalizationIsRejectedWhileAnOlderNodeIsDown() {
         assertThat(finalizeUpgrade(cluster(3, 2, 3), 3, false))
                 .isEqualTo(

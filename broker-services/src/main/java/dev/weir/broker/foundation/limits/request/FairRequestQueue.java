@@ -7,7 +7,7 @@ import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Queue;
 
-/// Queues the requests that wait for an event loop, so that clients share its CPU time fairly.
+/// Queues the requests that wait for a thread, so that clients share its CPU time fairly.
 ///
 /// Each request is attributed to a user or to an IP address. All users and addresses with waiting
 /// requests get the same CPU time. Within one address, that time is divided equally among the

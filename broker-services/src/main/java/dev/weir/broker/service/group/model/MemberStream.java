@@ -19,13 +19,15 @@ public interface MemberStream {
     ///
     /// @param memberId empty for a new member
     /// @param instanceId empty unless the member is static
+    /// @param appliedFilter the expression with which the member filters records; empty for none
     record Join(
             String group,
             String memberId,
             String instanceId,
             MemberClientInfo client,
             GroupSubscription subscription,
-            int rebalanceTimeoutMs)
+            int rebalanceTimeoutMs,
+            String appliedFilter)
             implements Request {}
 
     /// Confirms that the member reads only the partitions assigned in `epoch`.

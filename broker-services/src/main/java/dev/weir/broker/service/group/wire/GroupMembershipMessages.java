@@ -97,6 +97,7 @@ public final class GroupMembershipMessages {
                                             .orElse(ByteString.EMPTY))
                             .setSubscription(
                                     GroupDescriptionMessages.subscription(join.subscription()))
+                            .setAppliedFilter(join.appliedFilter())
                             .setRebalanceTimeoutMs(join.rebalanceTimeoutMs());
             case MemberStream.Acknowledge(long epoch) -> message.setAcknowledgedEpoch(epoch);
             case MemberStream.Commit(long requestId, long epoch, var offsets) -> {
@@ -134,7 +135,8 @@ public final class GroupMembershipMessages {
                 MemberClientInfo.withStream(
                         requireText("client_id", membership.getClientId()), process(membership)),
                 subscription(membership.getSubscription()),
-                timeoutMs == 0 ? DEFAULT_REBALANCE_TIMEOUT_MS : timeoutMs);
+                timeoutMs == 0 ? DEFAULT_REBALANCE_TIMEOUT_MS : timeoutMs,
+                membership.getAppliedFilter());
     }
 
     private static Optional<UUID> process(MemberJoin membership) {

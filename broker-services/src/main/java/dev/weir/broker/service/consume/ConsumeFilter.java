@@ -1,0 +1,138 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.service.consume;
+
+import dev.weir.broker.foundation.error.ApiException;
+import dev.weir.broker.foundation.limits.quota.Throttle;
+import dev.weir.broker.service.fetch.filter.FilterSpec;
+import dev.weir.broker.service.fetch.filter.RecordMatcher;
+import dev.weir.record.Record;
+
+import org.jspecify.annotations.Nullable;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.Executor;
+import java.util.function.Supplier;
+
+/// Applies a consumer group's filter to the records that one [ConsumeStream] is about to deliver.
+///
+/// The group commits past every record that is left out, and never reads it again. A record is
+/// therefore left out only if it is known not to match. One that the filter cannot evaluate is
+/// delivered and marked.
+///
+/// The stream's virtual thread waits while a thread pool does the work. Virtual threads are not
+/// preempted, so an expensive filter would otherwise delay the streams of all other groups.
+///
+/// Not thread-safe.
+final class ConsumeFilter implements AutoCloseable {
+
+    /// The cost after which a stream gives up the pool's thread, and handles its other events.
+    static final long MAX_STEPS_PER_DELIVERY = 4_000_000;
+
+    /// The records to deliver, and the offsets of those among them that were not evaluated.
+    record Selection(
+            ConsumeBatchBuffer.DeliveryChunk chunk,
+            List<Long> undecodableOffsets,
+            List<Long> tooExpensiveOffsets) {}
+
+    private final String expression;
+    private final Executor threads;
+    private final Throttle byteQuota;
+    private final Throttle timeQuota;
+
+    /// Null if the group has no filter, and before [#compile].
+    private @Nullable RecordMatcher matcher;
+
+    /// @param expression empty to select all records
+    /// @param byteQuota is charged for the records that are left out, which the node has also read
+    /// @param timeQuota is charged for the evaluation; closed with this filter
+    ConsumeFilter(String expression, Executor threads, Throttle byteQuota, Throttle timeQuota) {
+        this.expression = expression;
+        this.threads = threads;
+        this.byteQuota = byteQuota;
+        this.timeQuota = timeQuota;
+    }
+
+    String expression() {
+        return expression;
+    }
+
+    /// Compiles the expression. Blocks, and must precede the other work.
+    ///
+    /// @throws ApiException `INVALID_REQUEST` if this node's version does not accept it
+    void compile() {
+        if (!expression.isEmpty()) {
+            var spec = new FilterSpec(FilterSpec.Mode.EXPRESSION, expression);
+            matcher = callOnPool(() -> RecordMatcher.compile(spec));
+        }
+    }
+
+    /// Returns whether the client's quota allows more evaluation; see [Throttle#tryAdmit].
+    boolean tryAdmit(Runnable onResume) {
+        return matcher == null || timeQuota.tryAdmit(onResume);
+    }
+
+    /// Takes the next delivery from `buffer`; see [ConsumeBatchBuffer#next(int)]. Blocks if the
+    /// group has a filter.
+    Selection next(ConsumeBatchBuffer buffer, int maxRecords) {
+        if (matcher == null) {
+            return new Selection(buffer.next(maxRecords), List.of(), List.of());
+        }
+        var selector = new MatchSelector(matcher);
+        try {
+            var chunk = callOnPool(() -> buffer.next(maxRecords, selector));
+            return new Selection(chunk, selector.undecodable, selector.tooExpensive);
+        } finally {
+            byteQuota.charge(selector.skippedBytes);
+        }
+    }
+
+    private <T> T callOnPool(Supplier<T> work) {
+        Executor timed = task -> threads.execute(() -> timeQuota.runTimed(task));
+        try {
+            return CompletableFuture.supplyAsync(work, timed).join();
+        } catch (CompletionException e) {
+            throw e.getCause() instanceof RuntimeException cause ? cause : e;
+        }
+    }
+
+    private static final class MatchSelector implements ConsumeBatchBuffer.Selector {
+        private final RecordMatcher matcher;
+        private final List<Long> undecodable = new ArrayList<>();
+        private final List<Long> tooExpensive = new ArrayList<>();
+        private long skippedBytes;
+        private long steps;
+
+        MatchSelector(RecordMatcher matcher) {
+            this.matcher = matcher;
+        }
+
+        @Override
+        public boolean accepts(Record record) {
+            var evaluation = matcher.evaluate(record);
+            steps += evaluation.steps();
+            switch (evaluation.result()) {
+                case NO_MATCH, INAPPLICABLE -> {
+                    skippedBytes += RecordMatcher.sizeBytes(record);
+                    return false;
+                }
+                case UNDECODABLE -> undecodable.add(record.offset());
+                case TOO_EXPENSIVE -> tooExpensive.add(record.offset());
+                case MATCH -> {}
+            }
+            return true;
+        }
+
+        @Override
+        public boolean isExhausted() {
+            return steps >= MAX_STEPS_PER_DELIVERY;
+        }
+    }
+
+    @Override
+    public void close() {
+        timeQuota.close();
+    }
+}

@@ -1,0 +1,64 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.foundation.limits.request;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.weir.common.limits.ResourceOwner;
+
+import org.junit.jupiter.api.Test;
+
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.atomic.AtomicInteger;
+
+/// Tests how [FairThreadPool] orders the tasks of different users.
+class FairThreadPoolTest {
+
+    @Test
+    void rejectsOnlyTheUserWithTooManyWaitingTasks() {
+        var pool = new FairThreadPool("test", 1);
+        var heavy = pool.forOwner(new ResourceOwner(ResourceOwner.Kind.USER, "heavy", ""), 1);
+        var light = pool.forOwner(new ResourceOwner(ResourceOwner.Kind.USER, "light", ""), 1);
+        var started = new CompletableFuture<Void>();
+        var release = new CompletableFuture<Void>();
+        heavy.execute(
+                () -> {
+                    started.complete(null);
+                    release.join();
+                });
+        started.join();
+        heavy.execute(() -> {});
+
+        assertThatThrownBy(() -> heavy.execute(() -> {}))
+                .isInstanceOf(RejectedExecutionException.class);
+        var accepted = CompletableFuture.supplyAsync(() -> true, light);
+        release.complete(null);
+        assertThat(accepted.join()).isTrue();
+    }
+
+    @Test
+    void userDoesNotWaitForTheBacklogOfAnother() {
+        var pool = new FairThreadPool("test", 1);
+        var heavy = pool.forOwner(new ResourceOwner(ResourceOwner.Kind.USER, "heavy", ""));
+        var light = pool.forOwner(new ResourceOwner(ResourceOwner.Kind.USER, "light", ""));
+        var submitted = new CompletableFuture<Void>();
+        var finished = new AtomicInteger();
+        for (int i = 0; i < 10; i++) {
+            heavy.execute(
+                    () -> {
+                        submitted.join();
+                        long startNs = System.nanoTime();
+                        while (System.nanoTime() - startNs < RequestScheduler.SLICE_NS) {
+                            Thread.onSpinWait();
+                        }
+                        finished.incrementAndGet();
+                    });
+        }
+
+        var finishedBefore = CompletableFuture.supplyAsync(finished::get, light);
+        submitted.complete(null);
+
+        assertThat(finishedBefore.join()).isLessThan(4);
+    }
+}

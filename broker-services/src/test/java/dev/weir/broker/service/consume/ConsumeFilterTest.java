@@ -1,0 +1,146 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.service.consume;
+
+import static dev.weir.broker.service.consume.ConsumeFixture.P0;
+import static dev.weir.broker.service.consume.ConsumeFixture.options;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import dev.weir.broker.foundation.limits.quota.TestQuotas;
+import dev.weir.common.security.QuotaKey;
+import dev.weir.record.Compression;
+import dev.weir.record.RecordBatch;
+import dev.weir.record.RecordBatchBuilder;
+
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Test;
+
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+
+/// Tests what a `Consume` stream delivers and commits when its group has a filter.
+class ConsumeFilterTest {
+
+    private static final String MATCH = "{\"n\":1}";
+    private static final String OTHER = "{\"n\":2}";
+
+    @AutoClose private final ConsumeFixture fixture = new ConsumeFixture();
+    private final InMemoryConsumeBackend backend = fixture.backend;
+
+    ConsumeFilterTest() {
+        fixture.groupFilter = "value.n < 2";
+    }
+
+    @Test
+    void commitsWithoutDeliveryIfNothingMatches() {
+        append(OTHER, "{}", "{\"n\":\"1\"}");
+
+        fixture.start(options(), P0);
+
+        assertThat(fixture.deliveries).isEmpty();
+        assertThat(backend.committed).isEqualTo(Map.of(P0, 3L));
+    }
+
+    @Test
+    void skippedRecordsAreNotCommittedBeforeAnEarlierDelivery() {
+        append(MATCH, OTHER, "not JSON", OTHER);
+        var stream = fixture.start(options().maxRecords(1), P0);
+        assertThat(fixture.deliveries).containsExactly("1: t-0 [0]", "2: t-0 [2]");
+        assertThat(backend.commits).isEmpty();
+
+        stream.onProcessed(2);
+        fixture.awaitIdle();
+
+        assertThat(backend.commits).containsExactly(Map.of(P0, 4L));
+    }
+
+    @Test
+    void skippedRecordsAreCommittedInTheTransactionOfAnEarlierResult() {
+        append(MATCH, OTHER, OTHER);
+        var stream = fixture.start(options().maxRecords(1), P0);
+
+        stream.onResult(1, List.of());
+        fixture.awaitIdle();
+
+        assertThat(backend.transactionalCommits).containsExactly(Map.of(P0, 3L));
+        assertThat(backend.commits).isEmpty();
+    }
+
+    @Test
+    void recordIsNotSkippedWithAFilterThatHasBeenReplaced() {
+        fixture.start(options(), P0);
+
+        fixture.groupFilter = "value.n < 3";
+        append(OTHER);
+
+        assertThat(fixture.awaitEnd()).startsWith("GROUP_FILTER_CHANGED");
+        assertThat(backend.commits).isEmpty();
+    }
+
+    @Test
+    void untilEndFinishesAfterRecordsThatDoNotMatch() {
+        append(OTHER, OTHER);
+        fixture.start(options().untilEnd(true), P0);
+
+        backend.advance(Duration.ofSeconds(1));
+
+        assertThat(fixture.awaitEnd()).isEqualTo("OK");
+        assertThat(backend.committed).isEqualTo(Map.of(P0, 2L));
+    }
+
+    @Test
+    void skippedRecordsCountTowardsQuotaAndLaterOnesWait() {
+        TestQuotas.setQuota(fixture.resources, QuotaKey.CONSUMER_BYTE_RATE, 1_000);
+        append(OTHER + " ".repeat(50_000));
+        fixture.start(options(), P0);
+
+        append(MATCH);
+        fixture.awaitIdle();
+
+        assertThat(fixture.deliveries).isEmpty();
+        assertThat(fixture.ends).isEmpty();
+        assertThat(backend.committed).isEqualTo(Map.of(P0, 1L));
+    }
+
+    @Test
+    void costlyBatchIsEvaluatedInPartsWithoutOmittingARecord() {
+        var large = OTHER + " ".repeat((int) ConsumeFilter.MAX_STEPS_PER_DELIVERY / 8);
+        append(large, large, large, large, large, large, large, large, MATCH);
+
+        fixture.start(options(), P0);
+
+        assertThat(fixture.deliveries).containsExactly("1: t-0 [8]");
+        assertThat(backend.committed.get(P0)).isBetween(1L, 8L);
+    }
+
+    @Test
+    void corruptBatchIsNotSkipped() {
+        backend.appendCorrupt(P0, 2);
+
+        fixture.start(options(), P0);
+
+        assertThat(fixture.awaitEnd()).startsWith("STORED_BATCH_CORRUPT");
+        assertThat(backend.commits).isEmpty();
+    }
+
+    @Test
+    void storedFilterThatDoesNotCompileEndsTheStreamBeforeItJoins() {
+        fixture.groupFilter = "value.n =";
+
+        fixture.start(options(), P0);
+
+        assertThat(fixture.awaitEnd()).startsWith("INVALID_REQUEST");
+        assertThat(backend.hasJoined).isFalse();
+    }
+
+    private void append(String... values) {
+        var builder = new RecordBatchBuilder(Compression.ZSTD, 8 << 20);
+        for (var value : values) {
+            builder.tryAppend(0, (byte[]) null, value.getBytes(UTF_8), List.of());
+        }
+        backend.append(P0, RecordBatch.at(builder.build(), 0));
+    }
+}
