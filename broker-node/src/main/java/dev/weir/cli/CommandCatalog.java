@@ -96,7 +96,10 @@ final class CommandCatalog {
                         "Creates, describes, alters and deletes topics.",
                         () -> new TopicCommand(ResendCommand::new)),
                 new Entry("produce", "Writes records to a topic.", ProduceCommand::new),
-                new Entry("consume", "Prints the records of a topic.", ConsumeCommand::new),
+                new Entry(
+                        "consume",
+                        "Prints the records of a topic.",
+                        () -> new ConsumeCommand(new ServerFilterCompiler())),
                 new Entry("group", "Manages consumer groups and their offsets.", GroupCommand::new),
                 new Entry(
                         "transaction", "Shows and aborts transactions.", TransactionCommand::new));

@@ -58,6 +58,33 @@ class ConsumeGroupCommandIT {
     }
 
     @Test
+    void filtersRecordsWithAndWithoutGroup() {
+        createTopic("mixed", 1);
+        var one = "{\"n\":1}";
+        var lines = String.join("\n", "{\"n\":2}", one, "plain text", one, "{}");
+        node.runWithInput(lines.getBytes(UTF_8), "produce", "mixed").assertSucceeded();
+        var filter = "value.n == 1";
+
+        var alone =
+                node.run("consume", "mixed", "--from-beginning", "--until-end", "--filter", filter);
+        assertThat(alone.assertSucceeded().outText().lines()).containsExactly(one, one);
+        assertThat(alone.err()).contains("1 could not be decoded", "1 had a missing field");
+
+        var refused =
+                node.run("consume", "mixed", "--group", "ones", "--until-end", "--filter", filter);
+        assertThat(refused.exitCode()).isEqualTo(1);
+        assertThat(refused.err()).contains("weir group config ones --config 'filter=value.n == 1'");
+
+        node.run("group", "config", "ones", "--config", "filter=" + filter).assertSucceeded();
+        assertThat(consume("mixed", "ones", "--filter", filter, "--max-records", "1"))
+                .containsExactly(one);
+        var rest = node.run("consume", "mixed", "--group", "ones", "--until-end");
+        assertThat(rest.assertSucceeded().outText().lines()).containsExactly("plain text", one);
+        assertThat(rest.err()).contains("mixed-0 offset 2 could not be decoded");
+        assertThat(lags("ones")).containsOnly(0L);
+    }
+
+    @Test
     void sigtermCommitsPrintedRecords() throws Exception {
         createTopic("followed", 2);
         var lines = produce("followed", 0, 500);

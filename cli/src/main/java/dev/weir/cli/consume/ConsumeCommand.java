@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.cli.consume;
 
+import dev.weir.api.v1.RecordFilter;
+import dev.weir.cli.argument.FilterOptions;
 import dev.weir.cli.argument.PartitionArgumentResolver;
 import dev.weir.cli.argument.TimestampParser;
 import dev.weir.cli.command.ClientCommand;
@@ -9,11 +11,15 @@ import dev.weir.cli.output.ProgressLine;
 import dev.weir.cli.output.RecordJsonFormatter;
 import dev.weir.cli.output.WaitReasonPrinter;
 import dev.weir.client.ClientException;
+import dev.weir.client.ConfigResource;
+import dev.weir.client.ErrorReasons;
 import dev.weir.client.IsolationLevel;
 import dev.weir.client.ReaderConfig;
 import dev.weir.client.StartPosition;
 import dev.weir.client.TopicPartition;
 import dev.weir.client.WeirClient;
+import dev.weir.common.config.GroupConfigKeys;
+import dev.weir.common.text.DisplayText;
 
 import org.jspecify.annotations.Nullable;
 
@@ -43,8 +49,9 @@ import java.util.concurrent.TimeUnit;
                     + " for new records until Ctrl-C.",
             "By default it starts at the end of the topic.",
             "With --group it resumes from the group's committed offsets, or from the earliest"
-                    + " offset for a new group. It shares the partitions with the other members and"
-                    + " commits the records that it has written."
+                + " offset for a new group. It shares the partitions with the other members and"
+                + " commits the records that it has written. It applies the group's filter, which"
+                + " 'weir group config' sets."
         },
         footer = {
             "",
@@ -52,6 +59,7 @@ import java.util.concurrent.TimeUnit;
             "  weir consume orders --from-beginning --until-end > orders.txt",
             "  weir consume orders --partition 0 --offset 42 --max-records 1",
             "  weir consume orders --offset -10 --until-end",
+            "  weir consume orders --from-beginning --until-end --filter 'value.total > 100'",
             "  weir consume orders --group billing",
             "  weir consume orders --from-beginning --isolation-level read_uncommitted",
             "  weir consume orders --timestamp -1h --format '%%p %%o %%t" + " %%k=%%v\\n" + "'",
@@ -73,6 +81,8 @@ public final class ConsumeCommand extends ClientCommand {
     @ArgGroup private @Nullable StartOptions start;
 
     @ArgGroup private @Nullable PartitionSelection selection;
+
+    @ArgGroup private FilterOptions filterOptions = new FilterOptions();
 
     @Option(
             names = "--max-records",
@@ -109,7 +119,12 @@ public final class ConsumeCommand extends ClientCommand {
             description = "The output format of each record. Default: ${DEFAULT-VALUE}")
     private String format = "%v\\n";
 
+    private final FilterCompiler filters;
     private volatile @Nullable RecordPrintLoop activeLoop;
+
+    public ConsumeCommand(FilterCompiler filters) {
+        this.filters = filters;
+    }
 
     /// The mutually exclusive options that select partitions.
     static final class PartitionSelection {
@@ -162,6 +177,54 @@ public final class ConsumeCommand extends ClientCommand {
 
     @Override
     protected void run(WeirClient client) throws IOException {
+        try {
+            consume(client, filterOptions.toProto());
+        } catch (ClientException.Rejected e) {
+            var group = group();
+            var loop = activeLoop;
+            if (group == null
+                    || loop == null
+                    || !e.reason().equals(ErrorReasons.GROUP_FILTER_MISMATCH)) {
+                throw e;
+            }
+            if (filterOptions.isSet() || loop.hasWritten()) {
+                throw new CommandFailedException(
+                        "the filter of group %s has changed: run the command again"
+                                .formatted(group),
+                        e);
+            }
+            // The filter is looked up only now, so that other groups need no DESCRIBE_CONFIGS.
+            consume(client, storedFilter(client, group));
+        }
+    }
+
+    private static RecordFilter storedFilter(WeirClient client, String group) {
+        var filter = RecordFilter.newBuilder();
+        for (var config :
+                client.admin().describeConfigs(new ConfigResource.Group(group)).getConfigsList()) {
+            if (config.getName().equals(GroupConfigKeys.FILTER.name())
+                    && !config.getValue().isBlank()) {
+                filter.setExpression(config.getValue());
+            }
+        }
+        return filter.build();
+    }
+
+    /// A member must not commit past records that its group expects. An older node would not refuse
+    /// it.
+    private static void requireStoredFilter(WeirClient client, String group, RecordFilter filter) {
+        if (!filter.equals(storedFilter(client, group))) {
+            var expression = filter.hasExpression() ? filter.getExpression() : "EXPRESSION";
+            throw new CommandFailedException(
+                    "group %s does not have this filter, and all its members must use the same expression: omit the option, or run: weir group config %s --config %s"
+                            .formatted(
+                                    group,
+                                    DisplayText.shellQuote(group),
+                                    DisplayText.shellQuote("filter=" + expression)));
+        }
+    }
+
+    private void consume(WeirClient client, RecordFilter filter) throws IOException {
         var position = position();
         var config = readerConfig();
         var lineFormat = RecordLineFormatter.parse(format);
@@ -172,6 +235,15 @@ public final class ConsumeCommand extends ClientCommand {
         if (group != null && group.isBlank()) {
             throw new CommandFailedException(
                     "--group is empty: specify a new group name, or one from 'weir group list'");
+        }
+        boolean isUnfiltered = filter.getModeCase() == RecordFilter.ModeCase.MODE_NOT_SET;
+        var outputFilter =
+                new OutputFilter(
+                        isUnfiltered ? _ -> FilterCompiler.Result.MATCH : filters.compile(filter),
+                        group != null,
+                        err());
+        if (group != null && filterOptions.isSet()) {
+            requireStoredFilter(client, group, filter);
         }
         var partitions =
                 PartitionArgumentResolver.partitions(
@@ -190,7 +262,15 @@ public final class ConsumeCommand extends ClientCommand {
                 endOffsets == null && (selection == null || selection.partition == null);
         ConsumeRecordSource source;
         if (group != null) {
-            source = new GroupRecordSource(client, config, group, partitions, position, out);
+            source =
+                    new GroupRecordSource(
+                            client,
+                            config,
+                            group,
+                            filter.getExpression(),
+                            partitions,
+                            position,
+                            out);
         } else if (startOffsets.isEmpty()) {
             source =
                     isWholeTopic
@@ -212,6 +292,7 @@ public final class ConsumeCommand extends ClientCommand {
         var loop =
                 new RecordPrintLoop(
                         source,
+                        outputFilter,
                         out,
                         formatter,
                         maxRecords,
@@ -229,6 +310,7 @@ public final class ConsumeCommand extends ClientCommand {
             try {
                 out.flush();
                 reportSkipped(source.skippedBatches());
+                outputFilter.printCounts();
             } finally {
                 ended.countDown();
             }

@@ -53,6 +53,8 @@ final class GroupRecordSource implements ConsumeRecordSource {
 
     /// Joins the group.
     ///
+    /// @param appliedFilter the expression with which the caller filters the records; empty for
+    ///   none
     /// @param partitions all current partitions of the topic
     /// @param start the position for those of `partitions` that have no committed offset;
     ///   partitions added later start at the earliest offset
@@ -61,6 +63,7 @@ final class GroupRecordSource implements ConsumeRecordSource {
             WeirClient client,
             ReaderConfig reader,
             String group,
+            String appliedFilter,
             List<TopicPartition> partitions,
             StartPosition start,
             Flushable out) {
@@ -77,6 +80,7 @@ final class GroupRecordSource implements ConsumeRecordSource {
                         .noAutoOffsetReset()
                         .manualCommit()
                         .clientId("weir consume")
+                        .appliedFilter(appliedFilter)
                         .reader(reader)
                         .build();
         this.consumer = client.consumer(config, new CommitOnRevoke());

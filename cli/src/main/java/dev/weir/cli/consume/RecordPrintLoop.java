@@ -28,6 +28,7 @@ final class RecordPrintLoop {
     }
 
     private final ConsumeRecordSource source;
+    private final OutputFilter filter;
     private final OutputStream out;
     private final Formatter formatter;
     private final long maxRecords;
@@ -43,6 +44,7 @@ final class RecordPrintLoop {
     ///   reached; null to consume indefinitely
     RecordPrintLoop(
             ConsumeRecordSource source,
+            OutputFilter filter,
             OutputStream out,
             Formatter formatter,
             long maxRecords,
@@ -50,6 +52,7 @@ final class RecordPrintLoop {
             ProgressLine progress,
             OpenTransactionWatcher transactions) {
         this.source = source;
+        this.filter = filter;
         this.out = out;
         this.formatter = formatter;
         this.maxRecords = maxRecords;
@@ -61,6 +64,10 @@ final class RecordPrintLoop {
     /// Returns the reason why no records may arrive for a long time, if there is one. Thread-safe.
     Optional<WaitReasonPrinter.Cause> waitingFor() {
         return source.waitingFor().or(transactions::waitingFor);
+    }
+
+    boolean hasWritten() {
+        return written > 0;
     }
 
     /// Asks the loop to stop. Thread-safe.
@@ -107,8 +114,10 @@ final class RecordPrintLoop {
                 next = record.offset();
                 break;
             }
-            formatter.write(out, partition.partition(), record.record());
-            written++;
+            if (filter.accepts(record)) {
+                formatter.write(out, partition.partition(), record.record());
+                written++;
+            }
         }
         if (endOffsets != null && next >= end) {
             endOffsets.remove(partition);

@@ -1,0 +1,28 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.cli.consume;
+
+import dev.weir.api.v1.RecordFilter;
+import dev.weir.cli.command.CommandFailedException;
+import dev.weir.record.Record;
+
+import java.util.function.Function;
+
+/// Compiles the record filters of `weir consume`. The implementation is part of the server's code,
+/// on which this module must not depend, so the binary passes it to [ConsumeCommand].
+public interface FilterCompiler {
+
+    /// The outcome of testing one record.
+    enum Result {
+        MATCH,
+        NO_MATCH,
+        /// A field is missing or has another type.
+        INAPPLICABLE,
+        UNDECODABLE,
+        TOO_EXPENSIVE
+    }
+
+    /// Returns the function that tests a record.
+    ///
+    /// @throws CommandFailedException if the filter is invalid
+    Function<Record, Result> compile(RecordFilter filter);
+}

@@ -1,0 +1,74 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.cli.consume;
+
+import dev.weir.client.ConsumerRecord;
+import dev.weir.record.Record;
+
+import java.io.PrintWriter;
+import java.util.function.Function;
+
+/// Decides which records `weir consume` writes, and reports those that its filter cannot evaluate.
+///
+/// A consumer group commits past the records that are not written, so a member writes such a record
+/// with a warning. Without a group, the record is left out and counted, as in a search.
+///
+/// Not thread-safe.
+final class OutputFilter {
+
+    private final Function<Record, FilterCompiler.Result> matcher;
+    private final boolean isGroupMember;
+    private final PrintWriter err;
+    private long inapplicable;
+    private long undecodable;
+    private long tooExpensive;
+
+    OutputFilter(
+            Function<Record, FilterCompiler.Result> matcher,
+            boolean isGroupMember,
+            PrintWriter err) {
+        this.matcher = matcher;
+        this.isGroupMember = isGroupMember;
+        this.err = err;
+    }
+
+    /// Returns whether to write a record.
+    boolean accepts(ConsumerRecord record) {
+        return switch (matcher.apply(record.record())) {
+            case MATCH -> true;
+            case NO_MATCH -> false;
+            case INAPPLICABLE -> {
+                inapplicable++;
+                yield false;
+            }
+            case UNDECODABLE -> {
+                undecodable++;
+                yield acceptsUnevaluated(record, "could not be decoded");
+            }
+            case TOO_EXPENSIVE -> {
+                tooExpensive++;
+                yield acceptsUnevaluated(record, "exceeded the cost limit");
+            }
+        };
+    }
+
+    private boolean acceptsUnevaluated(ConsumerRecord record, String problem) {
+        if (isGroupMember) {
+            err.printf(
+                    "warning: %s offset %d %s, so it is written although it may not match%n",
+                    record.partition(), record.offset(), problem);
+            err.flush();
+        }
+        return isGroupMember;
+    }
+
+    /// Prints the numbers of records that were not evaluated, unless there were none.
+    void printCounts() {
+        if (inapplicable + undecodable + tooExpensive > 0) {
+            err.printf(
+                    "records that the filter could not evaluate: %d had a missing field or another"
+                            + " type, %d could not be decoded, %d exceeded the cost limit%n",
+                    inapplicable, undecodable, tooExpensive);
+            err.flush();
+        }
+    }
+}
