@@ -51,7 +51,7 @@ public final class BackupCreator {
     /// The minimum ratio of the time between checkpoints to the time that writing one takes.
     private static final int CHECKPOINT_PAUSE_FACTOR = 10;
 
-    private static final String GROUP_SCOPE = "group/";
+    static final String GROUP_SCOPE = "group/";
 
     /// The keys whose cluster default is saved, because another default would make the restored
     /// topic delete or reject records that the source kept.

@@ -19,6 +19,8 @@ import dev.weir.client.TopicPartition;
 import dev.weir.client.WeirClient;
 import dev.weir.common.config.ConfigKeys;
 import dev.weir.common.config.ConfigUnit;
+import dev.weir.common.config.GroupConfigKeys;
+import dev.weir.common.text.DisplayText;
 
 import org.jspecify.annotations.Nullable;
 
@@ -26,6 +28,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 
@@ -103,7 +106,30 @@ final class RestorePlanner {
                 planned,
                 retrier.call(
                         "read the free disk space", () -> admin.describeNodes().getNodesList()));
-        return new RestorePlan(planned, groupConfigs, planSecurity(manifest), shortfall);
+        var plan = new RestorePlan(planned, groupConfigs, planSecurity(manifest), shortfall);
+        warnAboutRemainingFilters(plan);
+        return plan;
+    }
+
+    /// A restore removes no configuration. A filter that only the target has would make a restored
+    /// group skip records that it received in the source.
+    private void warnAboutRemainingFilters(RestorePlan plan) {
+        var key = GroupConfigKeys.FILTER.name();
+        var groups = plan.groups();
+        var metadata =
+                retrier.call("read the metadata", () -> admin.metadata(OptionalLong.empty()));
+        for (var config : metadata.getImage().getConfigsList()) {
+            if (!config.getName().equals(key) || config.getValue().isBlank()) {
+                continue;
+            }
+            var group = config.getScope().substring(BackupCreator.GROUP_SCOPE.length());
+            if (groups.contains(group)
+                    && !plan.groupConfigs().getOrDefault(group, Map.of()).containsKey(key)) {
+                warnings.add(
+                        "group %s keeps a filter that the backup does not have, and will skip records: to remove it, run 'weir group config %s --remove-config filter'"
+                                .formatted(group, DisplayText.shellQuote(group)));
+            }
+        }
     }
 
     private BackupManifest readManifest() {

@@ -186,6 +186,32 @@ class BackupCommandTest {
     }
 
     @Test
+    void restoresGroupFilterAndWarnsAboutOneThatOnlyTheTargetHas() {
+        var partition = topic("filtered", 1, Map.of());
+        fill("filtered", 0, 2, 1);
+        var filter = "value.city == 'Zürich'";
+        var saved = new ConfigResource.Group("with-filter");
+        source.admin().alterGroupOffsets("with-filter", Map.of(partition, 1L));
+        source.admin().alterGroupOffsets("without-filter", Map.of(partition, 1L));
+        source.admin().alterConfigs(saved, Map.of("filter", filter), List.of());
+        target.admin()
+                .alterConfigs(
+                        new ConfigResource.Group("without-filter"),
+                        Map.of("filter", filter),
+                        List.of());
+        create("--topic filtered").succeeded();
+        // Other tests count the groups of the shared cluster.
+        source.admin().alterConfigs(saved, Map.of(), List.of("filter"));
+
+        var restored = restore("");
+
+        restored.succeeded();
+        assertThat(restored.err()).contains("group without-filter keeps a filter");
+        assertThat(target.admin().describeConfigs(saved).getConfigsList())
+                .anyMatch(each -> each.getValue().equals(filter));
+    }
+
+    @Test
     void restoresPartitionsConfigsAndGroupPositions() {
         var first =
                 topic("seven", 7, Map.of("cleanup.policy", "compact", "segment.bytes", "2097152"));
