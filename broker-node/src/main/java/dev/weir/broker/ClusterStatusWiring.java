@@ -18,6 +18,7 @@ import dev.weir.broker.operations.diagnostics.status.NodeSymptomSampler;
 import dev.weir.broker.operations.diagnostics.status.OutageStartTracker;
 import dev.weir.broker.operations.diagnostics.status.ResourceOwnerMonitor;
 import dev.weir.broker.operations.diagnostics.status.TrafficSampler;
+import dev.weir.broker.operations.diagnostics.status.UnreadRecordFinder;
 import dev.weir.broker.operations.diagnostics.status.connectivity.PeerReachabilityMonitor;
 import dev.weir.broker.operations.diagnostics.status.wire.PeerPinger;
 import dev.weir.broker.service.admin.EffectiveConfigs;
@@ -33,7 +34,10 @@ import java.util.List;
 ///
 /// @param incidents must be subscribed to metadata changes by the caller
 record ClusterStatusWiring(
-        ClusterStatusService statusService, HealthService health, OutageStartTracker incidents) {
+        ClusterStatusService statusService,
+        HealthService health,
+        OutageStartTracker incidents,
+        ClusterStatusCollector collector) {
 
     static ClusterStatusWiring start(
             ServiceWiring.Dependencies dependencies,
@@ -77,7 +81,10 @@ record ClusterStatusWiring(
                                         .mayFormWithout(node.nodeId(), node.internalEndpoint()));
         ClusterGauges.register(dependencies.metrics(), metadata, health, disks);
         return new ClusterStatusWiring(
-                new ClusterStatusService(metadata, access, collector, peers), health, incidents);
+                new ClusterStatusService(metadata, access, collector, peers),
+                health,
+                incidents,
+                collector);
     }
 
     private static void limitDiskShares(ServiceWiring.Dependencies dependencies, Scheduler timers) {
@@ -129,6 +136,7 @@ record ClusterStatusWiring(
                 disks,
                 monitor,
                 dependencies.partitions(),
+                new UnreadRecordFinder(dependencies.partitions()),
                 dependencies.groups(),
                 traffic,
                 dependencies.node().resourceUsage());

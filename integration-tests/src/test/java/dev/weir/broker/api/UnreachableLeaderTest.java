@@ -56,7 +56,9 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ForkJoinPool;
 import java.util.function.Function;
 
@@ -160,6 +162,7 @@ class UnreachableLeaderTest {
                 resolver,
                 new GroupRouter(SELF, groups, source, router, access),
                 new OffsetLookupService(resolver, router, peers),
+                _ -> CompletableFuture.completedFuture(Set.of()),
                 peers,
                 new ElectionPreviewService(SELF, source, access, peers, _ -> Optional.empty()),
                 new EffectiveConfigs(

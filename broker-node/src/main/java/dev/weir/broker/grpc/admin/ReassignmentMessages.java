@@ -9,6 +9,7 @@ import dev.weir.api.v1.Reassignment;
 import dev.weir.api.v1.ReassignmentPlan;
 import dev.weir.api.v1.ReassignmentProgress;
 import dev.weir.api.v1.ReassignmentState;
+import dev.weir.broker.operations.diagnostics.status.wire.MeasurementCodec;
 import dev.weir.broker.operations.reassignment.ReassignmentService;
 import dev.weir.broker.operations.reassignment.core.DecommissionStatus;
 import dev.weir.broker.operations.reassignment.core.PlacementPlan;
@@ -27,6 +28,7 @@ final class ReassignmentMessages {
                 ReassignmentPlan.newBuilder()
                         .setTotalPartitions(plan.partitions().size())
                         .setTotalBytes(plan.totalBytes())
+                        .setMeasuredTotalBytes(MeasurementCodec.write(plan.measuredTotalBytes()))
                         .setMinDurationMs(plan.minDurationMs())
                         .addAllWarnings(plan.warnings());
         plan.maxDurationMs().ifPresent(message::setMaxDurationMs);
@@ -36,7 +38,8 @@ final class ReassignmentMessages {
                     .setPartition(change.id().partition())
                     .addAllReplicas(change.replicas())
                     .addAllTargetReplicas(change.target())
-                    .setCopyBytes(change.copyBytes());
+                    .setCopyBytes(change.copyBytes())
+                    .setMeasuredCopyBytes(MeasurementCodec.write(change.measuredCopyBytes()));
         }
         plan.nodes().forEach(node -> message.addNodes(node(node)));
         return message.build();
@@ -95,6 +98,8 @@ final class ReassignmentMessages {
                         })
                 .setTotalBytes(entry.totalBytes())
                 .setCopiedBytes(entry.copiedBytes())
+                .setMeasuredTotalBytes(MeasurementCodec.write(entry.measuredTotalBytes()))
+                .setMeasuredCopiedBytes(MeasurementCodec.write(entry.measuredCopiedBytes()))
                 .setWaitingFor(entry.waitingFor())
                 .build();
     }
@@ -104,7 +109,10 @@ final class ReassignmentMessages {
                 ReassignmentProgress.newBuilder()
                         .setTotalPartitions(report.partitions().size())
                         .setTotalBytes(report.totalBytes())
-                        .setCopiedBytes(report.copiedBytes());
+                        .setCopiedBytes(report.copiedBytes())
+                        .setMeasuredTotalBytes(MeasurementCodec.write(report.measuredTotalBytes()))
+                        .setMeasuredCopiedBytes(
+                                MeasurementCodec.write(report.measuredCopiedBytes()));
         report.remainingMs().ifPresent(message::setRemainingMs);
         return message.build();
     }

@@ -75,7 +75,7 @@ public final class ClusterStatusGrpcHandler
             SearchGroupsRequest request, StreamObserver<SearchGroupsResponse> responseObserver) {
         calls.execute(
                 responseObserver,
-                caller -> statusService.groups(query(request), caller),
+                caller -> statusService.groups(query(request), request.getTopic(), caller),
                 ClusterStatusMessages::groups);
     }
 

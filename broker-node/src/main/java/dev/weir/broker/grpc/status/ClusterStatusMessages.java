@@ -9,14 +9,16 @@ import dev.weir.api.v1.PartitionProgress;
 import dev.weir.api.v1.ProgressSample;
 import dev.weir.api.v1.SearchGroupsResponse;
 import dev.weir.api.v1.SearchTopicsResponse;
+import dev.weir.api.v1.TopicFilter;
 import dev.weir.api.v1.TopicRow;
 import dev.weir.broker.grpc.admin.MetadataImageMessages;
 import dev.weir.broker.operations.diagnostics.health.HealthService;
 import dev.weir.broker.operations.diagnostics.status.GroupSearch;
-import dev.weir.broker.operations.diagnostics.status.SearchQuery;
 import dev.weir.broker.operations.diagnostics.status.TopicSearch;
 import dev.weir.broker.operations.diagnostics.status.core.LagTrend;
+import dev.weir.broker.operations.diagnostics.status.core.Measurement;
 import dev.weir.broker.operations.diagnostics.status.wire.LimitUsageCodec;
+import dev.weir.broker.operations.diagnostics.status.wire.MeasurementCodec;
 import dev.weir.broker.operations.diagnostics.status.wire.NodeStatusCodec;
 import dev.weir.broker.operations.diagnostics.status.wire.ResourceUsageCodec;
 import dev.weir.broker.service.group.wire.GroupDescriptionMessages;
@@ -44,6 +46,7 @@ final class ClusterStatusMessages {
                         .setMembership(MetadataImageMessages.membership(node.membership()))
                         .setController(node.isController())
                         .setVoter(node.isVoter())
+                        .setDrained(node.isDrained())
                         .setLeaderships(node.leaderships())
                         .setReplicas(node.replicas())
                         .setSafeToStop(node.stopAdvice().safeToStop())
@@ -72,7 +75,9 @@ final class ClusterStatusMessages {
                         .putAllCountsByFilter(result.page().countsByFilter())
                         .setTotalTopics(result.totalTopics())
                         .setTotalPartitions(result.totalPartitions())
-                        .setTotalBytes(result.totalBytes());
+                        .setTotalBytes(result.totalBytes().value())
+                        .setMeasuredTotalBytes(MeasurementCodec.write(result.totalBytes()));
+        result.incompleteFilters().forEach(filter -> response.addIncompleteFilters(filter(filter)));
         for (var row : result.page().rows()) {
             var message =
                     TopicRow.newBuilder()
@@ -82,21 +87,41 @@ final class ClusterStatusMessages {
                             .setOfflinePartitions(row.leaderless())
                             .setUnderReplicatedPartitions(row.notInSync())
                             .setReassigningPartitions(row.reassigning())
-                            .setBytesPerSecond(row.bytesPerSecond())
-                            .setGroups(row.groups());
-            row.sizeBytes().ifPresent(message::setSizeBytes);
-            row.lastWriteMs().ifPresent(message::setLastWriteMs);
+                            .setBytesPerSecond(row.bytesPerSecond().value())
+                            .setUnconfirmedPartitions(row.unconfirmed())
+                            .setMeasuredSizeBytes(MeasurementCodec.write(row.sizeBytes()))
+                            .setMeasuredBytesPerSecond(MeasurementCodec.write(row.bytesPerSecond()))
+                            .setMeasuredLastWriteMs(MeasurementCodec.write(row.lastWriteMs()))
+                            .setMeasuredGroups(MeasurementCodec.write(row.groups()))
+                            .setGroups((int) row.groups().value());
+            if (!row.sizeBytes().equals(Measurement.UNKNOWN)) {
+                message.setSizeBytes(row.sizeBytes().value());
+            }
+            if (row.lastWriteMs().value() > 0) {
+                message.setLastWriteMs(row.lastWriteMs().value());
+            }
             response.addTopics(message);
         }
         return response.build();
     }
 
-    static SearchGroupsResponse groups(SearchQuery.Page<GroupSearch.Row> result) {
+    private static TopicFilter filter(TopicSearch.Filter filter) {
+        return switch (filter) {
+            case ALL -> TopicFilter.TOPIC_FILTER_UNSPECIFIED;
+            case UNHEALTHY -> TopicFilter.TOPIC_FILTER_UNHEALTHY;
+            case NO_CONSUMERS -> TopicFilter.TOPIC_FILTER_NO_CONSUMERS;
+            case IDLE -> TopicFilter.TOPIC_FILTER_IDLE;
+            case INTERNAL -> TopicFilter.TOPIC_FILTER_INTERNAL;
+        };
+    }
+
+    static SearchGroupsResponse groups(GroupSearch.Result result) {
         var response =
                 SearchGroupsResponse.newBuilder()
-                        .setMatches(result.matches())
-                        .putAllCountsByFilter(result.countsByFilter());
-        result.rows().forEach(row -> response.addGroups(group(row)));
+                        .setMatches(result.page().matches())
+                        .setMeasuredMatches(MeasurementCodec.write(result.matches()))
+                        .putAllCountsByFilter(result.page().countsByFilter());
+        result.page().rows().forEach(row -> response.addGroups(group(row)));
         return response.build();
     }
 
@@ -111,9 +136,14 @@ final class ClusterStatusMessages {
                         .setLag(lag.lag())
                         .setUnknownLagPartitions(lag.unknownLagPartitions())
                         .setLagMs(lag.lagMs())
+                        .setMeasuredLag(MeasurementCodec.write(lag.measuredLag()))
+                        .setMeasuredLagMs(MeasurementCodec.write(lag.measuredLagMs()))
                         .setFallingBehind(row.trend().isFallingBehind());
         lag.lastCommitMs().ifPresent(message::setLastCommitMs);
-        row.trend().samples().forEach(sample -> message.addTrend(sample.lag()));
+        for (var sample : row.trend().samples()) {
+            message.addTrend(sample.lag())
+                    .addMeasuredTrend(MeasurementCodec.write(sample.measuredLag()));
+        }
         return message.build();
     }
 
@@ -130,7 +160,8 @@ final class ClusterStatusMessages {
                             .setTopic(topic)
                             .setPartition(partition.id().partition())
                             .setOwner(partition.owner())
-                            .setLagMs(partition.lagMs());
+                            .setLagMs(partition.lagMs())
+                            .setMeasuredLagMs(MeasurementCodec.write(partition.measuredLagMs()));
             partition.committed().ifPresent(message::setCommittedOffset);
             partition.lag().ifPresent(message::setLag);
             response.addPartitions(message);
@@ -144,19 +175,17 @@ final class ClusterStatusMessages {
     }
 
     private static ProgressSample sample(LagTrend.Sample sample, LagTrend.Sample previous) {
-        long ms = Math.max(1, sample.atMs() - previous.atMs());
+        var consumed = sample.consumedPerSecond(previous);
+        var produced = sample.producedPerSecond(previous);
         return ProgressSample.newBuilder()
                 .setAtMs(sample.atMs())
                 .setLag(sample.lag())
                 .setLagMs(sample.lagMs())
-                .setConsumedPerSecond(
-                        perSecond(sample.committedOffsetSum(), previous.committedOffsetSum(), ms))
-                .setProducedPerSecond(perSecond(sample.endOffsetSum(), previous.endOffsetSum(), ms))
+                .setConsumedPerSecond(consumed.value())
+                .setProducedPerSecond(produced.value())
+                .setMeasuredLag(MeasurementCodec.write(sample.measuredLag()))
+                .setMeasuredConsumedPerSecond(MeasurementCodec.write(consumed))
+                .setMeasuredProducedPerSecond(MeasurementCodec.write(produced))
                 .build();
-    }
-
-    /// Returns the rate of increase. A decrease, such as after an offset reset, counts as 0.
-    private static long perSecond(long now, long previous, long ms) {
-        return Math.max(0, now - previous) * 1_000 / ms;
     }
 }

@@ -43,15 +43,19 @@ import dev.weir.metadata.image.ClusterImage;
 import dev.weir.replica.Partition;
 import dev.weir.replica.core.BlockingTransaction;
 import dev.weir.replica.core.FlushActivity;
+import dev.weir.replica.core.LogBounds;
 import dev.weir.replica.core.NotLeaderHint;
 import dev.weir.replica.core.OffsetInspection;
 import dev.weir.replica.core.ReplicaDiagnostics;
 import dev.weir.time.Clock;
 
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
@@ -69,6 +73,8 @@ import java.util.function.Supplier;
 /// Thread-safe; never blocks. A rejected request throws, or fails its result with, an
 /// [ApiException].
 ///
+/// @param withoutUnreadRecords selects the partitions in which only transaction markers and aborted
+///   records follow the given offset
 /// @param pool runs the diagnoses, to keep the threads of partitions and coordinators free
 /// @param flushes supplies this node's current and recent disk flushes
 /// @param clockWarning describes the clock problem that has suspended time-based retention on this
@@ -77,6 +83,8 @@ public record ExplainService(
         RequestPartitionResolver resolver,
         GroupRouter groups,
         OffsetLookupService offsets,
+        Function<Map<TopicIdPartition, Long>, CompletableFuture<Set<TopicIdPartition>>>
+                withoutUnreadRecords,
         PeerClient peers,
         ElectionPreviewService elections,
         EffectiveConfigs configs,
@@ -266,26 +274,41 @@ public record ExplainService(
         var image = image();
         var visibility = groups.access().visibility(caller);
         var visible = VisibleGroup.of(group, image, visibility.topics()).group();
-        return offsets.bounds(visible.partitions(), caller)
-                .thenApply(
-                        bounds -> {
-                            var facts =
-                                    new GroupFacts(
-                                            group,
-                                            image,
-                                            bounds,
-                                            offsetsRetention(),
-                                            now,
-                                            visibility);
-                            var details =
-                                    GroupDetails.of(visible, groups.nodeId(), image)
-                                            .withBounds(image, bounds);
-                            return new GroupExplanation(
-                                    GroupFindings.of(facts),
-                                    Optional.of(details),
-                                    groups.nodeId(),
-                                    image.offset());
-                        });
+        var lookup = offsets.bounds(visible.partitions(), caller);
+        return lookup.thenCombine(
+                lookup.thenCompose(bounds -> fullyRead(visible, bounds)),
+                (bounds, fullyRead) -> {
+                    var facts =
+                            new GroupFacts(
+                                    group,
+                                    image,
+                                    bounds,
+                                    fullyRead,
+                                    offsetsRetention(),
+                                    now,
+                                    visibility);
+                    var details =
+                            GroupDetails.of(visible, groups.nodeId(), image)
+                                    .withBounds(image, bounds);
+                    return new GroupExplanation(
+                            GroupFindings.of(facts),
+                            Optional.of(details),
+                            groups.nodeId(),
+                            image.offset());
+                });
+    }
+
+    private CompletableFuture<Set<TopicIdPartition>> fullyRead(
+            GroupSnapshot group, Map<TopicIdPartition, LogBounds> bounds) {
+        var lagging = new HashMap<TopicIdPartition, Long>();
+        bounds.forEach(
+                (id, range) -> {
+                    var committed = group.offsets().get(id);
+                    if (committed != null && range.lag(committed.offset()) > 0) {
+                        lagging.put(id, committed.offset());
+                    }
+                });
+        return withoutUnreadRecords.apply(lagging);
     }
 
     private List<Finding> withoutCoordinator(String group, Throwable failure) {

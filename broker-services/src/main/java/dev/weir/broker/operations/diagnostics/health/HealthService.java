@@ -19,6 +19,7 @@ import dev.weir.broker.operations.diagnostics.status.core.ClusterStatus;
 import dev.weir.broker.operations.diagnostics.status.core.NodeReport;
 import dev.weir.broker.operations.diagnostics.status.core.NodeReport.ProcessInfo;
 import dev.weir.broker.service.admin.EffectiveConfigs;
+import dev.weir.metadata.config.LeaderBalanceConfig;
 import dev.weir.metadata.image.BrokerState;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.record.BrokerMembership;
@@ -59,6 +60,7 @@ public final class HealthService {
             OptionalLong fencedSinceMs,
             boolean isController,
             boolean isVoter,
+            boolean isDrained,
             int leaderships,
             int replicas,
             SafeToStopResult stopAdvice,
@@ -219,6 +221,7 @@ public final class HealthService {
                             incidents.fencedSince(id),
                             facts.leaderId().equals(OptionalInt.of(id)),
                             voters.contains(id),
+                            LeaderBalanceConfig.isDrained(facts.image().configs(), id),
                             leaderships.getOrDefault(id, 0),
                             replicas.getOrDefault(id, 0),
                             SafeToStopResult.of(id, facts),

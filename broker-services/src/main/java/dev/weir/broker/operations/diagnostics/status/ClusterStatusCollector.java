@@ -8,11 +8,13 @@ import dev.weir.broker.foundation.metadata.MetadataSource;
 import dev.weir.broker.foundation.net.PeerClient;
 import dev.weir.broker.foundation.security.RequestContext;
 import dev.weir.broker.operations.diagnostics.status.core.ClusterStatus;
+import dev.weir.broker.operations.diagnostics.status.core.GroupLag;
 import dev.weir.broker.operations.diagnostics.status.core.GroupLag.RecordPosition;
 import dev.weir.broker.operations.diagnostics.status.core.GroupReportLimit;
 import dev.weir.broker.operations.diagnostics.status.core.LagTrend;
 import dev.weir.broker.operations.diagnostics.status.core.NodeReport;
 import dev.weir.broker.operations.diagnostics.status.wire.NodeStatusCodec;
+import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.image.BrokerState;
 import dev.weir.time.Clock;
 import dev.weir.time.Scheduler;
@@ -20,17 +22,19 @@ import dev.weir.time.Scheduler;
 import org.jspecify.annotations.Nullable;
 
 import java.util.ArrayList;
-import java.util.Collections;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
 
 /// Collects status reports from all nodes and merges them into a [ClusterStatus]. The result is
 /// cached for a few seconds and shared between callers. Collection continues every 30 seconds for a
@@ -123,10 +127,10 @@ public final class ClusterStatusCollector {
                 .withDeadline(Clock.SYSTEM.monotonicMs() + TIMEOUT_MS);
     }
 
-    /// Returns the cached status if it is less than 4.5 seconds old, and otherwise collects a new
-    /// one.
+    /// Returns the cached status if it is less than 4.5 seconds old and the controller and the
+    /// unfenced nodes are still the same. Otherwise, collects a new one.
     public CompletableFuture<ClusterStatus> latest() {
-        return notOlderThan(MAX_AGE_MS);
+        return notOlderThan(MAX_AGE_MS).thenCompose(_ -> recollectIfMembershipChanged());
     }
 
     /// Returns the cached status if it is less than a second old, and otherwise collects a new one.
@@ -250,7 +254,44 @@ public final class ClusterStatusCollector {
     }
 
     private CompletableFuture<ClusterStatus> withTimestamps(List<NodeReport> reports) {
-        var needed = ClusterStatus.firstUnread(reports);
+        return lookUpTimestamps(ClusterStatus.firstUnread(reports))
+                .thenApply(
+                        known -> {
+                            var lasting = new HashMap<>(known);
+                            // The next write can add an unread record.
+                            lasting.values()
+                                    .removeIf(timeMs -> timeMs == GroupLag.NO_UNREAD_RECORD);
+                            synchronized (this) {
+                                timestamps = lasting;
+                            }
+                            return ClusterStatus.of(reports, known, System.currentTimeMillis());
+                        });
+    }
+
+    /// Returns the partitions that are known to have only transaction markers and aborted records
+    /// from the given offset to their last stable offset. Checks at most
+    /// [ClusterStatus#MAX_POSITIONS] partitions, and never fails.
+    public CompletableFuture<Set<TopicIdPartition>> withoutUnreadRecords(
+            Map<TopicIdPartition, Long> offsets) {
+        var positions =
+                offsets.entrySet().stream()
+                        .limit(ClusterStatus.MAX_POSITIONS)
+                        .map(each -> new RecordPosition(each.getKey(), each.getValue()))
+                        .toList();
+        return lookUpTimestamps(positions)
+                .thenApply(
+                        known ->
+                                known.entrySet().stream()
+                                        .filter(
+                                                each ->
+                                                        each.getValue()
+                                                                == GroupLag.NO_UNREAD_RECORD)
+                                        .map(each -> each.getKey().partition())
+                                        .collect(Collectors.toSet()));
+    }
+
+    private CompletableFuture<Map<RecordPosition, Long>> lookUpTimestamps(
+            Collection<RecordPosition> needed) {
         var known = new ConcurrentHashMap<RecordPosition, Long>();
         var missing = new TreeMap<Integer, List<RecordPosition>>();
         Map<RecordPosition, Long> before;
@@ -275,13 +316,7 @@ public final class ClusterStatusCollector {
         var pending = new ArrayList<CompletableFuture<?>>();
         missing.forEach((node, positions) -> pending.add(lookUp(node, positions, known)));
         return CompletableFuture.allOf(pending.toArray(CompletableFuture<?>[]::new))
-                .thenApply(
-                        _ -> {
-                            synchronized (this) {
-                                timestamps = new HashMap<>(known);
-                            }
-                            return ClusterStatus.of(reports, known, System.currentTimeMillis());
-                        });
+                .thenApply(_ -> known);
     }
 
     /// Adds the timestamps that a node knows to `known`. Never fails.
@@ -295,7 +330,7 @@ public final class ClusterStatusCollector {
                 .thenAccept(
                         timesMs -> {
                             for (int i = 0; i < Math.min(positions.size(), timesMs.size()); i++) {
-                                if (timesMs.get(i) > 0) {
+                                if (timesMs.get(i) != 0) {
                                     known.put(positions.get(i), timesMs.get(i));
                                 }
                             }
@@ -304,20 +339,17 @@ public final class ClusterStatusCollector {
 
     @GuardedBy("this")
     private void store(ClusterStatus clusterStatus) {
+        var coverage = GroupCoverage.of(clusterStatus, metadata.image());
+        // A report is not atomic, so one collection during a coordinator change can miss a group.
+        var justSeen = latest.groups();
+        trends =
+                LagTrend.update(
+                        trends,
+                        clusterStatus,
+                        name -> justSeen.containsKey(name) || !coverage.covers(name),
+                        TRENDS_BYTES);
         latest = clusterStatus;
         collectedAtMs = Clock.SYSTEM.monotonicMs();
-        var next = new HashMap<String, LagTrend>();
-        long bytesPerGroup = TRENDS_BYTES / Math.max(1, clusterStatus.groups().size());
-        clusterStatus
-                .groups()
-                .forEach(
-                        (name, group) ->
-                                next.put(
-                                        name,
-                                        trends.getOrDefault(name, LagTrend.NONE)
-                                                .with(group, clusterStatus.atMs(), bytesPerGroup)));
-        // Map.copyOf probes linearly, which takes quadratic time for similar names.
-        trends = Collections.unmodifiableMap(next);
     }
 
     /// Makes the leaders open idle logs in which groups have committed offsets, so that the next

@@ -11,6 +11,7 @@ import dev.weir.broker.foundation.security.Authorizer.Operation;
 import dev.weir.broker.foundation.security.RequestContext;
 import dev.weir.broker.foundation.security.core.Visibility;
 import dev.weir.broker.operations.diagnostics.explain.core.ChangeDescription;
+import dev.weir.broker.operations.diagnostics.status.core.ClusterStatus;
 import dev.weir.broker.operations.diagnostics.status.core.GroupLag;
 import dev.weir.broker.operations.diagnostics.status.core.GroupLag.RecordPosition;
 import dev.weir.broker.operations.diagnostics.status.core.LagTrend;
@@ -104,22 +105,28 @@ public final class ClusterStatusService {
     }
 
     /// Searches the groups that the caller may describe.
-    public CompletionStage<SearchQuery.Page<GroupSearch.Row>> groups(
-            SearchQuery<GroupSearch.Filter, GroupSearch.Order> query, RequestContext caller) {
+    ///
+    /// @param topic if not empty, selects the groups of this topic and their lag in it
+    public CompletionStage<GroupSearch.Result> groups(
+            SearchQuery<GroupSearch.Filter, GroupSearch.Order> query,
+            String topic,
+            RequestContext caller) {
         return collector
                 .latest()
                 .thenApply(
                         status ->
-                                GroupSearch.run(
-                                        query,
-                                        status.groups().values().stream()
-                                                .filter(
-                                                        lag ->
-                                                                access.mayDescribeGroup(
-                                                                        caller,
-                                                                        lag.summary().group()))
-                                                .map(lag -> row(lag, caller))
-                                                .toList()));
+                                new GroupSearch.Result(
+                                        GroupSearch.run(query, rows(status, topic, caller)),
+                                        GroupCoverage.of(status, metadata.image()).isComplete()));
+    }
+
+    private List<GroupSearch.Row> rows(ClusterStatus status, String topic, RequestContext caller) {
+        return status.groups().values().stream()
+                .filter(lag -> access.mayDescribeGroup(caller, lag.summary().group()))
+                .map(lag -> row(lag, caller))
+                .filter(row -> topic.isEmpty() || row.topicNames().containsValue(topic))
+                .map(row -> topic.isEmpty() ? row : row.restrictedTo(topic))
+                .toList();
     }
 
     private GroupSearch.Row row(GroupLag lag, RequestContext caller) {
@@ -142,11 +149,21 @@ public final class ClusterStatusService {
                         clusterStatus -> {
                             var group = clusterStatus.groups().get(name);
                             if (group == null) {
-                                throw new ApiException(
-                                        GroupApiErrors.of(GroupError.UNKNOWN_GROUP, name));
+                                throw new ApiException(notReported(name, clusterStatus));
                             }
                             return row(group, caller);
                         });
+    }
+
+    private ApiError notReported(String group, ClusterStatus status) {
+        return GroupCoverage.of(status, metadata.image()).covers(group)
+                ? GroupApiErrors.of(GroupError.UNKNOWN_GROUP, group)
+                : ApiError.of(
+                        ErrorReason.NOT_COORDINATOR,
+                        "the status of group \""
+                                + group
+                                + "\" is unknown: its coordinator has not reported all its groups;"
+                                + " retry, or run 'weir explain group'");
     }
 
     /// Returns the matching metadata changes that the caller may see, newest first. Only voters

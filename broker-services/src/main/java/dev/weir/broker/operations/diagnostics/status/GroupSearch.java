@@ -5,6 +5,7 @@ import dev.weir.broker.foundation.security.core.Visibility;
 import dev.weir.broker.operations.diagnostics.status.core.ClusterStatus;
 import dev.weir.broker.operations.diagnostics.status.core.GroupLag;
 import dev.weir.broker.operations.diagnostics.status.core.LagTrend;
+import dev.weir.broker.operations.diagnostics.status.core.Measurement;
 import dev.weir.common.StableConstants;
 import dev.weir.metadata.image.ClusterImage;
 
@@ -59,6 +60,22 @@ public final class GroupSearch {
         /// Returns up to ten topics that the group consumes or has committed offsets for.
         public List<String> topics() {
             return topicNames.values().stream().sorted().limit(MAX_TOPICS).toList();
+        }
+
+        /// Returns the row with the lag in one topic. The trend covers all topics and is omitted.
+        Row restrictedTo(String topic) {
+            var names = new HashMap<>(topicNames);
+            names.values().removeIf(name -> !name.equals(topic));
+            return new Row(lag.restrictedTo(names.keySet()), names, LagTrend.NONE);
+        }
+    }
+
+    /// One page of a search.
+    ///
+    /// @param isComplete false if groups may be missing; see [GroupCoverage]
+    public record Result(SearchQuery.Page<Row> page, boolean isComplete) {
+        public Measurement matches() {
+            return new Measurement(page.matches(), isComplete);
         }
     }
 

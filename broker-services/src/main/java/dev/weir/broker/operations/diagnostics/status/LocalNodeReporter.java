@@ -13,10 +13,7 @@ import dev.weir.broker.service.group.GroupCoordinator;
 import dev.weir.broker.service.group.core.GroupSnapshot;
 import dev.weir.broker.service.group.core.GroupSummary;
 import dev.weir.replica.Partition;
-import dev.weir.replica.core.OffsetInspection;
 import dev.weir.replica.storage.PartitionRegistry;
-
-import org.jspecify.annotations.Nullable;
 
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -44,6 +41,7 @@ public record LocalNodeReporter(
         DiskSpaceReader disks,
         NodeSymptomSampler monitor,
         PartitionRegistry partitions,
+        UnreadRecordFinder unreadRecords,
         GroupCoordinator groups,
         TrafficSampler traffic,
         ResourceUsageRegistry resources) {
@@ -51,8 +49,6 @@ public record LocalNodeReporter(
     /// Parts of a report that take longer are omitted. This is shorter than the requesting node's
     /// deadline.
     private static final long TIMEOUT_MS = 1_500;
-
-    private static final int MAX_SKIPPED_MARKERS = 4;
 
     /// Builds the report. Omits logs that have not been used since startup, because inspecting them
     /// would open them all.
@@ -154,42 +150,10 @@ public record LocalNodeReporter(
                 new LimitMonitor(resources).limits(memory));
     }
 
-    /// Returns the timestamps of the records at `positions`, in the same order, in epoch
-    /// milliseconds. A timestamp is 0 if it is unknown or this node does not lead the partition.
+    /// Returns [UnreadRecordFinder#timestampMs] for each position, in the same order.
     CompletableFuture<List<Long>> timestamps(List<RecordPosition> positions) {
-        var pending = positions.stream().map(this::timestamp).toList();
+        var pending = positions.stream().map(unreadRecords::timestampMs).toList();
         return allWithinTimeout(List.copyOf(pending))
                 .thenApply(_ -> pending.stream().map(each -> each.getNow(0L)).toList());
-    }
-
-    private CompletableFuture<Long> timestamp(RecordPosition position) {
-        return partitions
-                .find(position.partition())
-                .filter(Partition::isLeader)
-                .map(partition -> firstContent(partition, position.offset(), MAX_SKIPPED_MARKERS))
-                .map(lookup -> lookup.handle((content, _) -> Math.max(0, timestampMs(content))))
-                .orElseGet(() -> CompletableFuture.completedFuture(0L));
-    }
-
-    /// Looks past transaction markers, at which consumers that commit the last record's offset plus
-    /// one come to rest. The age of a marker is not lag.
-    private static CompletableFuture<OffsetInspection> firstContent(
-            Partition partition, long offset, int maxSkips) {
-        return partition
-                .contentAt(offset)
-                .thenCompose(
-                        content ->
-                                content instanceof OffsetInspection.Control && maxSkips > 0
-                                        ? firstContent(partition, offset + 1, maxSkips - 1)
-                                        : CompletableFuture.completedFuture(content));
-    }
-
-    private static long timestampMs(@Nullable OffsetInspection content) {
-        return switch (content) {
-            case OffsetInspection.Stored(_, long timestampMs) -> timestampMs;
-            case OffsetInspection.Aborted(_, long timestampMs, _) -> timestampMs;
-            case OffsetInspection.Undecodable(var batch) -> batch.maxTimestampMs();
-            case null, default -> 0;
-        };
     }
 }

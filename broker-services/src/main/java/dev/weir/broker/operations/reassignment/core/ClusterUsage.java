@@ -7,6 +7,7 @@ import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.record.PartitionState;
 
 import java.util.Comparator;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
@@ -72,6 +73,11 @@ public record ClusterUsage(
     /// Returns the size of one complete replica, or 0 if it is unknown.
     long sizeBytes(TopicIdPartition id) {
         return reference(id).map(NodeUsage.Replica::sizeBytes).orElse(0L);
+    }
+
+    /// Returns whether it is known how much a reassignment to `target` copies.
+    boolean isCopySizeKnown(TopicIdPartition id, List<Integer> target) {
+        return reference(id).isPresent() || state(id).originalReplicas().containsAll(target);
     }
 
     long writtenBytesPerSecond(TopicIdPartition id) {

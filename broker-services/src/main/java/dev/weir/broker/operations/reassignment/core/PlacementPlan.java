@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.operations.reassignment.core;
 
+import dev.weir.broker.operations.diagnostics.status.core.Measurement;
 import dev.weir.common.TopicIdPartition;
 
 import java.util.Collections;
@@ -46,12 +47,18 @@ public record PlacementPlan(
     /// @param topic empty if the topic is hidden from the caller
     /// @param replicas the original replicas
     /// @param copyBytes the bytes that remain to be copied, over all new replicas
+    /// @param isSizeKnown false if `copyBytes` is 0 only because no node has reported the size
     public record PartitionChange(
             TopicIdPartition id,
             String topic,
             List<Integer> replicas,
             List<Integer> target,
-            long copyBytes) {
+            long copyBytes,
+            boolean isSizeKnown) {
+        public Measurement measuredCopyBytes() {
+            return new Measurement(copyBytes, isSizeKnown);
+        }
+
         /// Returns whether the target has the same nodes as the original replicas, but another
         /// preferred leader.
         public boolean changesOnlyLeader() {
@@ -109,5 +116,10 @@ public record PlacementPlan(
                 nodes,
                 Stream.concat(warnings.stream(), more.stream()).toList(),
                 withoutSpace);
+    }
+
+    public Measurement measuredTotalBytes() {
+        return new Measurement(
+                totalBytes(), partitions.stream().allMatch(PartitionChange::isSizeKnown));
     }
 }

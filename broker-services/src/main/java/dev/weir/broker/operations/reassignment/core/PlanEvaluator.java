@@ -36,7 +36,8 @@ final class PlanEvaluator {
                                         List.copyOf(target),
                                         target.stream()
                                                 .mapToLong(node -> usage.missingBytes(id, node))
-                                                .sum()));
+                                                .sum(),
+                                        usage.isCopySizeKnown(id, target)));
                     }
                 });
         changes.sort(

@@ -76,10 +76,7 @@ final class PlanWarnings {
                 "there is no leader from which to copy %s; the reassignment waits until a node with"
                         + " a complete copy returns");
         warn(
-                changed(
-                        change ->
-                                usage.reference(change.id()).isEmpty()
-                                        && !change.replicas().containsAll(change.target())),
+                changed(change -> !change.isSizeKnown()),
                 "the size of %s is unknown and counted as 0");
     }
 

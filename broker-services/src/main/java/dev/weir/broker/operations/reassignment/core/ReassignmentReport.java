@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.operations.reassignment.core;
 
+import dev.weir.broker.operations.diagnostics.status.core.Measurement;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.common.text.DisplayText;
 import dev.weir.metadata.controller.core.ReassignmentStage;
@@ -44,7 +45,7 @@ public record ReassignmentReport(List<Entry> partitions, OptionalLong remainingM
     /// The reassignment of one partition.
     ///
     /// @param topic empty if the topic is hidden from the caller
-    /// @param totalBytes the size of all its new replicas when they are complete
+    /// @param measuredTotalBytes the size of all its new replicas when they are complete
     /// @param waitingFor a phrase that can follow "waiting for"
     public record Entry(
             TopicIdPartition id,
@@ -52,9 +53,17 @@ public record ReassignmentReport(List<Entry> partitions, OptionalLong remainingM
             List<Integer> original,
             List<Integer> target,
             State state,
-            long totalBytes,
-            long copiedBytes,
-            String waitingFor) {}
+            Measurement measuredTotalBytes,
+            Measurement measuredCopiedBytes,
+            String waitingFor) {
+        public long totalBytes() {
+            return measuredTotalBytes.value();
+        }
+
+        public long copiedBytes() {
+            return measuredCopiedBytes.value();
+        }
+    }
 
     private record Condition(State state, String waitingFor) {}
 
@@ -105,6 +114,18 @@ public record ReassignmentReport(List<Entry> partitions, OptionalLong remainingM
         return partitions.stream().mapToLong(Entry::copiedBytes).sum();
     }
 
+    public Measurement measuredTotalBytes() {
+        return partitions.stream()
+                .map(Entry::measuredTotalBytes)
+                .reduce(Measurement.ZERO, Measurement::plus);
+    }
+
+    public Measurement measuredCopiedBytes() {
+        return partitions.stream()
+                .map(Entry::measuredCopiedBytes)
+                .reduce(Measurement.ZERO, Measurement::plus);
+    }
+
     private static Entry entry(ClusterUsage usage, TopicIdPartition id, ReassignmentStage stage) {
         var condition = condition(usage, id, stage);
         var state = usage.state(id);
@@ -114,14 +135,17 @@ public record ReassignmentReport(List<Entry> partitions, OptionalLong remainingM
                         .toList();
         long totalBytes = usage.sizeBytes(id) * added.size();
         long missingBytes = added.stream().mapToLong(node -> usage.missingBytes(id, node)).sum();
+        boolean isSizeKnown = usage.isCopySizeKnown(id, state.targetReplicas());
         return new Entry(
                 id,
                 usage.topicName(id),
                 List.copyOf(state.originalReplicas()),
                 state.targetReplicas(),
                 condition.state(),
-                totalBytes,
-                totalBytes - missingBytes,
+                new Measurement(totalBytes, isSizeKnown),
+                new Measurement(
+                        totalBytes - missingBytes,
+                        isSizeKnown && usage.nodes().keySet().containsAll(added)),
                 condition.waitingFor());
     }
 

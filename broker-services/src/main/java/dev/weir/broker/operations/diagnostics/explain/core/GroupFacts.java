@@ -9,6 +9,7 @@ import dev.weir.metadata.image.ClusterImage;
 import dev.weir.replica.core.LogBounds;
 
 import java.util.Map;
+import java.util.Set;
 
 /// A snapshot of a consumer group and of its partitions' offsets, from which [GroupFindings]
 /// diagnoses the group. Immutable.
@@ -17,6 +18,8 @@ import java.util.Map;
 /// @param image the coordinator's latest metadata image; partitions of topics that it lacks are
 ///   ignored
 /// @param bounds the readable offset range of each partition whose leader responded
+/// @param fullyRead the partitions whose lag consists only of transaction markers and aborted
+///   records
 /// @param offsetsRetention how long offsets are retained after the last member has left and the
 ///   last commit was made
 /// @param now the time of the snapshot, on the coordinator's clocks
@@ -25,12 +28,14 @@ public record GroupFacts(
         GroupSnapshot group,
         ClusterImage image,
         Map<TopicIdPartition, LogBounds> bounds,
+        Set<TopicIdPartition> fullyRead,
         EffectiveSetting offsetsRetention,
         CoordinatorTimestamp now,
         Visibility visibility) {
 
-    /// Copies the bounds.
+    /// Copies the collections.
     public GroupFacts {
         bounds = Map.copyOf(bounds);
+        fullyRead = Set.copyOf(fullyRead);
     }
 }

@@ -94,7 +94,8 @@ public final class GroupFindings {
                 (members == 1 ? "1 member owns " : members + " members own ")
                         + DisplayText.partitions(facts.group().owners().size())
                         + (uncommitted.isEmpty()
-                                ? ", and the group has no lag"
+                                ? ", and the group has no "
+                                        + (facts.fullyRead().isEmpty() ? "lag" : "unread records")
                                 : "; the lag is unknown in "
                                         + DisplayText.partitions(uncommitted.size())
                                         + " without a committed offset")

@@ -88,24 +88,21 @@ final class GroupLagFindings {
             // The lag is unknown: members may have started at the end of the log.
             return;
         }
+        long position =
+                facts.fullyRead().contains(partition)
+                        ? bounds.lastStableOffset()
+                        : committed.offset();
         long removed = bounds.logStartOffset() - committed.offset();
-        var entry =
-                new PartitionLag(
-                        partition, name, committed, bounds.lag(committed.offset()), removed);
+        var entry = new PartitionLag(partition, name, committed, bounds.lag(position), removed);
         if (entry.removed > 0) {
             outOfRange.add(entry);
         }
         if (entry.lag > 0) {
             (isOwned ? lagging : unowned).add(entry);
-        } else if (committed.offset() == bounds.lastStableOffset()
-                && committed.offset() < bounds.highWatermark()) {
+        } else if (position == bounds.lastStableOffset() && position < bounds.highWatermark()) {
             blocked.add(
                     new PartitionLag(
-                            partition,
-                            name,
-                            committed,
-                            bounds.highWatermark() - committed.offset(),
-                            0));
+                            partition, name, committed, bounds.highWatermark() - position, 0));
         }
     }
 

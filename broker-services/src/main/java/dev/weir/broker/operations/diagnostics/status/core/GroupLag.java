@@ -36,6 +36,10 @@ public record GroupLag(
         long endOffsetSum,
         List<PartitionLag> partitions) {
 
+    /// Takes the place of the first unconsumed record's timestamp if the remaining offsets hold no
+    /// record for a consumer, but only transaction markers or aborted records.
+    public static final long NO_UNREAD_RECORD = -1;
+
     /// The group's lag in one partition.
     ///
     /// @param owner the id of the assigned member; empty if the partition is unassigned
@@ -44,12 +48,27 @@ public record GroupLag(
     ///   watermark
     /// @param lagMs the age of the oldest unconsumed record; 0 if there is none or its timestamp is
     ///   unknown
+    /// @param isTimeLagKnown whether `lagMs` is known
     public record PartitionLag(
             TopicIdPartition id,
             String owner,
             OptionalLong committed,
             OptionalLong lag,
-            long lagMs) {}
+            long lagMs,
+            boolean isTimeLagKnown) {
+
+        public Measurement measuredLagMs() {
+            return new Measurement(lagMs, isTimeLagKnown);
+        }
+    }
+
+    public Measurement measuredLag() {
+        return new Measurement(lag, unknownLagPartitions() == 0);
+    }
+
+    public Measurement measuredLagMs() {
+        return new Measurement(lagMs, partitions.stream().allMatch(PartitionLag::isTimeLagKnown));
+    }
 
     /// Returns the number of partitions whose lag is unknown.
     public int unknownLagPartitions() {
@@ -119,15 +138,18 @@ public record GroupLag(
         var offset = group.offsets().get(id);
         var committed = offset == null ? OptionalLong.empty() : OptionalLong.of(offset.offset());
         if (led == null || offset == null) {
-            return new PartitionLag(id, owner, committed, OptionalLong.empty(), 0);
+            return new PartitionLag(id, owner, committed, OptionalLong.empty(), 0, false);
         }
         long next = firstUnread(offset.offset(), led);
         long lag =
                 new LogBounds(led.startOffset(), led.endOffset(), led.lastStableOffset())
                         .lag(offset.offset());
-        var time = lag == 0 ? null : firstUnreadTimestamps.get(new RecordPosition(id, next));
-        long lagMs = time == null ? 0 : Math.max(1, nowMs - time);
-        return new PartitionLag(id, owner, committed, OptionalLong.of(lag), lagMs);
+        long timeMs =
+                lag == 0
+                        ? NO_UNREAD_RECORD
+                        : firstUnreadTimestamps.getOrDefault(new RecordPosition(id, next), 0L);
+        long lagMs = timeMs > 0 ? Math.max(1, nowMs - timeMs) : 0;
+        return new PartitionLag(id, owner, committed, OptionalLong.of(lag), lagMs, timeMs != 0);
     }
 
     /// Returns the next offset that the group can read. Records below the log start offset have

@@ -21,6 +21,7 @@ import org.junit.jupiter.api.Test;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 
 /// Tests the findings of `weir explain group`, using group snapshots from a real coordinator state
 /// machine.
@@ -50,6 +51,7 @@ class GroupFindingsTest {
                         groups.snapshot(),
                         groups.image,
                         bounds,
+                        Set.of(),
                         RETENTION,
                         groups.time(),
                         visibility));

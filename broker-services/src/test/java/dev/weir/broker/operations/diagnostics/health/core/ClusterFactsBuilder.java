@@ -170,7 +170,8 @@ final class ClusterFactsBuilder {
                 name,
                 new LagTrend(
                         IntStream.rangeClosed(1, 3)
-                                .mapToObj(i -> new LagTrend.Sample(i, i, i * 30_000L, 0, 0))
+                                .mapToObj(
+                                        i -> new LagTrend.Sample(i, i, i * 30_000L, 0, 0, 0, true))
                                 .toList()));
     }
 

@@ -100,4 +100,41 @@ class GroupLagTest {
 
         assertThat(lag().partitions().getFirst().lag()).isEmpty();
     }
+
+    @Test
+    void totalWithAnUnreportedPartitionIsALowerBound() {
+        setLogBounds(0, 0, 100);
+        committed(0, 90);
+        assertThat(lag().measuredLag()).isEqualTo(Measurement.exact(10));
+
+        committed(1, 7);
+        assertThat(lag().measuredLag()).isEqualTo(new Measurement(10, false));
+    }
+
+    @Test
+    void timeLagIsUnknownWithoutATimestampAndZeroWithoutAnUnreadRecord() {
+        setLogBounds(0, 0, 100);
+        committed(0, 90);
+        assertThat(lag().measuredLagMs()).isEqualTo(Measurement.UNKNOWN);
+
+        times.put(new RecordPosition(partition(0), 90), GroupLag.NO_UNREAD_RECORD);
+        assertThat(lag().measuredLagMs()).isEqualTo(Measurement.ZERO);
+        assertThat(lag().lag()).isEqualTo(10);
+    }
+
+    @Test
+    void returningPartitionIsNotABurstOfRecords() {
+        setLogBounds(0, 0, 100);
+        committed(0, 90);
+        committed(1, 1_000_000);
+        var trend = LagTrend.NONE.with(lag(), 0, Long.MAX_VALUE);
+        setLogBounds(1, 0, 1_000_000);
+        trend = trend.with(lag(), 30_000, Long.MAX_VALUE);
+        setLogBounds(0, 0, 160);
+        var samples = trend.with(lag(), 60_000, Long.MAX_VALUE).samples();
+
+        assertThat(samples.get(1).producedPerSecond(samples.get(0))).isEqualTo(Measurement.UNKNOWN);
+        assertThat(samples.get(2).producedPerSecond(samples.get(1)))
+                .isEqualTo(Measurement.exact(2));
+    }
 }

@@ -8,6 +8,7 @@ import dev.weir.broker.service.group.core.GroupSummary;
 import org.junit.jupiter.api.Test;
 
 import java.util.List;
+import java.util.Map;
 import java.util.OptionalLong;
 
 /// Tests how [LagTrend] samples a group's lag and detects that it is growing.
@@ -82,10 +83,34 @@ class LagTrendTest {
                         List.of());
         var history = LagTrend.NONE;
         for (long minute = 0; minute < 20; minute++) {
-            history = history.with(lag, minute * 60_000, 550);
+            history = history.with(lag, minute * 60_000, 630);
         }
 
         assertThat(history.samples()).hasSize(10);
         assertThat(history.with(lag, 3_600_000, 0).samples()).hasSize(3);
+    }
+
+    private Map<String, LagTrend> collectNothing(Map<String, LagTrend> trends, boolean mayExist) {
+        nowMs += HALF_A_MINUTE_MS;
+        return LagTrend.update(
+                trends,
+                ClusterStatus.of(List.of(), Map.of(), nowMs),
+                _ -> mayExist,
+                Long.MAX_VALUE);
+    }
+
+    @Test
+    void unreportedGroupKeepsItsHistoryForAnHourUnlessItWasDeleted() {
+        sample(7, 7);
+        var trends = collectNothing(Map.of("g", trend), true);
+
+        assertThat(trends.getOrDefault("g", LagTrend.NONE).samples())
+                .extracting(LagTrend.Sample::measuredLag)
+                .containsExactly(Measurement.exact(7), Measurement.UNKNOWN);
+        assertThat(collectNothing(trends, false)).isEmpty();
+        for (int i = 0; i < 120; i++) {
+            trends = collectNothing(trends, true);
+        }
+        assertThat(trends).isEmpty();
     }
 }
