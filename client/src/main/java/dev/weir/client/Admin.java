@@ -16,6 +16,7 @@ import dev.weir.api.v1.DeleteTopicResponse;
 import dev.weir.api.v1.DescribeClusterResponse;
 import dev.weir.api.v1.DescribeConfigsResponse;
 import dev.weir.api.v1.DescribeGroupResponse;
+import dev.weir.api.v1.DescribeNodeConfigsResponse;
 import dev.weir.api.v1.DescribeNodesResponse;
 import dev.weir.api.v1.DescribeQuorumResponse;
 import dev.weir.api.v1.DescribeReplicasResponse;
@@ -223,6 +224,12 @@ public interface Admin {
 
     /// Returns the state of the metadata quorum, including its leader and voters.
     DescribeQuorumResponse describeQuorum();
+
+    /// Returns all configs that a node runs with, including those of its configuration file. The
+    /// response marks them as unknown if that node does not respond.
+    ///
+    /// @throws ClientException.Rejected with `UNKNOWN_BROKER`
+    DescribeNodeConfigsResponse describeNodeConfigs(int nodeId);
 
     /// Makes exactly the given nodes the voters of the metadata quorum, in one or more safe steps.
     /// No node is restarted. After a failure, calling it again continues the change.

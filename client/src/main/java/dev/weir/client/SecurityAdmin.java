@@ -10,6 +10,7 @@ import dev.weir.api.v1.CreateUserResponse;
 import dev.weir.api.v1.DeleteAclsResponse;
 import dev.weir.api.v1.DeleteUserResponse;
 import dev.weir.api.v1.EntityQuotas;
+import dev.weir.api.v1.ListDeniedActionsResponse;
 import dev.weir.api.v1.QuotaAlteration;
 import dev.weir.api.v1.SetPasswordResponse;
 import dev.weir.api.v1.UnblockUsersResponse;
@@ -29,6 +30,13 @@ public interface SecurityAdmin {
 
     /// Returns the principal as which a node sees this client. Requires no permission.
     WhoAmIResponse whoAmI();
+
+    /// Returns the actions that this client may not take. Requires no permission.
+    ///
+    /// @param topic a topic name, or empty to skip the actions that need one
+    /// @param group a group id, or empty to skip the actions that need one
+    /// @throws ClientException.Rejected with `INVALID_TOPIC_NAME` or `INVALID_REQUEST`
+    ListDeniedActionsResponse listDeniedActions(String topic, String group);
 
     /// Creates a user who can log in with a password. The password is sent to a node, so the
     /// connection should use TLS.

@@ -3,6 +3,8 @@ package dev.weir.broker.grpc.admin;
 
 import dev.weir.api.v1.DescribeClusterRequest;
 import dev.weir.api.v1.DescribeClusterResponse;
+import dev.weir.api.v1.DescribeNodeConfigsRequest;
+import dev.weir.api.v1.DescribeNodeConfigsResponse;
 import dev.weir.api.v1.DescribeQuorumRequest;
 import dev.weir.api.v1.DescribeQuorumResponse;
 import dev.weir.api.v1.DescribeReplicasRequest;
@@ -34,6 +36,7 @@ import dev.weir.broker.grpc.CallerInterceptor;
 import dev.weir.broker.grpc.UnaryCallExecutor;
 import dev.weir.broker.service.catalog.MetadataReadService;
 import dev.weir.broker.service.catalog.MetadataView;
+import dev.weir.broker.service.catalog.NodeConfigService;
 import dev.weir.broker.service.catalog.NodeInfoService;
 import dev.weir.broker.service.catalog.QuorumProgressService;
 import dev.weir.broker.service.catalog.ReplicaDiskUsageService;
@@ -69,6 +72,7 @@ public final class MetadataGrpcHandler extends MetadataServiceGrpc.MetadataServi
 
     private final MetadataReadService metadata;
     private final NodeInfoService nodes;
+    private final NodeConfigService nodeConfigs;
     private final ReplicaDiskUsageService usages;
     private final QuorumProgressService quorum;
     private final UnaryCallExecutor calls;
@@ -80,6 +84,7 @@ public final class MetadataGrpcHandler extends MetadataServiceGrpc.MetadataServi
     public MetadataGrpcHandler(
             MetadataReadService metadata,
             NodeInfoService nodes,
+            NodeConfigService nodeConfigs,
             ReplicaDiskUsageService usages,
             QuorumProgressService quorum,
             UnaryCallExecutor calls,
@@ -87,11 +92,26 @@ public final class MetadataGrpcHandler extends MetadataServiceGrpc.MetadataServi
             OpenStreamRegistry streams) {
         this.metadata = metadata;
         this.nodes = nodes;
+        this.nodeConfigs = nodeConfigs;
         this.usages = usages;
         this.quorum = quorum;
         this.calls = calls;
         this.watchers = watchers;
         this.streams = streams;
+    }
+
+    @Override
+    public void describeNodeConfigs(
+            DescribeNodeConfigsRequest request,
+            StreamObserver<DescribeNodeConfigsResponse> observer) {
+        calls.execute(
+                observer,
+                caller -> nodeConfigs.describe(request.getNodeId(), caller),
+                values ->
+                        DescribeNodeConfigsResponse.newBuilder()
+                                .setKnown(values.isPresent())
+                                .addAllConfigs(ConfigMessages.entries(values.orElse(List.of())))
+                                .build());
     }
 
     /// Requires no permission, like Kafka's ApiVersions, because every client calls it first.

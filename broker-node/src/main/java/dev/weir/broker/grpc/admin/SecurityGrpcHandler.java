@@ -19,6 +19,8 @@ import dev.weir.api.v1.ListAclsRequest;
 import dev.weir.api.v1.ListAclsResponse;
 import dev.weir.api.v1.ListBlockedUsersRequest;
 import dev.weir.api.v1.ListBlockedUsersResponse;
+import dev.weir.api.v1.ListDeniedActionsRequest;
+import dev.weir.api.v1.ListDeniedActionsResponse;
 import dev.weir.api.v1.ListQuotasRequest;
 import dev.weir.api.v1.ListQuotasResponse;
 import dev.weir.api.v1.ListUsersRequest;
@@ -36,6 +38,7 @@ import dev.weir.broker.foundation.security.RequestContext;
 import dev.weir.broker.grpc.UnaryCallExecutor;
 import dev.weir.broker.service.admin.AdminServices;
 import dev.weir.broker.service.admin.access.AclService;
+import dev.weir.broker.service.admin.access.PermissionService;
 import dev.weir.broker.service.admin.access.QuotaService;
 import dev.weir.broker.service.admin.access.UserBlockService;
 import dev.weir.broker.service.admin.access.UserService;
@@ -76,6 +79,7 @@ public final class SecurityGrpcHandler extends SecurityServiceGrpc.SecurityServi
     private final UserBlockService blocks;
     private final AclService acls;
     private final QuotaService quotas;
+    private final PermissionService permissions;
     private final UnaryCallExecutor calls;
 
     private SecurityGrpcHandler(AdminServices services, UnaryCallExecutor calls) {
@@ -83,6 +87,7 @@ public final class SecurityGrpcHandler extends SecurityServiceGrpc.SecurityServi
         blocks = services.blocks();
         acls = services.acls();
         quotas = services.quotas();
+        permissions = services.permissions();
         this.calls = calls;
     }
 
@@ -104,6 +109,18 @@ public final class SecurityGrpcHandler extends SecurityServiceGrpc.SecurityServi
                                 .setSuperUser(identity.isSuperUser())
                                 .setSecurityEnforced(identity.isEnforced())
                                 .build());
+    }
+
+    @Override
+    public void listDeniedActions(
+            ListDeniedActionsRequest request, StreamObserver<ListDeniedActionsResponse> observer) {
+        calls.execute(
+                observer,
+                caller ->
+                        CompletableFuture.completedStage(
+                                permissions.listDenied(
+                                        request.getTopic(), request.getGroup(), caller)),
+                SecurityMessages::deniedActions);
     }
 
     @Override

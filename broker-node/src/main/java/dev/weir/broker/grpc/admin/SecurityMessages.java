@@ -3,7 +3,9 @@ package dev.weir.broker.grpc.admin;
 
 import dev.weir.api.v1.AclBinding;
 import dev.weir.api.v1.AclBindingFilter;
+import dev.weir.api.v1.DeniedAction;
 import dev.weir.api.v1.EntityQuotas;
+import dev.weir.api.v1.ListDeniedActionsResponse;
 import dev.weir.api.v1.QuotaAlteration;
 import dev.weir.api.v1.ScramCredentialInfo;
 import dev.weir.api.v1.UserDescription;
@@ -12,6 +14,7 @@ import dev.weir.broker.foundation.error.ApiException;
 import dev.weir.broker.foundation.error.ErrorReason;
 import dev.weir.broker.foundation.error.MessageSanitizer;
 import dev.weir.broker.service.admin.access.QuotaService;
+import dev.weir.broker.service.admin.access.UserAction;
 import dev.weir.broker.service.admin.access.UserService;
 import dev.weir.common.security.Acl;
 import dev.weir.common.security.AclFilter;
@@ -25,6 +28,7 @@ import dev.weir.common.security.QuotaKey;
 
 import java.util.Arrays;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
@@ -50,6 +54,16 @@ final class SecurityMessages {
                                                 .setMechanism(algorithm.mechanismName())
                                                 .setIterations(iterations)));
         return message.build();
+    }
+
+    static ListDeniedActionsResponse deniedActions(Map<UserAction, String> denied) {
+        var response = ListDeniedActionsResponse.newBuilder();
+        for (var entry : denied.entrySet()) {
+            var action = dev.weir.api.v1.UserAction.valueOf("USER_ACTION_" + entry.getKey());
+            response.addDenied(
+                    DeniedAction.newBuilder().setAction(action).setMessage(entry.getValue()));
+        }
+        return response.build();
     }
 
     static AclBinding binding(Acl acl) {

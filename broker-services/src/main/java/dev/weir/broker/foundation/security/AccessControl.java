@@ -47,6 +47,11 @@ public final class AccessControl {
         this.denials = denials;
     }
 
+    /// Returns an instance with the same rules that records no denials.
+    public AccessControl withoutAuditLog() {
+        return new AccessControl(authorizer);
+    }
+
     /// Checks that the caller may perform `operation` on the cluster.
     ///
     /// @throws ApiException `ACL_DENIED` if not
@@ -99,6 +104,19 @@ public final class AccessControl {
         }
     }
 
+    /// Checks that the caller may change the replication factor of the named topic. Only a super
+    /// user may do so for the audit log, whose records could be lost with fewer replicas.
+    ///
+    /// @throws ApiException `ACL_DENIED` if not
+    public void requireReplicationFactorChange(RequestContext caller, String topic) {
+        requireOperate(caller);
+        requireTopic(caller, Operation.DESCRIBE, topic);
+        if (topic.equals(TopicNameValidator.AUDIT_TOPIC)) {
+            requireSuperUser(
+                    caller, "change the replication factor of the audit log", DeniedResource.TOPIC);
+        }
+    }
+
     /// Checks that the caller has `IDEMPOTENT_WRITE` on the cluster, or may write to at least one
     /// topic (KIP-679).
     ///
@@ -113,12 +131,16 @@ public final class AccessControl {
     ///
     /// @throws ApiException `ACL_DENIED` if not
     public void requireAnyRead(RequestContext caller, ClusterImage image) {
-        if (caller.principal() instanceof Principal.User) {
-            requireAnyTopic(caller, Operation.READ, image);
-        }
+        requireAnyTopic(caller, Operation.READ, image);
     }
 
-    private void requireAnyTopic(RequestContext caller, Operation operation, ClusterImage image) {
+    /// Checks that the caller may perform `operation` on at least one topic, which need not exist.
+    ///
+    /// @throws ApiException `ACL_DENIED` if not
+    public void requireAnyTopic(RequestContext caller, Operation operation, ClusterImage image) {
+        if (!(caller.principal() instanceof Principal.User)) {
+            return;
+        }
         var topics =
                 image.topics().all().stream()
                         .map(TopicImage::name)

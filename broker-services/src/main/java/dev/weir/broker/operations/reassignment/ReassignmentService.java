@@ -7,7 +7,6 @@ import dev.weir.broker.foundation.error.ErrorReason;
 import dev.weir.broker.foundation.metadata.MetadataSource;
 import dev.weir.broker.foundation.security.AccessControl;
 import dev.weir.broker.foundation.security.Authorizer.Operation;
-import dev.weir.broker.foundation.security.DeniedResource;
 import dev.weir.broker.foundation.security.RequestContext;
 import dev.weir.broker.foundation.security.RequestedPartition;
 import dev.weir.broker.foundation.security.RequestedTopic;
@@ -18,7 +17,6 @@ import dev.weir.broker.operations.reassignment.core.ReassignmentPlanner;
 import dev.weir.broker.operations.reassignment.core.ReassignmentReport;
 import dev.weir.broker.service.admin.command.CommandSubmitter;
 import dev.weir.common.TopicIdPartition;
-import dev.weir.common.validation.TopicNameValidator;
 import dev.weir.metadata.config.CatchUpThrottleConfig;
 import dev.weir.metadata.controller.core.ReassignmentValidator;
 import dev.weir.metadata.image.ClusterImage;
@@ -240,10 +238,7 @@ public final class ReassignmentService {
             ClusterImage image, RequestedTopic key, int factor, RequestContext caller) {
         var topic = access.resolveTopic(image, key, caller, Operation.DESCRIBE);
         var topicId = topic.topicId();
-        if (topic.name().equals(TopicNameValidator.AUDIT_TOPIC)) {
-            access.requireSuperUser(
-                    caller, "change the replication factor of the audit log", DeniedResource.TOPIC);
-        }
+        access.requireReplicationFactorChange(caller, topic.name());
         requireReplicationFactor(image, factor);
         return collector
                 .collectAll(image, access.visibility(caller))

@@ -10,6 +10,7 @@ import dev.weir.broker.foundation.metadata.MetadataSource;
 import dev.weir.broker.foundation.security.AccessControl;
 import dev.weir.broker.foundation.security.authn.CertificateUserMapper;
 import dev.weir.broker.service.admin.access.AclService;
+import dev.weir.broker.service.admin.access.PermissionService;
 import dev.weir.broker.service.admin.access.QuotaService;
 import dev.weir.broker.service.admin.access.SecurityCommandSubmitter;
 import dev.weir.broker.service.admin.access.UserBlockService;
@@ -30,6 +31,7 @@ import dev.weir.broker.service.admin.voters.VoterChangeService;
 /// @param blocks blocks users
 /// @param acls manages ACLs
 /// @param quotas manages client quotas
+/// @param permissions reports the actions that a caller may not take
 public record AdminServices(
         TopicAdminService topics,
         ConfigAdminService configs,
@@ -40,7 +42,8 @@ public record AdminServices(
         UserService users,
         UserBlockService blocks,
         AclService acls,
-        QuotaService quotas) {
+        QuotaService quotas,
+        PermissionService permissions) {
 
     /// Creates the services.
     ///
@@ -69,6 +72,7 @@ public record AdminServices(
                 new UserService(access, security, !configs.config().isOpen(Listener.CLIENT)),
                 new UserBlockService(access, security),
                 new AclService(access, security, CertificateUserMapper.of(configs.config())),
-                new QuotaService(access, security));
+                new QuotaService(access, security),
+                new PermissionService(access, security));
     }
 }

@@ -34,6 +34,8 @@ import dev.weir.api.v1.DescribeConfigsRequest;
 import dev.weir.api.v1.DescribeConfigsResponse;
 import dev.weir.api.v1.DescribeGroupRequest;
 import dev.weir.api.v1.DescribeGroupResponse;
+import dev.weir.api.v1.DescribeNodeConfigsRequest;
+import dev.weir.api.v1.DescribeNodeConfigsResponse;
 import dev.weir.api.v1.DescribeNodesRequest;
 import dev.weir.api.v1.DescribeNodesResponse;
 import dev.weir.api.v1.DescribeQuorumRequest;
@@ -347,6 +349,12 @@ public final class DefaultAdmin implements Admin {
         var request =
                 DescribeClusterRequest.newBuilder().setEarlierPosition(earlierPosition).build();
         return query(stub -> stub.describeCluster(request));
+    }
+
+    @Override
+    public DescribeNodeConfigsResponse describeNodeConfigs(int nodeId) {
+        var request = DescribeNodeConfigsRequest.newBuilder().setNodeId(nodeId).build();
+        return query(stub -> stub.describeNodeConfigs(request));
     }
 
     @Override

@@ -20,6 +20,8 @@ import dev.weir.api.v1.ListAclsRequest;
 import dev.weir.api.v1.ListAclsResponse;
 import dev.weir.api.v1.ListBlockedUsersRequest;
 import dev.weir.api.v1.ListBlockedUsersResponse;
+import dev.weir.api.v1.ListDeniedActionsRequest;
+import dev.weir.api.v1.ListDeniedActionsResponse;
 import dev.weir.api.v1.ListQuotasRequest;
 import dev.weir.api.v1.ListQuotasResponse;
 import dev.weir.api.v1.ListUsersRequest;
@@ -54,6 +56,12 @@ final class DefaultSecurityAdmin implements SecurityAdmin {
     @Override
     public WhoAmIResponse whoAmI() {
         return query(stub -> stub.whoAmI(WhoAmIRequest.getDefaultInstance()));
+    }
+
+    @Override
+    public ListDeniedActionsResponse listDeniedActions(String topic, String group) {
+        var request = ListDeniedActionsRequest.newBuilder().setTopic(topic).setGroup(group).build();
+        return query(stub -> stub.listDeniedActions(request));
     }
 
     @Override

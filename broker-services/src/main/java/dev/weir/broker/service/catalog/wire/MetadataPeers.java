@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.service.catalog.wire;
 
+import dev.weir.api.v1.ConfigEntry;
+import dev.weir.api.v1.DescribeNodeConfigsRequest;
+import dev.weir.api.v1.DescribeNodeConfigsResponse;
 import dev.weir.api.v1.DescribeQuorumRequest;
 import dev.weir.api.v1.DescribeQuorumResponse;
 import dev.weir.api.v1.DescribeReplicasRequest;
@@ -10,9 +13,11 @@ import dev.weir.api.v1.QuorumVoter;
 import dev.weir.broker.foundation.net.PeerClient;
 import dev.weir.broker.foundation.net.TopicRefs;
 import dev.weir.broker.foundation.security.RequestContext;
+import dev.weir.broker.service.admin.EffectiveConfigValue;
 import dev.weir.broker.service.catalog.NodeInfoService;
 import dev.weir.broker.service.catalog.QuorumProgressService.Report;
 import dev.weir.broker.service.catalog.ReplicaDiskUsageService.ReplicaUsage;
+import dev.weir.metadata.config.ConfigResolver;
 import dev.weir.metadata.quorum.QuorumStatus.Progress;
 import dev.weir.replica.Partition;
 import dev.weir.time.Clock;
@@ -49,6 +54,33 @@ public record MetadataPeers(PeerClient peers) {
                                 info.getClockWarning(),
                                 info.getTimeMs(),
                                 (sentMs + Clock.SYSTEM.monotonicMs()) / 2));
+    }
+
+    /// Requests a node's complete configuration.
+    public CompletableFuture<Optional<List<EffectiveConfigValue>>> configs(
+            int nodeId, RequestContext caller) {
+        var request = DescribeNodeConfigsRequest.newBuilder().setNodeId(nodeId).build();
+        var method = MetadataServiceGrpc.getDescribeNodeConfigsMethod();
+        return call(nodeId, caller, method, request, MetadataPeers::configValues)
+                .thenApply(response -> response.flatMap(Function.identity()));
+    }
+
+    private static Optional<List<EffectiveConfigValue>> configValues(
+            DescribeNodeConfigsResponse response) {
+        var values = response.getConfigsList().stream().map(MetadataPeers::configValue).toList();
+        return response.getKnown() ? Optional.of(values) : Optional.empty();
+    }
+
+    private static EffectiveConfigValue configValue(ConfigEntry entry) {
+        var source = entry.getSource().name().replace("CONFIG_SOURCE_", "");
+        return new EffectiveConfigValue(
+                entry.getName(),
+                entry.getValue(),
+                ConfigResolver.Source.valueOf(source),
+                entry.getDefaultValue(),
+                entry.getDescription(),
+                entry.getDynamic(),
+                entry.getSensitive());
     }
 
     /// Requests a node's view of the quorum.

@@ -157,13 +157,22 @@ class AuthorizationTableTest {
         }
     }
 
-    private static void checkSufficient(Requirement requirement, Row row, int nodeId) {
+    /// Returns minimal sets of ACLs that meet the requirement, and together use every alternative.
+    private static List<TreeSet<Acl>> sufficientAcls(Requirement requirement) {
+        var sets = new ArrayList<TreeSet<Acl>>();
         int alternatives = requirement.needs().stream().mapToInt(List::size).max().orElse(1);
         for (int i = 0; i < alternatives; i++) {
             var acls = new TreeSet<Acl>();
             for (var need : requirement.needs()) {
                 acls.add(need.get(i % need.size()).toAcl(AclPermission.ALLOW));
             }
+            sets.add(acls);
+        }
+        return sets;
+    }
+
+    private static void checkSufficient(Requirement requirement, Row row, int nodeId) {
+        for (var acls : sufficientAcls(requirement)) {
             cluster.userAcls = acls;
 
             assertThat(USERS.get(nodeId).send(row, permittedSubject(row)).text())
@@ -172,10 +181,14 @@ class AuthorizationTableTest {
         }
     }
 
-    private static void checkNecessary(List<Permission> need, Row row, int nodeId) {
+    private static TreeSet<Acl> everythingExcept(List<Permission> need) {
         var acls = SecretTopicCluster.everythingAllowed();
         need.forEach(each -> acls.add(each.toAcl(AclPermission.DENY)));
-        cluster.userAcls = acls;
+        return acls;
+    }
+
+    private static void checkNecessary(List<Permission> need, Row row, int nodeId) {
+        cluster.userAcls = everythingExcept(need);
         var type = need.getFirst().type().name();
 
         var response = USERS.get(nodeId).send(row, open(cluster.newGroup())).text();
@@ -191,6 +204,62 @@ class AuthorizationTableTest {
                                 ? "denied_resource\"\\s+value: \"" + type.toLowerCase(Locale.ROOT)
                                 : "[eE]rrorCode="
                                         + Errors.valueOf(type + "_AUTHORIZATION_FAILED").code());
+    }
+
+    @Test
+    void deniedActionsFollowTheRequirementsOfTheirRequestsAndAreNotAudited() {
+        long before = denials();
+        try {
+            checkAction("CREATE_TOPIC", "CreateTopic", "");
+            checkAction("READ_RECORDS", "Search", "");
+            checkAction("PRODUCE_RECORDS", "Append", "");
+            checkAction("DELETE_RECORDS", "DeleteRecords", "");
+            checkAction("DELETE_TOPIC", "DeleteTopic", "");
+            checkAction("ADD_PARTITIONS", "AlterTopic", "partitions");
+            checkAction("ALTER_TOPIC_CONFIGS", "AlterTopic", "configuration");
+            checkAction("CHANGE_REPLICATION_FACTOR", "ChangeReplicationFactor", "");
+            checkAction("RESET_OFFSETS", "CommitOffsets", "setting offsets");
+            checkAction("DELETE_GROUP", "DeleteGroup", "");
+            checkAction("OPERATE_CLUSTER", "BalanceCluster", "");
+            checkAction("ALTER_OPERATIONAL_CONFIGS", "AlterConfigs", "cluster or broker");
+            checkAction("ALTER_USERS", "CreateUser", "");
+            checkAction("ALTER_ACLS", "CreateAcls", "");
+            checkAction("ALTER_QUOTAS", "AlterQuotas", "");
+        } finally {
+            cluster.userAcls = SecretTopicCluster.secretDenied();
+        }
+        assertThat(denials()).isEqualTo(before);
+    }
+
+    private static void checkAction(String action, String method, String variant) {
+        var requirement =
+                Requirements.all().stream()
+                        .filter(
+                                each ->
+                                        each.api().endsWith("/" + method)
+                                                && each.variant().equals(variant))
+                        .findFirst()
+                        .orElseThrow();
+        for (var acls : sufficientAcls(requirement)) {
+            assertThat(deniedActions(acls))
+                    .as("with %s", acls)
+                    .doesNotContain("USER_ACTION_" + action);
+        }
+        for (var need : requirement.needs()) {
+            assertThat(deniedActions(everythingExcept(need)))
+                    .as("without %s", need)
+                    .contains("USER_ACTION_" + action);
+        }
+    }
+
+    private static String deniedActions(TreeSet<Acl> acls) {
+        cluster.userAcls = acls;
+        var row =
+                rows.stream()
+                        .filter(each -> each.api().endsWith("/ListDeniedActions"))
+                        .findFirst()
+                        .orElseThrow();
+        return USERS.get(3).send(row, open("")).text();
     }
 
     @Test

@@ -243,6 +243,8 @@ record GrpcRows(SecretTopicCluster cluster) {
                         .with(ROUTED),
                 request(MetadataServiceGrpc.getDescribeClusterMethod(), "include_node_info: true"),
                 request(MetadataServiceGrpc.getDescribeQuorumMethod(), ""),
+                request(MetadataServiceGrpc.getDescribeNodeConfigsMethod(), "node_id: 1")
+                        .with(ROUTED),
                 request(MetadataServiceGrpc.getGetMetadataMethod(), "").with(LISTS_TOPICS),
                 request(MetadataServiceGrpc.getGetMetadataMethod(), "at_offset: {offset}")
                         .with(LISTS_TOPICS),
@@ -292,6 +294,9 @@ record GrpcRows(SecretTopicCluster cluster) {
     private List<Row> security() {
         return rows(
                 request(SecurityServiceGrpc.getWhoAmIMethod(), ""),
+                request(
+                        SecurityServiceGrpc.getListDeniedActionsMethod(),
+                        "topic: '{topic}' group: '{idle}'"),
                 request(SecurityServiceGrpc.getCreateUserMethod(), "name: 'carol' password: 'one'"),
                 request(
                         SecurityServiceGrpc.getSetPasswordMethod(),

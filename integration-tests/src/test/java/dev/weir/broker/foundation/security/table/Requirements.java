@@ -103,6 +103,7 @@ final class Requirements {
                                 "Only with `include_node_info`. The list of brokers needs no"
                                         + " permission."),
                 grpc("MetadataService/DescribeQuorum", "DESCRIBE cluster"),
+                grpc("MetadataService/DescribeNodeConfigs", "DESCRIBE_CONFIGS cluster"),
                 grpc("MetadataService/GetMetadata").note(VISIBLE_METADATA),
                 grpc("MetadataService/GetMetadata", "DESCRIBE cluster")
                         .variant("at a past offset", "at_offset")
@@ -267,6 +268,7 @@ final class Requirements {
     private static List<Requirement> security() {
         return List.of(
                 grpc("SecurityService/WhoAmI"),
+                grpc("SecurityService/ListDeniedActions"),
                 grpc("SecurityService/BlockUsers", OPERATE),
                 grpc("SecurityService/UnblockUsers", "ALTER cluster"),
                 grpc("SecurityService/ListBlockedUsers", "DESCRIBE cluster"),
