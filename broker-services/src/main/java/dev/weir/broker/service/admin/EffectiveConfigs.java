@@ -20,6 +20,7 @@ import dev.weir.metadata.image.TopicImage;
 import org.pcollections.TreePMap;
 
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -221,10 +222,20 @@ public record EffectiveConfigs(BrokerConfig config) {
                 true);
     }
 
+    /// Formats lists and maps as in a configuration file, so that they compare with their defaults.
+    private static String fileSyntax(Object value) {
+        return switch (value) {
+            case Map<?, ?> map -> fileSyntax(map.entrySet());
+            case Collection<?> items ->
+                    String.join(",", items.stream().map(Object::toString).toList());
+            default -> value.toString();
+        };
+    }
+
     /// Describes a static key of this node's configuration file.
     public EffectiveConfigValue ofFile(BrokerConfigKey<?> key) {
         var value = config.find(key);
-        var text = value == null ? "" : value.toString();
+        var text = value == null ? "" : fileSyntax(value);
         var defaultText = Objects.requireNonNullElse(key.defaultText(), "");
         var source = text.equalsIgnoreCase(defaultText) ? Source.DEFAULT : Source.FILE;
         return new EffectiveConfigValue(
