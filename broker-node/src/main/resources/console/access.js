@@ -4,6 +4,9 @@ import { isDenied, poll, useCall, useLive } from "./api.js";
 import { ErrorBanner, link, Pagination, SearchInput, setParams, SkeletonRows, Status, Time } from "./components.js";
 import { AclCells, aclText, DeleteAcl, NewAcl, toRow } from "./acls.js";
 import { count, rate, second, timeOrDate } from "./format.js";
+import { ActionButton } from "./permissions.js";
+import { DeleteQuota, EditQuota, entityText } from "./quotas.js";
+import { DeleteUser, EditUser } from "./users.js";
 
 const PAGE_SIZE = 100;
 
@@ -67,34 +70,51 @@ function FilteredTable({ list, values, subject, hint, header, textOf, cellsOf, a
     </section>`;
 }
 
-function Acls({ values }) {
-  const list = useList("ListAcls", "acls"),
-    [isCreating, setCreating] = useState(false),
-    [deleting, setDeleting] = useState();
+// Returns the open dialog, if any, and a function that opens one. Closing it reloads `list`.
+function useDialog(list, sharedProps) {
+  const [dialog, setDialog] = useState();
   const close = () => {
-    setCreating(false);
-    setDeleting();
+    setDialog();
     list.refresh();
   };
+  return [
+    dialog && html`<${dialog.component} ...${sharedProps} ...${dialog.props} onClose=${close}/>`,
+    (component, props) => setDialog({ component, props }),
+  ];
+}
+
+function Acls({ values }) {
+  const list = useList("ListAcls", "acls");
+  const [dialog, open] = useDialog(list);
   const cellsOf = acl => {
     const row = toRow(acl);
-    return html`<${AclCells} row=${row}/><td class="n"><button class="link" aria-label=${`Delete ${aclText(row)}`} onClick=${() => setDeleting(row)}>Delete…</button></td>`;
+    return html`<${AclCells} row=${row}/><td class="n">
+      <${ActionButton} action="ALTER_ACLS" class="link" aria-label=${`Delete ${aclText(row)}`}
+        onClick=${() => open(DeleteAcl, { row })}>Delete…</></td>`;
   };
   return html`<${FilteredTable} list=${list} values=${values} subject="ACLs" hint="User, operation, resource or host" textOf=${acl => aclText(toRow(acl))} cellsOf=${cellsOf}
       header=${html`<th>Principal</th><th class="wide-only">Permission</th><th class="wide-only">Operation</th><th class="fill">Resource</th><th class="wide-only">Host</th><td></td>`}
-      actions=${html`<button class="primary" onClick=${() => setCreating(true)}>New ACL</button>`}>
+      actions=${html`<${ActionButton} action="ALTER_ACLS" class="primary" onClick=${() => open(NewAcl)}>New ACL</>`}>
       <p>No ACLs yet. Without an ACL, a user may do nothing.</p><code>weir acl grant alice --read 'orders*'</code></>
-    ${isCreating && html`<${NewAcl} onClose=${close}/>`}
-    ${deleting && html`<${DeleteAcl} row=${deleting} onClose=${close}/>`}`;
+    ${dialog}`;
 }
 
 function Users({ values }) {
-  const cellsOf = ({ name, credentials = [] }) => html`<th scope="row" class="fill">${name}</th>
+  const list = useList("ListUsers", "users");
+  const [dialog, open] = useDialog(list);
+  const cellsOf = ({ name, credentials = [] }) => html`<th scope="row" class="fill" title=${name}>${name}</th>
     <td class="wide-only">${credentials.map(each => each.mechanism).join(", ")}</td>
-    <td class="n"><a href=${link("access", { q: "User:" + name })} aria-label=${`ACLs of ${name}`}>ACLs</a></td>`;
-  return html`<${FilteredTable} list=${useList("ListUsers", "users")} values=${values} subject="users" hint="Filter by name" textOf=${user => user.name} cellsOf=${cellsOf}
-      header=${html`<th class="fill">User</th><th class="wide-only">Password mechanisms</th><td></td>`}>
-    <p>No user has a password. Users with a certificate or a token need none.</p><code>weir user create alice</code></>`;
+    <td class="n"><a href=${link("access", { q: "User:" + name })} aria-label=${`ACLs of ${name}`}>ACLs</a></td>
+    <td class="n"><${ActionButton} action="ALTER_USERS" class="link" aria-label=${`Password of ${name}`}
+      onClick=${() => open(EditUser, { existing: name })}>Password…</></td>
+    <td class="n"><${ActionButton} action="ALTER_USERS" class="link" aria-label=${`Delete ${name}`}
+      onClick=${() => open(DeleteUser, { name })}>Delete…</></td>`;
+  return html`<${FilteredTable} list=${list} values=${values} subject="users" hint="Filter by name"
+      textOf=${user => user.name} cellsOf=${cellsOf}
+      header=${html`<th class="fill">User</th><th class="wide-only">Password mechanisms</th><td colspan="3"></td>`}
+      actions=${html`<${ActionButton} action="ALTER_USERS" class="primary" onClick=${() => open(EditUser)}>New user</>`}>
+      <p>No user has a password. Users with a certificate or a token need none.</p><code>weir user create alice</code></>
+    ${dialog}`;
 }
 
 const QUOTA_RATES = ["producer_byte_rate", "consumer_byte_rate"];
@@ -104,29 +124,47 @@ const entityNames = ({ userName, defaultUser, clientId, defaultClientId, ip, def
 ];
 
 function Quotas({ values }) {
+  const list = useList("ListQuotas", "quotas");
+  const [dialog, open] = useDialog(list, { quotas: list.items ?? [] });
   const cellsOf = ({ entity, limits = {} }) => {
     const [user, client] = entityNames(entity),
       others = Object.entries(limits).filter(([key]) => !QUOTA_RATES.includes(key));
     return html`<th scope="row"><span class="clip" title=${user}>${user}</span></th><td class="fill" title=${client}>${client}</td>
       ${QUOTA_RATES.map(key => html`<td class="n">${rate(limits[key])}</td>`)}
-      <td class="wide-only">${others.map(([key, value]) => `${key}=${value}`).join(", ") || "–"}</td>`;
+      <td class="wide-only">${others.map(([key, value]) => `${key}=${value}`).join(", ") || "–"}</td>
+      <td class="n wrap">
+        <${ActionButton} action="ALTER_QUOTAS" class="link" aria-label=${`Edit the quota of ${entityText(entity)}`}
+          onClick=${() => open(EditQuota, { existing: entity })}>Edit…</>${" "}
+        <${ActionButton} action="ALTER_QUOTAS" class="link" aria-label=${`Delete the quota of ${entityText(entity)}`}
+          onClick=${() => open(DeleteQuota, { entity })}>Delete…</></td>`;
   };
-  return html`<${FilteredTable} list=${useList("ListQuotas", "quotas")} values=${values} subject="quotas" hint="User or client id" textOf=${quota => entityNames(quota.entity).join(" ")} cellsOf=${cellsOf}
-      header=${html`<th>User</th><th class="fill">Client id</th><th class="n" title="On each node">Produce</th><th class="n" title="On each node">Consume</th><th class="wide-only">Other limits</th>`}>
-    <p>No quotas. Clients are not throttled.</p><code>weir quota set --user alice --producer-byte-rate 10MiB</code></>`;
+  return html`<${FilteredTable} list=${list} values=${values} subject="quotas" hint="User or client id" textOf=${quota => entityNames(quota.entity).join(" ")} cellsOf=${cellsOf}
+      header=${html`<th>User</th><th class="fill">Client id</th><th class="n" title="On each node">Produce</th><th class="n" title="On each node">Consume</th><th class="wide-only">Other limits</th><td></td>`}
+      actions=${html`<${ActionButton} action="ALTER_QUOTAS" class="primary" onClick=${() => open(EditQuota)}>New quota</>`}>
+    <p>No quotas. Clients are not throttled.</p><code>weir quota set --user alice --producer-byte-rate 10MiB</code></>
+    ${dialog}`;
 }
 
 const EVENT_TYPES = {
   AUDIT_EVENT_TYPE_LOGIN: ["healthy", "login"],
   AUDIT_EVENT_TYPE_LOGIN_FAILED: ["degraded", "failed login"],
   AUDIT_EVENT_TYPE_DENIED: ["degraded", "denied"],
+  AUDIT_EVENT_TYPE_OFFSETS_RESET: ["idle", "offsets reset"],
+  AUDIT_EVENT_TYPE_GROUP_DELETED: ["idle", "group deleted"],
 };
+
+const OffsetChanges = ({ offsets }) =>
+  html`<details><summary>Offsets</summary>${offsets.map(
+    ({ partition = 0, oldOffset = "none", newOffset = "none" }) =>
+      html`<div>Partition ${partition}: ${oldOffset} → ${newOffset}</div>`,
+  )}</details>`;
 
 function AuditRow({ event }) {
   const [kind, label] = EVENT_TYPES[event.type] || ["unknown", "unknown"],
     detail = [event.action, event.cause].filter(Boolean).join(": ");
   return html`<tr><td><${Time} ms=${event.timeMs} as=${ms => timeOrDate(ms, second)}/></td><td><${Status} kind=${kind}>${label}</></td>
-    <td><span class="clip" title=${event.principal}>${event.principal || "–"}</span></td><td class="fill" title=${detail}>${detail}</td>
+    <td><span class="clip" title=${event.principal}>${event.principal || "–"}</span></td>
+    <td class="fill wrap">${detail}${event.offsets && html`<${OffsetChanges} offsets=${event.offsets}/>`}</td>
     <td class="wide-only">${event.host || "–"}</td><td class="wide-only">${event.protocol}</td><td class="n wide-only">${event.nodeId || 0}</td><td class="n wide-only">${count(event.count)}</td></tr>`;
 }
 

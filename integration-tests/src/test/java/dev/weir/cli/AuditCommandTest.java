@@ -3,14 +3,23 @@ package dev.weir.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.weir.api.v1.CommitOffsetsRequest;
+import dev.weir.api.v1.GroupServiceGrpc;
 import dev.weir.broker.TestCluster;
 import dev.weir.broker.foundation.security.Authorizer.Resource;
 
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.serialization.StringDeserializer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 import java.nio.file.Path;
+import java.util.Map;
+import java.util.Set;
 
 /// Tests `weir cluster audit` against three nodes.
 @Tag("long")
@@ -54,6 +63,95 @@ class AuditCommandTest {
             cluster.useAuthorizer((_, action) -> !(action.resource() instanceof Resource.Topic));
             assertThat(weir(cluster, 1, "cluster audit").err())
                     .contains("ACL_DENIED", "READ topic \"__weir_audit\"");
+        }
+    }
+
+    @Test
+    void recordsEachResetAndDeletionOnceButNoOrdinaryCommit() throws Exception {
+        try (var cluster = TestCluster.ofThree(directory)) {
+            cluster.createTopic("orders", 1);
+            // Two of the nodes forward the requests to the coordinator.
+            for (int id = 1; id <= 3; id++) {
+                commit(cluster, id, 10 * id, true);
+                commit(cluster, id, id, false);
+            }
+            changeWithKafkaClients(cluster);
+            assertThat(weir(cluster, 1, "group delete billing").err()).contains("UNKNOWN_GROUP");
+            commit(cluster, 1, 99, true);
+            weir(cluster, 2, "group delete billing").succeeded();
+
+            var log =
+                    CliRunResult.await(
+                            () -> weir(cluster, 1, "cluster audit billing"),
+                            out -> out.contains("99 -> none"));
+
+            var line =
+                    "%s  anonymous from 127.0.0.1 (%s)  group \"billing\", topic \"orders\","
+                        + " partition 0: %s";
+            assertThat(
+                            log.lines()
+                                    .map(each -> each.replaceFirst(".*node \\d  ", ""))
+                                    .toList()
+                                    .reversed())
+                    .containsExactly(
+                            line.formatted("offsets_reset", "grpc", "10 -> 1"),
+                            line.formatted("offsets_reset", "grpc", "20 -> 2"),
+                            line.formatted("offsets_reset", "grpc", "30 -> 3"),
+                            line.formatted("offsets_reset", "kafka", "40 -> 4"),
+                            line.formatted("offsets_reset", "kafka", "4 -> none"),
+                            line.formatted("group_deleted", "kafka", "50 -> none"),
+                            line.formatted("group_deleted", "grpc", "99 -> none"));
+        }
+    }
+
+    @Test
+    void largeResetIsDividedIntoEventsWithoutLosingOffsets() {
+        try (var cluster = TestCluster.builder(directory).nodes(1).start()) {
+            weir(cluster, 1, "topic create wide --partitions 51").succeeded();
+
+            weir(cluster, 1, "group reset-offsets g --topic wide --to-earliest").succeeded();
+
+            var log =
+                    CliRunResult.await(
+                            () -> weir(cluster, 1, "cluster audit offsets_reset"),
+                            out -> out.lines().count() == 2);
+            for (int partition = 0; partition < 51; partition++) {
+                assertThat(log).containsOnlyOnce("partition " + partition + ": none -> 0");
+            }
+        }
+    }
+
+    private static void commit(TestCluster cluster, int id, long offset, boolean isConsumer) {
+        var request =
+                CommitOffsetsRequest.newBuilder().setGroup("billing").setConsumerCommit(isConsumer);
+        request.addOffsetsBuilder().setOffset(offset).getTopicBuilder().setName("orders");
+        var _ =
+                GroupServiceGrpc.newBlockingStub(cluster.channel(id))
+                        .commitOffsets(request.build());
+    }
+
+    private static void changeWithKafkaClients(TestCluster cluster) throws Exception {
+        var settings =
+                Map.<String, Object>of(
+                        "bootstrap.servers",
+                        cluster.bootstrap(),
+                        "group.id",
+                        "billing",
+                        "enable.auto.commit",
+                        false);
+        var partition = new TopicPartition("orders", 0);
+        try (var admin = Admin.create(settings);
+                var consumer =
+                        new KafkaConsumer<>(
+                                settings, new StringDeserializer(), new StringDeserializer())) {
+            consumer.assign(Set.of(partition));
+            consumer.commitSync(Map.of(partition, new OffsetAndMetadata(40)));
+            admin.alterConsumerGroupOffsets("billing", Map.of(partition, new OffsetAndMetadata(4)))
+                    .all()
+                    .get();
+            admin.deleteConsumerGroupOffsets("billing", Set.of(partition)).all().get();
+            consumer.commitSync(Map.of(partition, new OffsetAndMetadata(50)));
+            admin.deleteConsumerGroups(Set.of("billing")).all().get();
         }
     }
 

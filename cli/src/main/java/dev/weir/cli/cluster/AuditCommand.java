@@ -18,13 +18,14 @@ import picocli.CommandLine.Parameters;
 
 import java.time.Instant;
 
-/// The `weir cluster audit` command, which lists logins and denied requests, newest first.
+/// The `weir cluster audit` command, which lists the events of the audit log, newest first.
 @Command(
         name = "audit",
         description = {
-            "Lists the logins, failed logins and denied requests of all nodes, newest first.",
-            "Events appear after about a second. 'weir cluster history' lists changes with their"
-                    + " authors."
+            "Lists the logins, denied requests, offset resets and group deletions of all nodes,"
+                + " newest first.",
+            "Events appear after about a second. 'weir cluster history' lists other changes with"
+                + " their authors."
         },
         footer = {
             "",
@@ -37,11 +38,9 @@ final class AuditCommand extends ClientCommand {
     private static final int MAX_PAGE_EVENTS = 1_000;
 
     @Parameters(
-            paramLabel = "FILTER",
+            paramLabel = "WORDS",
             arity = "0..1",
-            description =
-                    "Show only events that contain all of these words, or compare a field:"
-                            + " 'value.principal == alice'.")
+            description = "Show only events that contain all of these words.")
     private String filter = "";
 
     @Option(
@@ -88,16 +87,31 @@ final class AuditCommand extends ClientCommand {
         }
     }
 
+    private static String offsets(AuditEvent event) {
+        var text = new StringBuilder();
+        for (var each : event.getOffsetsList()) {
+            text.append(
+                    ", partition %d: %s -> %s"
+                            .formatted(
+                                    each.getPartition(),
+                                    each.hasOldOffset() ? each.getOldOffset() : "none",
+                                    each.hasNewOffset() ? each.getNewOffset() : "none"));
+        }
+        return text.toString();
+    }
+
     private static String line(AuditEvent event) {
         var type =
                 switch (event.getType()) {
                     case AUDIT_EVENT_TYPE_LOGIN -> "login";
                     case AUDIT_EVENT_TYPE_LOGIN_FAILED -> "login_failed";
                     case AUDIT_EVENT_TYPE_DENIED -> "denied";
+                    case AUDIT_EVENT_TYPE_OFFSETS_RESET -> "offsets_reset";
+                    case AUDIT_EVENT_TYPE_GROUP_DELETED -> "group_deleted";
                     case AUDIT_EVENT_TYPE_UNSPECIFIED, UNRECOGNIZED -> "unknown";
                 };
         var text =
-                "%s  node %d  %-12s  %s%s  %s%s%s"
+                "%s  node %d  %-13s  %s%s  %s%s%s"
                         .formatted(
                                 Instant.ofEpochSecond(event.getTimeMs() / 1_000),
                                 event.getNodeId(),
@@ -110,7 +124,7 @@ final class AuditCommand extends ClientCommand {
                                                 + " ("
                                                 + event.getProtocol()
                                                 + ")",
-                                event.getAction(),
+                                event.getAction() + offsets(event),
                                 event.getCause().isEmpty() ? "" : ": " + event.getCause(),
                                 event.getCount() > 1 ? " (" + event.getCount() + " times)" : "");
         // Clients choose parts of the text, which must not forge lines or control the terminal.

@@ -6,6 +6,7 @@ import dev.weir.api.v1.AuditEventType;
 import dev.weir.api.v1.AuditServiceGrpc;
 import dev.weir.api.v1.ListAuditEventsRequest;
 import dev.weir.api.v1.ListAuditEventsResponse;
+import dev.weir.broker.foundation.security.AuditEvent.GroupChange;
 import dev.weir.broker.grpc.UnaryCallExecutor;
 import dev.weir.broker.service.audit.AuditEntry;
 import dev.weir.broker.service.audit.AuditService;
@@ -48,14 +49,17 @@ public final class AuditGrpcHandler extends AuditServiceGrpc.AuditServiceImplBas
 
     private static AuditEvent message(AuditEntry entry) {
         var event = entry.event();
-        return AuditEvent.newBuilder()
-                .setTimeMs(entry.timeMs())
+        var message = AuditEvent.newBuilder();
+        event.change().ifPresent(change -> addChange(message, change));
+        return message.setTimeMs(entry.timeMs())
                 .setNodeId(entry.nodeId())
                 .setType(
                         switch (event.type()) {
                             case LOGIN -> AuditEventType.AUDIT_EVENT_TYPE_LOGIN;
                             case LOGIN_FAILED -> AuditEventType.AUDIT_EVENT_TYPE_LOGIN_FAILED;
                             case DENIED -> AuditEventType.AUDIT_EVENT_TYPE_DENIED;
+                            case OFFSETS_RESET -> AuditEventType.AUDIT_EVENT_TYPE_OFFSETS_RESET;
+                            case GROUP_DELETED -> AuditEventType.AUDIT_EVENT_TYPE_GROUP_DELETED;
                         })
                 .setPrincipal(event.principal())
                 .setHost(event.host())
@@ -64,5 +68,14 @@ public final class AuditGrpcHandler extends AuditServiceGrpc.AuditServiceImplBas
                 .setCause(event.cause())
                 .setCount(entry.count())
                 .build();
+    }
+
+    private static void addChange(AuditEvent.Builder message, GroupChange change) {
+        message.setGroup(change.group()).setTopic(change.topic());
+        for (var each : change.offsets()) {
+            var offset = message.addOffsetsBuilder().setPartition(each.partition());
+            each.oldOffset().ifPresent(offset::setOldOffset);
+            each.newOffset().ifPresent(offset::setNewOffset);
+        }
     }
 }

@@ -218,7 +218,7 @@ public enum NodeMetric {
     AUDIT_DROPPED(
             "weir_audit_dropped_events_total",
             "counter",
-            "Logins and denials that are missing from the audit log, because too many were waiting"
+            "Events that are missing from the audit log, because too many were waiting"
                     + " to be written."),
     KAFKA_CLOSED(
             "weir_kafka_closed_connections_total",

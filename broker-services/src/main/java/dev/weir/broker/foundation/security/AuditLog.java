@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.foundation.security;
 
-/// Receives the logins and denials that `weir cluster audit` shows.
+/// Receives the events that `weir cluster audit` shows.
 @FunctionalInterface
 public interface AuditLog {
 

@@ -14,7 +14,7 @@ import java.util.Map;
 /// A flood of events must neither exhaust memory nor displace other events. Each type of event
 /// therefore has its own capacity. Also, the buffer keeps the details of at most
 /// [#MAX_DENIALS_PER_PRINCIPAL] different denied requests for each principal. Further denied
-/// requests of that principal are only counted.
+/// requests of that principal are only counted. Changes to groups have a similar limit.
 final class AuditBuffer {
     /// The maximum number of distinct events of each type.
     static final int MAX_ENTRIES_PER_TYPE = 1_000;
@@ -22,7 +22,10 @@ final class AuditBuffer {
     /// The maximum number of a principal's distinct denials that keep their action.
     static final int MAX_DENIALS_PER_PRINCIPAL = 20;
 
-    /// The action of the entry that counts a principal's further denials.
+    /// The same limit for offset resets and for group deletions, which tools make in bulk.
+    static final int MAX_GROUP_CHANGES_PER_PRINCIPAL = MAX_ENTRIES_PER_TYPE / 2;
+
+    /// The action of the entry that counts a principal's further events.
     static final String FURTHER_ACTIONS = "further actions";
 
     /// Longer values are truncated. It exceeds the length of a denial's action on any topic.
@@ -31,7 +34,9 @@ final class AuditBuffer {
     private final int nodeId;
     private final Map<AuditEvent, AuditEntry> entries = new LinkedHashMap<>();
     private final Map<AuditEvent.Type, Integer> sizeByType = new EnumMap<>(AuditEvent.Type.class);
-    private final Map<String, Integer> denialsByPrincipal = new HashMap<>();
+    private final Map<Source, Integer> sizeBySource = new HashMap<>();
+
+    private record Source(AuditEvent.Type type, String principal) {}
 
     AuditBuffer(int nodeId) {
         this.nodeId = nodeId;
@@ -49,11 +54,11 @@ final class AuditBuffer {
                         truncate(event.host()),
                         truncate(event.protocol()),
                         truncate(event.action()),
-                        truncate(event.cause()));
-        if (key.type() == AuditEvent.Type.DENIED
-                && !entries.containsKey(key)
-                && denialsByPrincipal.getOrDefault(key.principal(), 0)
-                        >= MAX_DENIALS_PER_PRINCIPAL) {
+                        truncate(event.cause()),
+                        event.change().map(AuditBuffer::truncateGroup));
+        if (!entries.containsKey(key)
+                && sizeBySource.getOrDefault(new Source(key.type(), key.principal()), 0)
+                        >= maxPerPrincipal(key.type())) {
             key = new AuditEvent(key.type(), key.principal(), "", "", FURTHER_ACTIONS, "");
         }
         var existing = entries.get(key);
@@ -85,9 +90,23 @@ final class AuditBuffer {
 
     private void count(AuditEvent event, int delta) {
         sizeByType.merge(event.type(), delta, Integer::sum);
-        if (event.type() == AuditEvent.Type.DENIED) {
-            denialsByPrincipal.merge(event.principal(), delta, (a, b) -> a + b == 0 ? null : a + b);
-        }
+        sizeBySource.merge(
+                new Source(event.type(), event.principal()),
+                delta,
+                (a, b) -> a + b == 0 ? null : a + b);
+    }
+
+    private static int maxPerPrincipal(AuditEvent.Type type) {
+        return switch (type) {
+            case DENIED -> MAX_DENIALS_PER_PRINCIPAL;
+            case OFFSETS_RESET, GROUP_DELETED -> MAX_GROUP_CHANGES_PER_PRINCIPAL;
+            default -> Integer.MAX_VALUE;
+        };
+    }
+
+    private static AuditEvent.GroupChange truncateGroup(AuditEvent.GroupChange change) {
+        return new AuditEvent.GroupChange(
+                truncate(change.group()), change.topic(), change.offsets());
     }
 
     private static String truncate(String value) {

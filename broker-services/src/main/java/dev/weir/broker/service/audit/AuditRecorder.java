@@ -95,9 +95,7 @@ public final class AuditRecorder implements AuditLog {
                 new NodeProblem(
                         HealthCode.AUDIT_LOG_FAILING,
                         Severity.DEGRADED,
-                        "its logins and denials are not being stored in the audit log ("
-                                + lastFailure
-                                + ")",
+                        "its events are not being stored in the audit log (" + lastFailure + ")",
                         "Run 'weir explain partition %s 0', and check that topic's configuration. The node keeps a limited number of events until then."
                                 .formatted(AuditTopic.NAME)));
     }

@@ -52,6 +52,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiFunction;
 import java.util.function.LongFunction;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /// Reads, commits and deletes the offsets of consumer groups, for all protocols. As in Kafka,
@@ -66,12 +67,17 @@ public final class GroupOffsetService {
     private final GroupRouter router;
     private final RemoteGroupClient remote;
     private final CommittedOffsetValidator validator;
+    private final GroupAuditor auditor;
 
     GroupOffsetService(
-            GroupRouter router, RemoteGroupClient remote, CommittedOffsetValidator validator) {
+            GroupRouter router,
+            RemoteGroupClient remote,
+            CommittedOffsetValidator validator,
+            GroupAuditor auditor) {
         this.router = router;
         this.remote = remote;
         this.validator = validator;
+        this.auditor = auditor;
     }
 
     /// The result of an offset commit.
@@ -316,16 +322,20 @@ public final class GroupOffsetService {
     ///
     /// @param identity a generation below 0 marks a commit from outside the group
     /// @param supportsMemberEpoch whether the generation may be a member epoch (KIP-848)
+    /// @param isReset whether an admin tool made the request, which is then recorded in the audit
+    ///   log
     public CompletableFuture<CommitResult> commit(
             String group,
             ClassicRequest.MemberIdentity identity,
             boolean supportsMemberEpoch,
             Collection<OffsetToSet> requested,
+            boolean isReset,
             RequestContext caller) {
         var batch = new Batch(caller);
         var offsets = new TreeMap<TopicIdPartition, CommittedOffset>();
         LongFunction<GroupEvent> event =
                 id -> new GroupEvent.OffsetCommit(id, identity, offsets, supportsMemberEpoch);
+        Supplier<CompletableFuture<GroupEffect>> submit = () -> router.submit(group, caller, event);
         return router.authorize(caller, Operation.READ, group)
                 .thenCompose(
                         _ -> {
@@ -333,8 +343,13 @@ public final class GroupOffsetService {
                                 batch.add(each.partition(), each.offset().metadata())
                                         .ifPresent(id -> offsets.put(id, each.offset()));
                             }
-                            return router.submit(group, caller, event)
-                                    .handle((effect, _) -> commitResult(group, batch, effect));
+                            var outcome =
+                                    isReset
+                                            ? auditor.reset(
+                                                    group, caller, offsets, Set.of(), submit)
+                                            : submit.get();
+                            return outcome.handle(
+                                    (effect, _) -> commitResult(group, batch, effect));
                         });
     }
 
@@ -460,10 +475,13 @@ public final class GroupOffsetService {
     /// Kafka, setting offsets requires `READ` on the group, and deleting them `DELETE`.
     ///
     /// @param removed the partitions whose committed offsets are deleted
+    /// @param isReset false if a consumer is storing its progress. Resets and deletions are
+    ///   recorded in the audit log
     public CompletableFuture<?> alter(
             String group,
             List<OffsetToSet> requested,
             List<RequestedPartition> removed,
+            boolean isReset,
             RequestContext caller) {
         var operation =
                 requested.isEmpty() && !removed.isEmpty() ? Operation.DELETE : Operation.READ;
@@ -482,10 +500,11 @@ public final class GroupOffsetService {
                             removed.forEach(each -> ids.add(partition(each, caller)));
                             var request =
                                     LeaderRequest.of(
-                                            () -> alterLocal(group, offsets, ids, caller),
+                                            () -> alterLocal(group, offsets, ids, isReset, caller),
                                             (nodeId, context) ->
                                                     remote.alterOffsets(
-                                                            nodeId, context, group, offsets, ids));
+                                                            nodeId, context, group, offsets, ids,
+                                                            isReset));
                             return router.call(caller, router.target(group), Retry.ALWAYS, request);
                         });
     }
@@ -494,12 +513,15 @@ public final class GroupOffsetService {
             String group,
             SortedMap<TopicIdPartition, CommittedOffset> offsets,
             SortedSet<TopicIdPartition> removed,
+            boolean isReset,
             RequestContext caller) {
-        return router.submit(
-                        group,
-                        caller,
-                        callId -> new GroupEvent.AlterOffsets(callId, offsets, removed))
-                .thenAccept(_ -> {});
+        LongFunction<GroupEvent> event = id -> new GroupEvent.AlterOffsets(id, offsets, removed);
+        Supplier<CompletableFuture<GroupEffect>> submit = () -> router.submit(group, caller, event);
+        var outcome =
+                isReset || !removed.isEmpty()
+                        ? auditor.reset(group, caller, offsets, removed, submit)
+                        : submit.get();
+        return outcome.thenAccept(_ -> {});
     }
 
     /// Deletes the committed offsets of topics that no member subscribes to (KIP-496).
@@ -540,7 +562,7 @@ public final class GroupOffsetService {
                 continue;
             }
             deletions.add(
-                    alterLocal(group.name(), new TreeMap<>(), partitions, batch.caller)
+                    alterLocal(group.name(), new TreeMap<>(), partitions, true, batch.caller)
                             .exceptionallyCompose(
                                     failure -> {
                                         if (Failures.unwrap(failure) instanceof ApiException e

@@ -14,7 +14,10 @@ import org.junit.jupiter.api.Test;
 
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 
 class AuditRecorderTest {
@@ -36,6 +39,32 @@ class AuditRecorderTest {
                             return CompletableFuture.completedFuture(null);
                         },
                         scheduler));
+    }
+
+    @Test
+    void largestGroupChangeFitsIntoOneRecordAndIsDecoded() {
+        var text = "\1".repeat(40_000);
+        var extreme = OptionalLong.of(Long.MIN_VALUE);
+        var offsets =
+                Collections.nCopies(
+                        AuditEvent.GroupChange.MAX_OFFSETS,
+                        new AuditEvent.OffsetChange(Integer.MAX_VALUE, extreme, extreme));
+        var change = new AuditEvent.GroupChange(text, "t".repeat(249), offsets);
+        recorder.record(
+                new AuditEvent(
+                        AuditEvent.Type.OFFSETS_RESET,
+                        text,
+                        "f".repeat(45),
+                        "console",
+                        text,
+                        "c".repeat(60),
+                        Optional.of(change)));
+        recorder.flush(0);
+
+        var encoded = AuditEntryCodec.encode(stored.getFirst());
+
+        assertThat(encoded.length).isLessThanOrEqualTo(AuditEntryCodec.MAX_BYTES);
+        assertThat(AuditEntryCodec.decode(ByteBuffer.wrap(encoded))).contains(stored.getFirst());
     }
 
     @Test

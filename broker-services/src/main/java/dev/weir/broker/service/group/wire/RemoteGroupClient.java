@@ -57,8 +57,9 @@ public record RemoteGroupClient(PeerClient peers) {
             RequestContext caller,
             String group,
             Map<TopicIdPartition, CommittedOffset> offsets,
-            Set<TopicIdPartition> removed) {
-        var request = CommitOffsetsRequest.newBuilder().setGroup(group);
+            Set<TopicIdPartition> removed,
+            boolean isReset) {
+        var request = CommitOffsetsRequest.newBuilder().setGroup(group).setConsumerCommit(!isReset);
         offsets.forEach(
                 (id, offset) ->
                         request.addOffsets(
