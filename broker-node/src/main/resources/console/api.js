@@ -107,7 +107,7 @@ channel.onmessage = ({ data: { from, type } }) => {
   }
 };
 const listeners = new Set();
-const watched = { topic: "", partition: "", filter: "" };
+const watched = { topic: "", partition: "", mode: "", filter: "" };
 let source,
   lastEventId = "",
   connectTimer,
@@ -196,7 +196,7 @@ addEventListener("pagehide", close);
 
 // Adds a topic's new records to the event stream, or removes them if `options` is undefined.
 export function watch(options) {
-  const next = { topic: "", partition: "", filter: "", ...options };
+  const next = { topic: "", partition: "", mode: "", filter: "", ...options };
   if ((source || isWaiting) && Object.keys(next).every(k => next[k] === watched[k])) return;
   Object.assign(watched, next);
   lastEventId = lastEventId.replace(/\/.*/, "");
@@ -218,7 +218,8 @@ const MIN_REFRESH_INTERVAL_MS = 500;
 
 // Returns the response of a call, refreshed after each metadata change and every `intervalMs` (0 disables polling). The
 // previous data is kept while a refresh is pending, and if it fails. A denied call discards the data and is repeated only
-// by `refresh`, because every denial is written to the audit log.
+// by `refresh`, because every denial is written to the audit log. Where no ErrorBanner gives the age of `data`, use
+// `current`, which is undefined after a failure.
 export function useCall(method, request = {}, intervalMs = 5000) {
   const [state, setState] = useState({});
   const key = method && method + JSON.stringify(request),
@@ -262,5 +263,6 @@ export function useCall(method, request = {}, intervalMs = 5000) {
     if (state.key === key && isDenied(state.error)) return;
     if (name === "change" || (name === "live" && live.isOn)) run.current();
   });
-  return { ...state, isOld: state.key !== key, refresh: () => run.current() };
+  const current = state.error ? undefined : state.data;
+  return { ...state, current, isOld: state.key !== key, refresh: () => run.current() };
 }

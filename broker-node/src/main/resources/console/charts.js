@@ -1,6 +1,7 @@
 // Time-series charts, drawn with uPlot in the colors of the current theme.
 import { html, useEffect, useRef } from "./preact.js";
 import { minute } from "./format.js";
+import { isExact, plotted } from "./measurement.js";
 
 let loaded;
 const addToHead = (tag, attributes) =>
@@ -61,16 +62,17 @@ function draw(uPlot, container, times, series, onPoint, minScale, ceiling) {
       ],
       hooks: { setCursor: [chart => onPoint?.(chart.cursor.idx ?? undefined)] },
     },
-    [times, ...series.map(each => each.values)],
+    [times, ...series.map(each => each.values.map(plotted))],
     container,
   );
 }
 
 // A line chart. `times` are in epoch seconds. The y-axis extends at least to `minScale`, and values above `ceiling` do
-// not enlarge it.
+// not enlarge it. The values are measurements, and unknown ones leave a gap.
 export function Chart({ times, series, label, onPoint, minScale = 1, ceiling = Infinity }) {
   const container = useRef(),
     chart = useRef();
+  const incompleteCount = series.flatMap(each => each.values).filter(value => !isExact(value)).length;
   const redraw = async () => {
     const uPlot = await load();
     chart.current?.destroy();
@@ -83,7 +85,7 @@ export function Chart({ times, series, label, onPoint, minScale = 1, ceiling = I
   latestRedraw.current = redraw;
   useEffect(() => {
     redraw();
-  }, [times.at(-1), times.length]);
+  }, [times.at(-1), times.length, incompleteCount]);
   useEffect(() => {
     const onChange = () => latestRedraw.current(),
       dark = matchMedia("(prefers-color-scheme: dark)"),
@@ -98,5 +100,10 @@ export function Chart({ times, series, label, onPoint, minScale = 1, ceiling = I
       chart.current?.destroy();
     };
   }, []);
-  return html`<div class="chart" ref=${container} role="img" aria-label=${label}>${times.length > 1 ? "" : html`<p class="empty">Collecting data. The chart appears in about 30 seconds.</p>`}</div>`;
+  return html`<div class="chart" ref=${container} role="img" aria-label=${label}>${times.length > 1 ? "" : html`<p class="empty">Collecting data. The chart appears in about 30 seconds.</p>`}</div>
+    ${
+      times.length > 1 &&
+      incompleteCount > 0 &&
+      html`<p class="note" data-status="unknown">Some samples are incomplete, and appear as lower bounds or gaps.</p>`
+    }`;
 }

@@ -2,6 +2,7 @@
 import { html, useEffect, useRef, useState } from "./preact.js";
 import { isDenied } from "./api.js";
 import { minute, timeOrDate, exactTime } from "./format.js";
+import { isExact } from "./measurement.js";
 
 // Returns the URL of a page. All view state is in the fragment, so that links can be shared and the back button works.
 export const link = (page, values = {}) =>
@@ -27,12 +28,14 @@ export const Time = ({ ms, as = timeOrDate }) =>
 export const Bar = ({ share, next = 0 }) =>
   html`<svg class="bar" aria-hidden="true">${next ? html`<rect class="next" width=${Math.min(100, next * 100) + "%"} height="100%"/>` : ""}<rect width=${Math.max(0, Math.min(100, share * 100)) + "%"} height="100%"/></svg>`;
 
+// A null value leaves a gap.
 export function Sparkline({ values, label }) {
   if (values.length < 2) return "";
   const max = Math.max(...values, 1),
     step = 60 / (values.length - 1);
-  const path = values.map((v, i) => `${(i * step).toFixed(1)} ${(14 - (12 * v) / max).toFixed(1)}`).join(" ");
-  return html`<svg class="spark" viewBox="0 0 60 16" role="img" aria-label=${label}><path d=${"M" + path}/></svg>`;
+  const point = (v, i) => `${(i * step).toFixed(1)} ${(14 - (12 * v) / max).toFixed(1)}`;
+  const path = values.map((v, i) => (v === null ? "" : (i && values[i - 1] !== null ? "L" : "M") + point(v, i)));
+  return html`<svg class="spark" viewBox="0 0 60 16" role="img" aria-label=${label}><path d=${path.join("")}/></svg>`;
 }
 
 // A finding's title, with a link to the topic, group or node that it concerns.
@@ -74,6 +77,16 @@ const capitalize = text => text[0].toUpperCase() + text.slice(1);
 // Names the permission that is missing for `subject`, a part of a page. Renders nothing unless `error` is a denial.
 export const DeniedNote = ({ error, subject }) =>
   isDenied(error) && html`<p class="note" data-status="idle">You cannot see ${subject}: ${error.message}.</p>`;
+
+// Says that a part of a page is unknown because its call failed. Renders nothing without an `error`.
+export const FailureNote = ({ error, subject }) =>
+  error && html`<p class="note" data-status="unknown">Cannot load ${subject}: ${error.message}</p>`;
+
+// Renders nothing unless `data`, a response of SearchGroups, may lack groups.
+export const MissingGroupsNote = ({ data }) =>
+  data &&
+  !isExact(data.measuredMatches) &&
+  html`<p class="note" data-status="unknown">Groups may be missing: not every coordinator has reported its groups.</p>`;
 
 // Stands in for a page whose call was denied.
 export const DeniedPage = ({ title, error }) =>
@@ -136,7 +149,7 @@ export const KEEP_OPEN = Symbol("stays");
 
 // A modal dialog that calls `run` on submit and displays its error. With `focusCancel`, the initial focus is on the
 // close button. While `onStop` is set, work is in progress: a Stop button replaces the close button, and Escape stops
-// too.
+// too. `denial` is why the user may not take the action, which is then disabled.
 export function Dialog({
   title,
   action,
@@ -144,6 +157,7 @@ export function Dialog({
   isReady = true,
   focusCancel = isDestructive,
   isDone,
+  denial,
   command,
   run,
   onStop,
@@ -159,7 +173,7 @@ export function Dialog({
   }, []);
   const submit = async e => {
     e.preventDefault();
-    if (!isReady || state.isBusy) return;
+    if (!isReady || !!denial || state.isBusy) return;
     setState({ isBusy: true });
     try {
       if ((await run()) === KEEP_OPEN) setState({});
@@ -185,11 +199,12 @@ export function Dialog({
     <form class="stack" onSubmit=${submit} onInput=${() => state.error && setState({})}>
     <h2>${title}</h2>
     ${children}
+    ${denial && html`<p data-status="idle" role="alert">${capitalize(denial)}.</p>`}
     ${state.error && html`<p data-status="broken" role="alert">${state.error.message}</p>`}
-    ${command && html`<code class="cmd">${command}</code>`}
+    ${command && html`<code class="cmd" tabindex=${command.includes("\n") ? 0 : undefined}>${command}</code>`}
     <div class="row">
       <button type="button" class="push" onClick=${stop || dismiss}>${stop ? "Stop" : close}</button>
-      ${action && html`<button class=${isDestructive ? "danger" : isDone ? "" : "primary"} disabled=${!isReady || state.isBusy}>${state.isBusy ? "…" : action}</button>`}</div>
+      ${action && html`<button class=${isDestructive ? "danger" : isDone ? "" : "primary"} disabled=${!isReady || !!denial || state.isBusy}>${state.isBusy ? "…" : action}</button>`}</div>
   </form></dialog>`;
 }
 

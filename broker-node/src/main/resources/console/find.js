@@ -1,7 +1,7 @@
 // The dialogs that are available on every page: "Go to" and the keyboard shortcuts.
 import { html, useEffect, useRef, useState } from "./preact.js";
 import { useCall } from "./api.js";
-import { link } from "./components.js";
+import { link, FailureNote, MissingGroupsNote } from "./components.js";
 
 export function ShortcutsDialog({ shortcuts, isOn, onToggle, onClose }) {
   const dialogRef = useRef();
@@ -31,8 +31,10 @@ export function GoToDialog({ pages, onClose }) {
   }, []);
   const query = text.trim(),
     request = { nameContains: query, max: MAX_CANDIDATES };
-  const topics = useCall("ClusterStatusService/SearchTopics", request, 0).data?.topics || [];
-  const groups = useCall("ClusterStatusService/SearchGroups", request, 0).data?.groups || [];
+  const topicSearch = useCall("ClusterStatusService/SearchTopics", request, 0);
+  const groupSearch = useCall("ClusterStatusService/SearchGroups", request, 0);
+  const topics = topicSearch.data?.topics || [];
+  const groups = groupSearch.data?.groups || [];
   const matchesQuery = name => name.toLowerCase().includes(query.toLowerCase());
   const hits = [
     ...Object.entries(pages)
@@ -59,6 +61,8 @@ export function GoToDialog({ pages, onClose }) {
   return html`<dialog ref=${dialogRef} aria-label="Go to" onClose=${onClose} onKeyDown=${onKeyDown}><div class="stack">
     <input type="search" placeholder="Topic, group or page" aria-label="Go to" value=${text} onInput=${e => setText(e.target.value)}/>
     <table><tbody>${hits.map(([name, kind, href]) => html`<tr key=${href}><th class="fill" scope="row"><a href=${href} onClick=${() => dialogRef.current.close()}>${name}</a></th><td class="n muted">${kind}</td></tr>`)}</tbody></table>
+    <${FailureNote} error=${topicSearch.error ?? groupSearch.error} subject="all names"/>
+    <${MissingGroupsNote} data=${groupSearch.data}/>
     ${query && !hits.length ? html`<p class="muted">No name contains “${query}”. <a href=${link("history", { q: query })} onClick=${() => dialogRef.current.close()}>Search the history</a></p>` : ""}
   </div></dialog>`;
 }

@@ -13,8 +13,10 @@ import {
   ErrorBanner,
   useStableOrder,
   SkeletonRows,
+  MissingGroupsNote,
 } from "./components.js";
 import { ago, count, duration, plural } from "./format.js";
+import { bounded, isExact, lowerBound, measurementText } from "./measurement.js";
 
 const PAGE_SIZE = 100;
 const FILTERS = [
@@ -34,8 +36,11 @@ export const GroupState = ({ group }) => {
   return html`<${Status} kind=${kind}>${label}</>`;
 };
 
-// A lag of zero in some partitions says nothing about those without a committed offset or a leader.
-const isLagUnknown = group => group.unknownLagPartitions > 0 && !Number(group.lag || 0);
+const filterCount = (data, index) => bounded(data.countsByFilter?.[index] || 0, isExact(data.measuredMatches));
+const totalText = data => measurementText(filterCount(data, 0), n => plural(n, "group"), "An unknown number of groups");
+
+// A sparkline has no space for a note, so lower bounds are gaps too.
+const trendOf = group => (group.measuredTrend || []).map(lag => (isExact(lag) ? lowerBound(lag) : null));
 
 export function Groups({ values }) {
   const { q = "", kind = "", by = "", up, skip = "0" } = values;
@@ -55,11 +60,11 @@ export function Groups({ values }) {
     onSort: (order, isAscending) => setParams({ by: order, up: isAscending ? 1 : "", skip: "" }),
   };
   return html`
-    <div class="page-header"><div><h1>Groups</h1><p>${data ? `${plural(data.countsByFilter?.[0], "group")}${by ? "" : ", sorted by time lag, with empty groups last"}` : " "}</p></div></div>
+    <div class="page-header"><div><h1>Groups</h1><p>${data ? `${totalText(data)}${by ? "" : ", sorted by time lag, with empty groups last"}` : " "}</p></div></div>
     <${ErrorBanner} error=${error} atMs=${atMs}/>
     <section class="panel">
       <search class="row"><${SearchInput} value=${q} hint="Filter by group or topic" label="Filter groups by group or topic" onInput=${text => setParams({ q: text, skip: "" })}/>
-        <${FilterButtons} selected=${kind} onChoose=${next => setParams({ kind: next, skip: "" })} options=${FILTERS.map(([value, name], i) => [value, name, data && count(data.countsByFilter?.[i])])}/></search>
+        <${FilterButtons} selected=${kind} onChoose=${next => setParams({ kind: next, skip: "" })} options=${FILTERS.map(([value, name], i) => [value, name, data && measurementText(filterCount(data, i))])}/></search>
       <table><thead><tr><${SortHeader} ...${sortProps} order="GROUP_ORDER_NAME">Group</><th>State</th><th class="n wide-only">Members</th><th class="fill wide-only">Topics</th><${SortHeader} ...${sortProps} order="" class="n">Time lag</><th class="wide-only">Last hour</th><${SortHeader} ...${sortProps} order="GROUP_ORDER_LAG" class="n wide-only">Lag</><th class="n wide-only">Last commit</th></tr></thead>
       <tbody>${
         groups
@@ -68,12 +73,14 @@ export function Groups({ values }) {
         <th scope="row"><a class="clip" title=${each.group}
           href=${link("group", { name: each.group })}>${each.group}</a></th>
         <td><${GroupState} group=${each}/></td>
-        <td class="n wide-only">${count(each.members)}</td><td class="fill wide-only">${(each.topics || []).join(", ")}</td><td class="n">${isLagUnknown(each) ? "unknown" : duration(each.lagMs)}</td>
-        <td class="wide-only"><${Sparkline} values=${(each.trend || []).map(Number)} label="Lag, last hour"/></td><td class="n wide-only">${isLagUnknown(each) ? "unknown" : count(each.lag)}</td><td class="n wide-only">${ago(each.lastCommitMs)}</td></tr>`,
+        <td class="n wide-only">${count(each.members)}</td><td class="fill wide-only">${(each.topics || []).join(", ")}</td>
+        <td class="n">${measurementText(each.measuredLagMs, duration)}</td>
+        <td class="wide-only"><${Sparkline} values=${trendOf(each)} label="Lag, last hour"/></td><td class="n wide-only">${measurementText(each.measuredLag)}</td><td class="n wide-only">${ago(each.lastCommitMs)}</td></tr>`,
             )
           : html`<${SkeletonRows} columns="8"/>`
       }</tbody></table>
-      ${groups && !groups.length ? html`<div class="empty stack">${q || kind ? html`<p>No groups match.</p>` : html`<p>${isSubjectToAcls() ? "There are no groups that you may describe." : "No groups yet."} A group is created when its first member joins.</p><code>weir consume orders --group billing</code>`}</div>` : ""}
+      <${MissingGroupsNote} data=${data}/>
+      ${groups && !groups.length && isExact(data.measuredMatches) ? html`<div class="empty stack">${q || kind ? html`<p>No groups match.</p>` : html`<p>${isSubjectToAcls() ? "There are no groups that you may describe." : "No groups yet."} A group is created when its first member joins.</p><code>weir consume orders --group billing</code>`}</div>` : ""}
       <${Pagination} skip=${request.skip} max=${PAGE_SIZE} shown=${groups?.length || 0} matches=${data?.matches || 0} onSkip=${n => setParams({ skip: n || "" }, true)}/>
     </section>`;
 }

@@ -1,41 +1,50 @@
 // The nodes page: which nodes are safe to stop, their disks and versions, and the metadata quorum.
 import { html, useState } from "./preact.js";
 import { call, isDenied, useCall } from "./api.js";
-import { Bar, DeniedNote, DeniedPage, Dialog, Status, Time, ErrorBanner, SkeletonRows } from "./components.js";
-import { NodeState, DiskUsage, isDecommissioned } from "./overview.js";
+import { Bar, DeniedPage, Dialog, Status, Time, ErrorBanner, link, SkeletonRows, FailureNote } from "./components.js";
+import { NodeState, DiskUsage, isDecommissioned, leaderCount, nodeRate } from "./overview.js";
 import { Decommission } from "./plans.js";
-import { count, rate, plural, size } from "./format.js";
+import { count, plural, size } from "./format.js";
+import { ActionButton } from "./permissions.js";
 
 const formatList = ids => (ids.length < 2 ? ids.join("") : `${ids.slice(0, -1).join(", ")} and ${ids.at(-1)}`);
 function stopAdvice(nodes) {
-  const safe = nodes.filter(each => each.serving && each.safeToStop).map(each => each.nodeId),
+  const safe = nodes.filter(each => each.serving && each.safeToStop && !each.stopReason).map(each => each.nodeId),
+    withCaveat = nodes.filter(each => each.serving && each.safeToStop && each.stopReason),
     unsafe = nodes.filter(each => each.serving && !each.safeToStop);
   const first = safe.length
     ? `${safe.length === 1 ? "Node" : "Nodes"} ${formatList(safe)} can be stopped safely${safe.length > 1 ? ", one at a time" : ""}.`
-    : "No node can be stopped safely now.";
+    : `No node can be stopped ${withCaveat.length ? "without side effects" : "safely"} now.`;
   return [
     first,
+    ...withCaveat.slice(0, 2).map(each => `Node ${each.nodeId} can be stopped, but ${each.stopReason}.`),
     ...unsafe.slice(0, 2).map(each => `Node ${each.nodeId} is not safe to stop: ${each.stopReason}.`),
   ].join(" ");
 }
 
+function SafeToStop({ node }) {
+  if (!node.serving) return "–";
+  if (!node.safeToStop) return html`<${Status} kind="degraded">no</>`;
+  return node.stopReason ? html`<${Status} kind="degraded">yes, but</> ${node.stopReason}` : "yes";
+}
+
 function Drain({ node, onClose }) {
   const scope = { broker: node.nodeId },
-    { data, error } = useCall("AdminService/DescribeConfigs", { scope }, 0);
-  const isDrained = (data?.configs || []).some(each => each.name === "leader.drain" && each.value === "true");
+    // The action must not turn into its opposite while the dialog is open.
+    [isDrained] = useState(node.drained);
   const run = () =>
     call(
       "AdminService/AlterConfigs",
       isDrained ? { scope, remove: ["leader.drain"] } : { scope, set: { "leader.drain": "true" } },
     );
-  return html`<${Dialog} title=${isDrained ? `Undo the drain of node ${node.nodeId}?` : `Drain node ${node.nodeId}?`} action=${isDrained ? "Undo drain" : `Drain node ${node.nodeId}`} focusCancel isReady=${!!data} command=${`weir cluster drain ${node.nodeId}${isDrained ? " --undo" : ""}`} run=${run} onClose=${onClose}>
-    <p>${isDrained ? "The node is drained. It will again lead the partitions for which it is the preferred leader." : `Leadership of ${plural(node.leaderships, "partition")} moves to other nodes within seconds and stays there until you undo the drain. Clients see no errors, and no data moves.`}</p>
-    <${DeniedNote} error=${error} subject="whether the node is drained"/>
+  return html`<${Dialog} title=${isDrained ? `Undo the drain of node ${node.nodeId}?` : `Drain node ${node.nodeId}?`} action=${isDrained ? "Undo drain" : `Drain node ${node.nodeId}`} focusCancel command=${`weir cluster drain ${node.nodeId}${isDrained ? " --undo" : ""}`} run=${run} onClose=${onClose}>
+    <p>${isDrained ? "The node is drained. It will again lead the partitions for which it is the preferred leader." : `Leadership of up to ${plural(node.leaderships, "partition")} moves to other nodes within seconds and stays there until you undo the drain. Clients see no errors, and no data moves.`}</p>
+    ${!isDrained && node.safeToStop && node.stopReason && html`<p data-status="degraded">Note that ${node.stopReason}.</p>`}
     ${!isDrained && !node.safeToStop ? html`<p data-status="degraded">The node will still not be safe to stop: ${node.stopReason}.</p>` : ""}</>`;
 }
 
 function Quorum({ health }) {
-  const { data } = useCall("MetadataService/DescribeQuorum"),
+  const { current: data, error } = useCall("MetadataService/DescribeQuorum"),
     voters = data?.voters || [],
     end = Math.max(0, ...voters.map(each => Number(each.matchIndex || 0)), Number(data?.committedIndex || 0));
   const margin = health.error ? undefined : health.data?.quorum;
@@ -49,8 +58,8 @@ function Quorum({ health }) {
   return html`<section class="panel"><header><h2>Metadata quorum</h2> <small>${voters.length ? `${(voters.length >> 1) + 1} of ${plural(voters.length, "voter")} required${margin ? `, ${margin.spareVoters || 0} more can fail` : ""}` : ""}</small></header>
     <table><thead><tr><th>Voter</th><th>State</th><th class="wide-only">Address</th>${hasProgress ? html`<th class="n">Lag</th>` : ""}</tr></thead><tbody>${voters.map(
       each => html`<tr key=${each.nodeId}><th scope="row">${each.nodeId}</th>
-      <td><${Status} kind=${stateOf(each.nodeId)[0]}>${stateOf(each.nodeId)[1]}</></td><td class="wide-only">${each.address}</td>${hasProgress ? html`<td class="n">${count(Math.max(0, end - Number(each.matchIndex)))}</td>` : ""}</tr>`,
-    )}</tbody></table></section>`;
+      <td><${Status} kind=${stateOf(each.nodeId)[0]}>${stateOf(each.nodeId)[1]}</></td><td class="wide-only">${each.address}</td>${hasProgress ? html`<td class="n">${stateOf(each.nodeId)[0] === "healthy" ? count(Math.max(0, end - Number(each.matchIndex))) : "unknown"}</td>` : ""}</tr>`,
+    )}</tbody></table><${FailureNote} error=${error} subject="the quorum"/></section>`;
 }
 
 const MAX_OWNERS = 10;
@@ -117,26 +126,28 @@ export function Nodes({ health }) {
     [draining, setDraining] = useState(),
     [isDecommissioning, setDecommissioning] = useState(false);
   if (isDenied(error)) return html`<${DeniedPage} title="Nodes" error=${error}/>`;
-  const versions = [...new Set(nodes.map(each => each.version).filter(Boolean))];
+  const versionOf = node => node.version || "unknown";
+  const versions = [...new Set(nodes.map(versionOf))];
   return html`
     <div class="page-header"><div><h1>${data ? `${plural(serving, "node")} serving${serving < members.length ? `, ${members.length - serving} unavailable` : ""}` : " "}</h1><p>${data ? stopAdvice(nodes) : " "}</p></div>
-      <button onClick=${() => setDecommissioning(true)}>Decommission a node…</button></div>
+      <${ActionButton} action="OPERATE_CLUSTER" onClick=${() => setDecommissioning(true)}>Decommission a node…</></div>
     <${ErrorBanner} error=${error} atMs=${atMs}/>
     <section class="panel"><header><h2>Nodes</h2></header><table><thead><tr><th>Node</th><th>State</th><th class="wide-only">Address</th><th class="wide-only">Rack</th><th class="n wide-only">Leaders</th><th class="n wide-only">Replicas</th><th class="n wide-only" title="Produced by the clients that are connected to this node">Bytes in</th><th class="n wide-only">Bytes out</th><th class="wide-only">Up since</th><th class="wrap">Safe to stop</th><td></td></tr></thead>
       <tbody>${
         data
           ? nodes.map(each => {
-              const latest = (each.traffic || []).at(-1) || {};
-              return html`<tr key=${each.nodeId}><th scope="row">${each.nodeId}</th><td><${NodeState} node=${each}/></td><td class="wide-only">${each.address}</td><td class="wide-only">${each.rack || "–"}</td>
-        <td class="n wide-only">${count(each.leaderships)}</td><td class="n wide-only">${count(each.replicas)}</td><td class="n wide-only">${rate(latest.writtenBytes)}</td><td class="n wide-only">${rate(latest.readBytes)}</td><td class="wide-only">${each.startedMs ? html`<${Time} ms=${each.startedMs}/>` : "–"}</td>
-        <td title=${each.stopReason}>${!each.serving ? "–" : each.safeToStop ? "yes" : html`<${Status} kind="degraded">no</>`}</td>
-        <td class="n">${each.serving && !isDecommissioned(each) ? html`<button class="link" aria-label="Drain node ${each.nodeId}" onClick=${() => setDraining(each)}>Drain…</button>` : ""}</td></tr>`;
+              return html`<tr key=${each.nodeId}><th scope="row"><a class="inline" href=${link("node", { id: each.nodeId })}
+          title="Configuration of node ${each.nodeId}">${each.nodeId}</a></th>
+        <td><${NodeState} node=${each}/></td><td class="wide-only">${each.address}</td><td class="wide-only">${each.rack || "–"}</td>
+        <td class="n wide-only">${leaderCount(each)}</td><td class="n wide-only">${count(each.replicas)}</td><td class="n wide-only">${nodeRate(each, "writtenBytes")}</td><td class="n wide-only">${nodeRate(each, "readBytes")}</td><td class="wide-only">${each.startedMs ? html`<${Time} ms=${each.startedMs}/>` : "unknown"}</td>
+        <td class="assignment" title=${each.stopReason}><${SafeToStop} node=${each}/></td>
+        <td class="n">${each.serving && !isDecommissioned(each) ? html`<${ActionButton} action="ALTER_OPERATIONAL_CONFIGS" class="link" aria-label="${each.drained ? "Undo drain of" : "Drain"} node ${each.nodeId}" onClick=${() => setDraining(each)}>${each.drained ? "Undo drain…" : "Drain…"}</>` : ""}</td></tr>`;
             })
           : html`<${SkeletonRows} columns="11"/>`
       }</tbody></table></section>
     <section class="panel"><header><h2>Disks</h2></header><table><thead><tr><th>Node</th><th class="wide-only">Directory</th><th class="fill">Used</th><td></td></tr></thead>
       <tbody>${nodes.flatMap(each =>
-        (each.directories || []).map(directory => {
+        (each.directories || [{}]).map(directory => {
           const total = Number(directory.totalBytes || 0),
             free = Number(directory.freeBytes || 0);
           return html`<tr key=${each.nodeId + directory.path}><th scope="row">${each.nodeId}</th><td class="wide-only"><code>${directory.path}</code></td>
@@ -144,14 +155,14 @@ export function Nodes({ health }) {
         }),
       )}</tbody></table></section>
     <div class="cols half"><${Quorum} health=${health}/>
-      <section class="panel"><header><h2>Versions</h2> <small>${versions.length === 1 ? "same on all nodes" : versions.length ? "mixed versions" : ""}</small></header>
-        <table><thead><tr><th>Version</th><th>Nodes</th></tr></thead><tbody>${versions.map(each => html`<tr><th scope="row">${each}</th><td>${formatList(nodes.filter(n => n.version === each).map(n => n.nodeId))}</td></tr>`)}</tbody></table></section></div>
+      <section class="panel"><header><h2>Versions</h2> <small>${versions.includes("unknown") ? "" : versions.length === 1 ? "same on all nodes" : versions.length ? "mixed versions" : ""}</small></header>
+        <table><thead><tr><th>Version</th><th>Nodes</th></tr></thead><tbody>${versions.map(each => html`<tr><th scope="row">${each}</th><td>${formatList(nodes.filter(n => versionOf(n) === each).map(n => n.nodeId))}</td></tr>`)}</tbody></table></section></div>
     <${Limits} nodes=${members}/>
     <${LargestOwners} nodes=${members}/>
     ${isDecommissioning && html`<${Decommission} nodes=${members} onClose=${() => setDecommissioning(false)}/>`}
     ${
       draining &&
-      html`<${Drain} node=${draining} onClose=${() => {
+      html`<${Drain} node=${nodes.find(each => each.nodeId === draining.nodeId) ?? draining} onClose=${() => {
         setDraining();
         refresh();
       }}/>`

@@ -1,12 +1,25 @@
 // The overview page: cluster health, traffic, recent changes and nodes.
 import { html, useState } from "./preact.js";
 import { isDenied, useCall } from "./api.js";
-import { Bar, DeniedNote, Findings, link, Sparkline, Status, Time, ErrorBanner, SkeletonRows } from "./components.js";
+import {
+  Bar,
+  DeniedNote,
+  Findings,
+  link,
+  Sparkline,
+  Status,
+  Time,
+  ErrorBanner,
+  SkeletonRows,
+  FailureNote,
+  MissingGroupsNote,
+} from "./components.js";
 import { Chart } from "./charts.js";
 import { mergePartitionChanges } from "./history.js";
 import { count, rate, plural, size } from "./format.js";
+import { bounded, isExact, measurementText } from "./measurement.js";
 
-// Sums the 30-second traffic samples of all nodes, in MB/s.
+// Sums the 30-second traffic samples of all nodes, as measurements in MB/s.
 export function traffic(nodes) {
   const sums = new Map();
   for (const node of nodes)
@@ -22,9 +35,16 @@ export function traffic(nodes) {
   const all = [...sums].sort((a, b) => a[0] - b[0]);
   // Omit the newest interval until every node has reported it.
   if (all.length > 1 && all.at(-1)[1][2] < all.at(-2)[1][2]) all.pop();
-  return { times: all.map(([t]) => t), written: all.map(([, v]) => v[0]), read: all.map(([, v]) => v[1]) };
+  const column = i => all.map(([, sum]) => bounded(sum[i], sum[2] >= nodes.length));
+  return { times: all.map(([t]) => t), written: column(0), read: column(1) };
 }
-const formatRate = v => (v === undefined ? "–" : v ? rate(v * 1e6) : "0 B/s");
+const formatRate = measurement => measurementText(measurement, megabytes => `${size(megabytes * 1e6)}/s`);
+
+// Formats a field of a node's latest traffic sample.
+export const nodeRate = (node, field) => (node.traffic ? rate(node.traffic.at(-1)[field]) : "unknown");
+
+// The metadata names an unresponsive node as a leader until the controller fences it.
+export const leaderCount = node => (node.serving && !node.version ? "unknown" : count(node.leaderships));
 
 function Traffic({ nodes }) {
   const [hovered, setHovered] = useState(),
@@ -44,15 +64,17 @@ function Traffic({ nodes }) {
 }
 
 const SERVING_STATES = { MEMBERSHIP_JOINING: "joining", MEMBERSHIP_DECOMMISSIONING: "leaving" };
+const servingState = node => SERVING_STATES[node.membership] || (node.drained ? "drained" : "serving");
 export const isDecommissioned = node => node.membership === "MEMBERSHIP_DECOMMISSIONED";
 export const NodeState = ({ node }) =>
   isDecommissioned(node)
     ? html`<${Status} kind="idle">decommissioned</>`
     : node.serving
-      ? html`<${Status} kind=${node.version ? "healthy" : "unknown"}>${node.version ? SERVING_STATES[node.membership] || "serving" : "unresponsive"}</>`
+      ? html`<${Status} kind=${node.version ? "healthy" : "unknown"}>${node.version ? servingState(node) : "unresponsive"}</>`
       : html`<${Status} kind="broken">fenced${Number(node.fencedSinceMs) > 0 ? html`, <${Time} ms=${node.fencedSinceMs}/>` : ""}</>`;
+// Returns the total and free bytes of a node. The total is 0 if that of any directory is unknown.
 export const disk = node =>
-  (node.directories || []).reduce(
+  (node.directories?.every(each => each.totalBytes) ? node.directories : []).reduce(
     (sum, each) => [sum[0] + Number(each.totalBytes || 0), sum[1] + Number(each.freeBytes || 0)],
     [0, 0],
   );
@@ -85,10 +107,12 @@ const NAMES_SHOWN = 10;
 // The first topics or groups that the user may describe.
 function NameList({ title, method, page, namesOf }) {
   const { data, error } = useCall(method, { max: NAMES_SHOWN }, 0),
-    names = data && namesOf(data);
-  return html`<section class="panel"><header><h2>Your ${title}</h2> <a href=${link(title)}>All ${count(data?.matches)}</a></header>
+    names = data && namesOf(data),
+    isComplete = data && (page === "topic" || isExact(data.measuredMatches));
+  return html`<section class="panel"><header><h2>Your ${title}</h2> <a href=${link(title)}>All ${isComplete && count(data.matches)}</a></header>
     <table><tbody>${names?.map(name => html`<tr key=${name}><th scope="row" class="fill"><a href=${link(page, { name })}>${name}</a></th></tr>`)}</tbody></table>
-    ${error ? html`<p class="note">${error.message}</p>` : names?.length === 0 && html`<p class="note">There are no ${title} that you may describe.</p>`}
+    ${page === "group" && html`<${MissingGroupsNote} data=${data}/>`}
+    ${error ? html`<p class="note">${error.message}</p>` : isComplete && names?.length === 0 && html`<p class="note">There are no ${title} that you may describe.</p>`}
   </section>`;
 }
 
@@ -113,7 +137,7 @@ function ClusterOverview({ health }) {
     nodeList = nodes.data?.nodes;
   return html`
     <div class="page-header"><div><h1>${error ? "The cluster's health is unknown" : data ? data.title : " "}</h1><p>${(!error && data?.detail) || " "}</p></div></div>
-    <${ErrorBanner} error=${error} atMs=${atMs}/>
+    <${ErrorBanner} error=${error ?? nodes.error} atMs=${error ? atMs : nodes.atMs}/>
     <${ClusterFindings} findings=${data?.findings}/>
     <${Notices} notices=${data?.notices}/>
     <div class="cols">
@@ -125,6 +149,7 @@ function ClusterOverview({ health }) {
             each =>
               html`<li key=${each.metadataOffset}><${Time} ms=${each.timeMs}/> <span>${each.text.replace(/, \d+ partitions?, \d+ replicas?$/, "")}</span></li>`,
           )}</ol>
+        <${FailureNote} error=${changes.error} subject="the latest changes"/>
       </section>
     </div>
     <section class="panel"><header><h2>Nodes</h2> <a href=${link("nodes")}>Nodes and disks</a></header>
@@ -135,8 +160,8 @@ function ClusterOverview({ health }) {
               const [total, free] = disk(node),
                 written = (node.traffic || []).map(each => Number(each.writtenBytes || 0));
               return html`<tr key=${node.nodeId}><th scope="row"><a href=${link("nodes")}>${node.nodeId}</a></th><td><${NodeState} node=${node}/></td>
-          <td class="wide-only">${node.controller ? "controller" : node.voter ? "voter" : "observer"}</td><td class="n wide-only">${count(node.leaderships)}</td>
-          <td class="n wide-only">${rate(written.at(-1))}</td><td class="wide-only"><${Sparkline} values=${written} label="Bytes in, last hour"/></td>
+          <td class="wide-only">${node.controller ? "controller" : node.voter ? "voter" : "observer"}</td><td class="n wide-only">${leaderCount(node)}</td>
+          <td class="n wide-only">${nodeRate(node, "writtenBytes")}</td><td class="wide-only"><${Sparkline} values=${written} label="Bytes in, last hour"/></td>
           <td class="fill wide-only">${total ? html`<${Bar} share=${1 - free / total}/>` : ""}</td><td class="n"><${DiskUsage} total=${total} free=${free}/></td></tr>`;
             })
           : html`<${SkeletonRows} columns="8"/>`

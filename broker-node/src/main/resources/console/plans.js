@@ -2,7 +2,8 @@
 import { html, useState } from "./preact.js";
 import { call, useCall } from "./api.js";
 import { Dialog, link, Scroller, KEEP_OPEN } from "./components.js";
-import { count, duration, plural, shellQuote, size } from "./format.js";
+import { commandLine, commandOption, count, duration, plural, size } from "./format.js";
+import { bounded, isExact, lowerBound, measurementText } from "./measurement.js";
 
 const PARTITIONS_SHOWN = 50;
 
@@ -17,37 +18,39 @@ export function replicaChange(from = [], to = []) {
 
 const beforeAfter = (before = 0, after = 0) => (before === after ? count(after) : `${count(before)} → ${count(after)}`);
 
-function planSummary({ totalPartitions, totalBytes, minDurationMs, maxDurationMs }) {
+function planSummary({ totalPartitions, measuredTotalBytes: bytes, minDurationMs, maxDurationMs }) {
   const partitions = `Reassigns ${plural(totalPartitions, "partition")}`;
-  if (!Number(totalBytes)) return `${partitions}, with no data to copy.`;
+  if (!isExact(bytes)) return `${partitions} and copies ${measurementText(bytes, size, "an unknown amount")} of data.`;
+  if (!lowerBound(bytes)) return `${partitions}, with no data to copy.`;
   const [min, max] = [minDurationMs, maxDurationMs].map(ms => duration(Number(ms) || 1)),
     time = maxDurationMs === undefined ? `at least ${min}` : min === max ? min : `${min} to ${max}`;
-  return `${partitions} and copies ${size(totalBytes)}, which takes ${time} at the current throttle.`;
+  return `${partitions} and copies ${size(bytes.exact)}, which takes ${time} at the current throttle.`;
 }
 
 // One row per data directory. A node that did not respond has none.
-const plannedNodeRows = node =>
+const plannedNodeRows = (node, sizeText) =>
   (node.disks || [{}]).map(
     (disk, i) => html`<tr key=${node.nodeId + "/" + i}><th scope="row" title=${disk.path}>${node.nodeId}</th>
       <td class="n">${i ? "" : beforeAfter(node.replicasBefore, node.replicasAfter)}</td>
       <td class="n wide-only">${i ? "" : beforeAfter(node.leadersBefore, node.leadersAfter)}</td>
-      <td class="n wide-only">${i ? "" : size(node.incomingBytes)}</td>
-      <td class="n wide-only">${disk.totalBytes ? size(disk.usedBytesAfter) : "unknown"}</td>
-      <td class="n">${disk.totalBytes ? `${size(disk.usedBytesPeak)} of ${size(disk.totalBytes)}` : "unknown"}</td></tr>`,
+      <td class="n wide-only">${i ? "" : sizeText(node.incomingBytes)}</td>
+      <td class="n wide-only">${disk.totalBytes ? sizeText(disk.usedBytesAfter) : "unknown"}</td>
+      <td class="n">${disk.totalBytes ? `${sizeText(disk.usedBytesPeak)} of ${size(disk.totalBytes)}` : "unknown"}</td></tr>`,
   );
 
 function Plan({ plan }) {
   const shown = (plan.partitions || []).slice(0, PARTITIONS_SHOWN);
+  const sizeText = (bytes = 0) => measurementText(bounded(bytes, isExact(plan.measuredTotalBytes)), size);
   return html`<p><b>${planSummary(plan)}</b></p>
     <${Scroller} label="Effect on the nodes"><table>
       <thead><tr><th>Node</th><th class="n">Replicas</th><th class="n wide-only">Preferred leaders</th>
         <th class="n wide-only">Receives</th><th class="n wide-only">Disk after</th><th class="n">Disk peak</th></tr></thead>
-      <tbody>${(plan.nodes || []).flatMap(plannedNodeRows)}</tbody></table></>
+      <tbody>${(plan.nodes || []).flatMap(node => plannedNodeRows(node, sizeText))}</tbody></table></>
     <details><summary>Partitions</summary><${Scroller} label="Partitions to reassign"><table>
       <thead><tr><th class="fill">Partition</th><th>Replicas</th><th class="n">To copy</th></tr></thead>
       <tbody>${shown.map(
         each => html`<tr><th scope="row" class="fill">${each.topic}-${each.partition || 0}</th>
-          <td>${replicaChange(each.replicas, each.targetReplicas)}</td><td class="n">${size(each.copyBytes)}</td></tr>`,
+          <td>${replicaChange(each.replicas, each.targetReplicas)}</td><td class="n">${measurementText(each.measuredCopyBytes, size)}</td></tr>`,
       )}</tbody></table>
       ${plan.totalPartitions > shown.length && html`<p class="note">and ${count(plan.totalPartitions - shown.length)} more</p>`}</></details>`;
 }
@@ -92,7 +95,7 @@ export function Decommission({ nodes = [], nodeId, onClose }) {
   return html`<${PlanDialog} title=${nodeId ? `${verb} node ${nodeId}?` : "Decommission a node"} action=${chosen ? `${verb} node ${chosen}` : verb}
       isDestructive method="DecommissionNode" request=${chosen ? { nodeId: Number(chosen) } : undefined} allowEmpty
       emptyText="No further partition needs to be reassigned." describe=${targetVoters}
-      command=${`weir cluster decommission ${chosen || "ID"}`} onClose=${onClose}>
+      command=${`weir cluster decommission ${chosen || "ID"} --no-wait`} onClose=${onClose}>
     ${
       !nodeId &&
       html`<label class="row">Node <select value=${chosen} onChange=${e => choose(e.target.value)}><option value="">Choose…</option>
@@ -112,7 +115,7 @@ export function ChangeReplicationFactor({ name, current, onClose }) {
   return html`<${PlanDialog} title=${`Change the replication factor of ${name}`} action=${isValid ? `Change to ${factor}` : "Change"}
       method="ChangeReplicationFactor" request=${isValid ? { topic: { name }, replicationFactor: Number(factor) } : undefined}
       emptyText="The topic already has this replication factor, or is being reassigned to it."
-      command=${`weir topic alter ${shellQuote(name)} --replication-factor ${isValid ? factor : "N"}`} onClose=${onClose}>
+      command=${commandLine("weir topic alter", name, "--replication-factor", isValid ? factor : "N")} onClose=${onClose}>
     <label>Replication factor <input inputmode="numeric" value=${factor} onInput=${e => setFactor(e.target.value.trim())}/></label>
     ${isValid && factor < current && html`<p data-status="degraded">The removed replicas are deleted, and the topic tolerates fewer failures.</p>`}
   </>`;
@@ -131,7 +134,7 @@ export function ReassignPartition({ name, partitions, onClose }) {
   return html`<${PlanDialog} title=${`Reassign a partition of ${name}`} action=${`Reassign partition ${partition}`}
       method="ReassignPartitions" request=${isValid ? { partitions: [{ topic: { name }, partition, targetReplicas }] } : undefined}
       emptyText="The partition already has these replicas, or is being reassigned to them."
-      command=${`weir cluster reassign ${shellQuote(name)} --partition ${partition} --to ${targetReplicas.join(",") || "NODES"}`} onClose=${onClose}>
+      command=${commandLine("weir cluster reassign", name, `--partition ${partition} --to ${targetReplicas.join(",") || "NODES"}`)} onClose=${onClose}>
     <label class="row">Partition <select value=${partition} onChange=${choose}>${partitions.map((_, i) => html`<option value=${i}>${i}</option>`)}</select></label>
     <label>Target replicas <small>node ids, with the preferred leader first</small>
       <input value=${text} autocomplete="off" onInput=${e => setText(e.target.value)}/></label>
@@ -151,7 +154,7 @@ export function ElectLeaders({ name, partitions = [], onClose }) {
     return KEEP_OPEN;
   };
   return html`<${Dialog} title=${`Elect the preferred leaders of ${name ?? "all topics"}?`} action=${isDone ? "" : "Elect leaders"}
-      close=${isDone ? "Close" : "Cancel"} command=${"weir cluster elect-leaders" + (name ? ` --topic ${shellQuote(name)}` : "")}
+      close=${isDone ? "Close" : "Cancel"} command=${"weir cluster elect-leaders" + (name ? " " + commandOption("--topic", name) : "")}
       run=${run} onClose=${onClose}>
     <p>Each partition's first replica becomes its leader, if it is live and in sync. No data moves.</p>
     ${isDone && html`<p role="status"><b>${elected ? `Changed the leader of ${plural(elected, "partition")}.` : "No leader was changed."}</b></p>`}

@@ -12,10 +12,13 @@ import {
   setParams,
   Time,
   KEEP_OPEN,
+  FailureNote,
 } from "./components.js";
 import { disk, NodeState } from "./overview.js";
 import { Balance, Decommission, ElectLeaders, replicaChange } from "./plans.js";
-import { count, duration, plural, shellQuote, size } from "./format.js";
+import { commandOption, count, duration, plural, shellQuote, size } from "./format.js";
+import { isExact, lowerBound, measurementText } from "./measurement.js";
+import { ActionButton } from "./permissions.js";
 
 const PAGE_SIZE = 50,
   POLL_MS = 2000,
@@ -23,12 +26,16 @@ const PAGE_SIZE = 50,
   UNLIMITED = "9223372036854775807";
 
 const partitionName = each => `${each.topic}-${each.partition || 0}`;
-const share = ({ copiedBytes = 0, totalBytes = 0 }) => Number(copiedBytes) / Math.max(1, Number(totalBytes));
-const copied = each => `${size(each.copiedBytes)} of ${size(each.totalBytes)}`;
+const share = ({ measuredCopiedBytes, measuredTotalBytes }) =>
+  isExact(measuredTotalBytes) ? lowerBound(measuredCopiedBytes) / Math.max(1, lowerBound(measuredTotalBytes)) : 0;
+const amount = bytes => measurementText(bytes, size, "an unknown amount");
+const copied = each =>
+  `${amount(each.measuredCopiedBytes)} of ${measurementText(each.measuredTotalBytes, size, "data")}`;
 
-function title({ totalPartitions, remainingMs }) {
+function title({ totalPartitions, remainingMs, measuredTotalBytes }) {
   if (!totalPartitions) return "No partition is being reassigned";
-  const time = Number(remainingMs) >= 1000 ? `, about ${duration(remainingMs)} left` : "";
+  const time =
+    isExact(measuredTotalBytes) && Number(remainingMs) >= 1000 ? `, about ${duration(remainingMs)} left` : "";
   return `${plural(totalPartitions, "partition is", "partitions are")} being reassigned${time}`;
 }
 
@@ -50,20 +57,25 @@ function DiskRow({ node, reassignments }) {
     used = total - free,
     { incoming, outgoing } = pendingBytes(node.nodeId, reassignments),
     kept = Math.max(0, used - outgoing);
-  const text = bytes => (total ? size(bytes) : "–"),
+  const text = bytes => (total ? size(bytes) : "unknown"),
+    isForecastKnown = reassignments
+      .filter(each => each.targetReplicas.includes(node.nodeId) !== each.originalReplicas.includes(node.nodeId))
+      .every(each => isExact(each.measuredTotalBytes)),
+    forecast = bytes => (isForecastKnown ? text(bytes) : "unknown"),
     bar = (kind, from, bytes) =>
       html`<rect class=${kind} x=${(100 * from) / total + "%"} width=${(100 * bytes) / total + "%"} height="100%"/>`;
   return html`<tr><th scope="row">${node.nodeId}</th><td><${NodeState} node=${node}/></td><td class="n wide-only">${count(node.replicas)}</td>
     <td class="fill wide-only">${total > 0 && html`<svg class="bar" aria-hidden="true">${bar("", 0, kept)}${bar("off", kept, used - kept)}${bar("next", used, incoming)}</svg>`}</td>
-    <td class="n wide-only">${text(used)}</td><td class="n">${text(kept + incoming)}</td><td class="n wide-only">${text(used + incoming)}</td></tr>`;
+    <td class="n wide-only">${text(used)}</td><td class="n">${forecast(kept + incoming)}</td><td class="n wide-only">${forecast(used + incoming)}</td></tr>`;
 }
 
-const Disks = ({ nodes, reassignments, isPartial }) => html`
+const Disks = ({ nodes, error, reassignments, isPartial }) => html`
   <section class="panel"><header><h2>Disks</h2>
       <small class="row wide-only"><span><i class="legend a"></i>stays</span> <span><i class="legend b"></i>leaves</span> <span><i class="legend"></i>arrives</span></small></header>
     <table><thead><tr><th>Node</th><th>State</th><th class="n wide-only">Replicas</th><th class="fill wide-only">Used</th>
       <th class="n wide-only">Now</th><th class="n">After</th><th class="n wide-only">Peak</th></tr></thead>
       <tbody>${nodes.map(node => html`<${DiskRow} key=${node.nodeId} node=${node} reassignments=${reassignments}/>`)}</tbody></table>
+    <${FailureNote} error=${error} subject="the disks"/>
     ${isPartial && html`<p class="note">The forecast covers only the first ${plural(reassignments.length, "reassignment")}.</p>`}
   </section>`;
 
@@ -92,8 +104,8 @@ const Throttle = ({ data, atMs, onChange }) => html`
       <b>${data.throttleBytesPerSecond === UNLIMITED ? "unlimited" : `${size(data.throttleBytesPerSecond)}/s per node`}</b></header>
     <div class="pad stack">
       <p class="muted">Limits how fast each node sends and receives existing records. In-sync replicas are never throttled.</p>
-      ${Number(data.progress?.remainingMs) > 0 && html`<p>Expected to finish at <${Time} ms=${atMs + Number(data.progress.remainingMs)}/>.</p>`}
-      <div><button onClick=${onChange}>Change throttle…</button></div></div>
+      ${isExact(data.progress?.measuredTotalBytes) && Number(data.progress.remainingMs) > 0 && html`<p>Expected to finish at <${Time} ms=${atMs + Number(data.progress.remainingMs)}/>.</p>`}
+      <div><${ActionButton} action="ALTER_OPERATIONAL_CONFIGS" onClick=${onChange}>Change throttle…</></div></div>
   </section>`;
 
 // Cancels the reassignment `only`, or all of them.
@@ -108,13 +120,13 @@ function CancelReassignments({ only, progress, onClose }) {
   };
   return html`<${Dialog} title=${only ? `Cancel the reassignment of ${partitionName(only)}?` : "Cancel all reassignments?"}
       action=${result ? "" : only ? "Cancel reassignment" : "Cancel all"} close=${result ? "Close" : "Keep running"} isDestructive
-      command=${"weir cluster reassignments " + (only ? `--cancel ${shellQuote(only.topic)} --partition ${only.partition || 0}` : "--cancel-all")}
+      command=${"weir cluster reassignments " + (only ? `${commandOption("--cancel", only.topic)} --partition ${only.partition || 0}` : "--cancel-all")}
       run=${run} onClose=${onClose}>
     ${
       result
         ? html`<p role="status">Cancelled ${plural(result.cancelledPartitions, "reassignment")}.</p>
           ${result.warnings.map(warning => html`<p data-status="degraded">${warning}</p>`)}`
-        : html`<p>The original replicas stay, and the ${size((only || progress).copiedBytes)} copied so far are deleted.
+        : html`<p>The original replicas stay, and the data copied so far (${amount((only || progress).measuredCopiedBytes)}) is deleted.
             Finished reassignments are not undone.</p>`
     }
   </>`;
@@ -138,8 +150,8 @@ function DecommissioningNode({ nodeId, replicas, open }) {
     <div><h2>Node ${nodeId} is being decommissioned</h2>
       <p>${replicas ? `It still has ${plural(replicas, "replica")}.` : "It has no replicas left, but do not switch it off before you finish the decommission."} ${waiting}</p></div>
     <span class="push row">
-      ${needsCall && html`<button class="primary" onClick=${() => open(Decommission, { nodeId })}>${replicas ? "Continue…" : "Finish…"}</button>`}
-      <button onClick=${() => open(CancelDecommission, { nodeId })}>Cancel decommission…</button></span></li>`;
+      ${needsCall && html`<${ActionButton} action="OPERATE_CLUSTER" class="primary" onClick=${() => open(Decommission, { nodeId })}>${replicas ? "Continue…" : "Finish…"}</>`}
+      <${ActionButton} action="OPERATE_CLUSTER" onClick=${() => open(CancelDecommission, { nodeId })}>Cancel decommission…</></span></li>`;
 }
 
 function Membership({ node: { nodeId, membership, replicas }, open }) {
@@ -166,8 +178,8 @@ function Partitions({ reassignments, total, skip, onCancel }) {
         each => html`<tr key=${partitionName(each)}>
           <th scope="row"><a class="clip" href=${link("topic", { name: each.topic })}>${partitionName(each)}</a></th>
           <td class="wide-only">${replicaChange(each.originalReplicas, each.targetReplicas)}</td><${Progress} each=${each}/>
-          <td class="n wide-only">${each.totalBytes ? copied(each) : "–"}</td>
-          <td class="n"><button class="link" aria-label="Cancel the reassignment of ${partitionName(each)}" onClick=${() => onCancel(each)}>Cancel…</button></td></tr>`,
+          <td class="n wide-only">${each.measuredTotalBytes?.exact === "0" ? "–" : copied(each)}</td>
+          <td class="n"><${ActionButton} action="OPERATE_CLUSTER" class="link" aria-label="Cancel the reassignment of ${partitionName(each)}" onClick=${() => onCancel(each)}>Cancel…</></td></tr>`,
       )}</tbody></table>
     <${Pagination} skip=${skip} max=${PAGE_SIZE} shown=${shown.length} matches=${reassignments.length} onSkip=${next => setParams({ skip: next || "" })}/>
   </section>`;
@@ -175,7 +187,8 @@ function Partitions({ reassignments, total, skip, onCancel }) {
 
 export function Reassignments({ values, health }) {
   const { data, error, atMs, refresh } = useCall("ReassignmentService/ListReassignments", {}, POLL_MS),
-    nodes = useCall("ClusterStatusService/DescribeNodes").data?.nodes || [],
+    described = useCall("ClusterStatusService/DescribeNodes"),
+    nodes = described.current?.nodes || [],
     [dialog, setDialog] = useState();
   if (isDenied(error)) return html`<${DeniedPage} title="Reassignments" error=${error}/>`;
   const { reassignments = [], progress = {} } = data || {},
@@ -189,11 +202,11 @@ export function Reassignments({ values, health }) {
   return html`
     <div class="page-header"><div><h1>${data ? title(progress) : "Reassignments"}</h1>
         <p>${total ? `${copied(progress)} copied for the unfinished partitions.` : html`To add partitions, change a replication factor or reassign one partition, open the <a class="inline" href=${link("topics")}>topic</a>.`}</p></div>
-      ${total > 0 && html`<button onClick=${() => open(CancelReassignments, { progress })}>Cancel all…</button>`}</div>
+      ${total > 0 && html`<${ActionButton} action="OPERATE_CLUSTER" onClick=${() => open(CancelReassignments, { progress })}>Cancel all…</>`}</div>
     ${total > 0 && html`<${Bar} share=${share(progress)}/>`}
-    <div class="row"><button onClick=${() => open(Balance)}>Balance…</button>
-      <button onClick=${() => open(Decommission)}>Decommission a node…</button>
-      <button onClick=${() => open(ElectLeaders)}>Elect preferred leaders…</button></div>
+    <div class="row"><${ActionButton} action="OPERATE_CLUSTER" onClick=${() => open(Balance)}>Balance…</>
+      <${ActionButton} action="OPERATE_CLUSTER" onClick=${() => open(Decommission)}>Decommission a node…</>
+      <${ActionButton} action="OPERATE_CLUSTER" onClick=${() => open(ElectLeaders)}>Elect preferred leaders…</></div>
     <${ErrorBanner} error=${error} atMs=${atMs}/>
     <${Findings} findings=${health.data?.findings?.filter(each => each.code === "REASSIGNMENTS_BLOCKED")}/>
     ${
@@ -203,7 +216,7 @@ export function Reassignments({ values, health }) {
     }
     ${
       data &&
-      html`<div class="cols"><${Disks} nodes=${nodes} reassignments=${reassignments} isPartial=${total > reassignments.length}/>
+      html`<div class="cols"><${Disks} nodes=${nodes} error=${described.error} reassignments=${reassignments} isPartial=${total > reassignments.length}/>
         <${Throttle} data=${data} atMs=${atMs} onChange=${() => open(ChangeThrottle, { current: data.throttleBytesPerSecond })}/></div>`
     }
     ${total > 0 && html`<${Partitions} reassignments=${reassignments} total=${total} skip=${skip} onCancel=${only => open(CancelReassignments, { only })}/>`}

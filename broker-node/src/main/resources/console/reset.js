@@ -4,17 +4,19 @@ import { call, useCall } from "./api.js";
 import { Dialog, Scroller } from "./components.js";
 import { clamp, Unavailable, useOffsets } from "./offsets.js";
 import {
+  commandLine,
+  commandOption,
   count,
   day,
   isoTime,
   minute,
-  plural,
-  shellQuote,
   OFFSET_FORMAT_HINT,
   parseOffset,
   parseTime,
+  plural,
   timeProblem,
 } from "./format.js";
+import { useDenial } from "./permissions.js";
 
 const TARGETS = [
   ["time", "a time"],
@@ -25,7 +27,7 @@ const TARGETS = [
 
 function position(to, text) {
   if (to === "earliest" || to === "latest") return { [to]: true };
-  const value = to === "time" ? parseTime(text) : parseOffset(text)?.toString();
+  const value = to === "time" ? parseTime(text) : parseOffset(text);
   return value === undefined
     ? undefined
     : to === "time"
@@ -33,7 +35,7 @@ function position(to, text) {
       : { latest: true, offset: value };
 }
 
-export function Reset({ name, topics, partitions, onClose }) {
+export function Reset({ name, topics, partitions, areCommitsKnown, onClose }) {
   const hourAgo = Date.now() - 3600e3,
     [chosen, setTopic] = useState(""),
     topic = chosen || topics[0] || "",
@@ -48,14 +50,14 @@ export function Reset({ name, topics, partitions, onClose }) {
   const groupPartitions = new Map(
     partitions.filter(each => each.topic === topic).map(each => [each.partition || 0, each]),
   );
-  const rows = offsets.rows
+  const rows = (areCommitsKnown ? offsets.rows : undefined)
     ?.filter(row => row.end > row.start || groupPartitions.get(row.partition)?.committedOffset !== undefined)
     .map(row => ({
       ...row,
       after: clamp(to === "offset" ? BigInt(targetPosition.offset) : row.offset, row.start, row.end),
     }));
-  // The command names the partitions if some are unavailable.
-  const selected = offsets.failures?.length && rows.length ? rows.map(row => row.partition).join(",") : onlyPartition;
+  // The command names the partitions if the preview omits some, because they are unavailable or unused.
+  const selected = rows?.length < all.length ? ":" + rows.map(row => row.partition).join(",") : "";
   const committedOffset = row =>
     groupPartitions.get(row.partition)?.committedOffset === undefined
       ? undefined
@@ -71,6 +73,8 @@ export function Reset({ name, topics, partitions, onClose }) {
     earliest: "--to-earliest",
     latest: "--to-latest",
   }[to];
+  const command = commandLine("weir group reset-offsets", name, commandOption("--topic", topic + selected), target);
+  const denial = useDenial("RESET_OFFSETS", { group: name, topic });
   const run = () =>
     call("GroupService/CommitOffsets", {
       group: name,
@@ -81,8 +85,9 @@ export function Reset({ name, topics, partitions, onClose }) {
     : skipped
       ? `Skip ${plural(String(skipped), "record")}`
       : "Reset offsets";
-  return html`<${Dialog} title=${`Reset ${name}${topic ? ` in ${topic}` : ""}`} action=${action} focusCancel isReady=${!!rows?.length && !owners} run=${run} onClose=${onClose}
-    command=${`weir group reset-offsets ${shellQuote(name)} --topic ${shellQuote((topic || "TOPIC") + (selected === "" ? "" : ":" + selected))} ${target}`}>
+  return html`<${Dialog} title=${`Reset ${name}${topic ? ` in ${topic}` : ""}`} action=${action} focusCancel
+    denial=${denial} isReady=${!!rows?.length && !owners} run=${run} onClose=${onClose}
+    command=${rows?.length > 0 && command}>
     <div class="row">
       <label class="row">To <select value=${to} onChange=${e => {
         setTo(e.target.value);
@@ -101,6 +106,7 @@ export function Reset({ name, topics, partitions, onClose }) {
     </div>
     ${targetPosition ? "" : html`<p data-status="degraded">${to === "time" ? timeProblem(text) : OFFSET_FORMAT_HINT}</p>`}
     ${described.error && html`<p data-status="broken">${described.error.message}</p>`}
+    ${!areCommitsKnown && html`<p data-status="unknown">The committed offsets are unknown until the coordinator responds.</p>`}
     <${Unavailable} failures=${offsets.failures} effect="excluded"/>
     ${
       rows

@@ -2,7 +2,8 @@
 import { html, useState } from "./preact.js";
 import { call, useCall } from "./api.js";
 import { Dialog, link, Scroller, KEEP_OPEN } from "./components.js";
-import { count, duration, plural, shellQuote, size } from "./format.js";
+import { commandLine, commandOption, count, duration, plural, shellQuote, size } from "./format.js";
+import { isExact, lowerBound, measurementText } from "./measurement.js";
 
 const UNLIMITED = new Set(["-1", "9223372036854775807"]);
 const isTime = name => /(^|[._])ms$/.test(name),
@@ -14,6 +15,14 @@ export function configText({ name, value }) {
   if ((isTime(name) || isSize(name)) && UNLIMITED.has(value)) return "no limit";
   return isTime(name) ? `${Number(value) ? duration(value) : 0}` : isSize(name) ? size(value) : value;
 }
+
+const SOURCES = {
+  CONFIG_SOURCE_TOPIC: "this topic",
+  CONFIG_SOURCE_CLUSTER: "cluster",
+  CONFIG_SOURCE_BROKER: "node",
+  CONFIG_SOURCE_FILE: "file",
+};
+export const configSource = config => SOURCES[config.source] || "default";
 
 const cell = (estimate, field, text = count) =>
   html`<td class="n">${estimate ? text(estimate[field] || 0) : "unknown"}</td>`;
@@ -46,7 +55,8 @@ export function ChangeConfig({ name, configs, onClose }) {
     setKey(next);
     setValue(configs.find(each => each.name === next).value || "");
   };
-  const command = `weir topic alter ${shellQuote(name)} ${isReset ? `--remove-config ${key}` : `--config ${key}=${shellQuote(value.trim())}`}`;
+  const option = isReset ? `--remove-config ${key}` : `--config ${key}=${shellQuote(value.trim())}`;
+  const command = commandLine("weir topic alter", name, option);
   const plan = preview?.command === command ? preview.plan : undefined;
   const run = async () => {
     const request = {
@@ -61,7 +71,7 @@ export function ChangeConfig({ name, configs, onClose }) {
   const shown = configText({ name: key, value: value.trim() });
   // The key remounts the dialog when a plan appears, which moves the focus to "Cancel": pressing Enter twice deletes nothing.
   return html`<${Dialog} key=${preview?.command} title=${`Change a config of ${name}`} action=${plan ? "Apply and delete records" : isReset ? "Reset to default" : "Apply"} isDestructive=${!!plan}
-      isReady=${isReset || (value.trim() !== config.value && value.trim() !== "")} command=${plan ? `${command} --yes` : command} run=${run} onClose=${onClose}>
+      isReady=${isReset || (value.trim() !== config.value && value.trim() !== "")} command=${plan ? commandLine("weir topic alter", name, option, "--yes") : command} run=${run} onClose=${onClose}>
     <label>Config <select value=${key} onChange=${e => choose(e.target.value)}>${configs.map(each => html`<option value=${each.name}>${each.name}</option>`)}</select></label>
     <p>${config.description}</p>
     <label>Value ${shown && shown !== value.trim() ? html`<small>= ${shown}</small>` : ""}<input value=${value} autocomplete="off" spellcheck="false" onInput=${e => setValue(e.target.value)}/></label>
@@ -73,33 +83,41 @@ export function ChangeConfig({ name, configs, onClose }) {
 export function AddPartitions({ name, current, onClose }) {
   const [total, setTotal] = useState(String(current * 2)),
     isIncrease = /^\d{1,6}$/.test(total) && Number(total) > current;
-  return html`<${Dialog} title=${`Add partitions to ${name}`} action=${isIncrease ? `Increase to ${total}` : "Increase"} isReady=${isIncrease} command=${`weir topic alter ${shellQuote(name)} --partitions ${total}`}
+  return html`<${Dialog} title=${`Add partitions to ${name}`} action=${isIncrease ? `Increase to ${total}` : "Increase"} isReady=${isIncrease} command=${commandLine("weir topic alter", name, commandOption("--partitions", total))}
     run=${() => call("AdminService/AlterTopic", { topic: { name }, partitions: Number(total) })} onClose=${onClose}>
     <label>Total partitions <input inputmode="numeric" value=${total} onInput=${e => setTotal(e.target.value.trim())}/></label>
     <p>The topic has ${plural(current, "partition")}. Adding partitions changes which partition a key maps to, and cannot be undone.</p>
   </>`;
 }
 
+// `sizeBytes` and `written`, the write rate, are measurements.
 export function Delete({ name, sizeBytes, written, onClose }) {
   const [typed, setTyped] = useState(""),
-    { data } = useCall("ClusterStatusService/SearchGroups", { nameContains: name, max: 200 });
-  const consumers = (data?.groups || [])
-    .filter(each => each.members && (each.topics || []).includes(name))
-    .map(each => each.group);
-  const isUsed = written > 0 || consumers.length > 0,
+    search = useCall("ClusterStatusService/SearchGroups", { topic: name, max: 200 }),
+    groups = search.current?.groups || [];
+  const consumers = groups.filter(each => each.members).map(each => each.group),
+    // Groups without members are listed last.
+    hasAllConsumers =
+      isExact(search.current?.measuredMatches) &&
+      (consumers.length < groups.length || groups.length === lowerBound(search.current.measuredMatches)),
+    isWritten = lowerBound(written) > 0;
+  const isUsed = isWritten || consumers.length > 0,
     usageText = [
-      written > 0 && "It was written to in the last minute.",
+      isWritten && "It was written to in the last minute.",
       consumers.length > 0 &&
-        `${consumers.length} ${consumers.length === 1 ? "group consumes" : "groups consume"} it: ${consumers.slice(0, 5).join(", ")}${consumers.length > 5 ? " and more" : ""}.`,
+        `${hasAllConsumers ? "" : "At least "}${plural(consumers.length, "group consumes", "groups consume")} it: ` +
+          `${consumers.slice(0, 5).join(", ")}${consumers.length > 5 ? " and more" : ""}.`,
     ]
       .filter(Boolean)
-      .join(" ");
+      .join(" "),
+    isUseUnknown = !isUsed && !(isExact(written) && hasAllConsumers);
   const run = async () => {
     await call("AdminService/DeleteTopic", { topic: { name } });
     location.hash = link("topics");
   };
-  return html`<${Dialog} title=${`Delete ${name}?`} action=${`Delete ${name}`} isDestructive isReady=${typed === name} command=${`weir topic delete ${shellQuote(name)}`} run=${run} onClose=${onClose}>
-    <p>This immediately deletes ${sizeBytes === undefined ? "all" : size(sizeBytes) + " of"} records and cannot be undone.</p>
+  return html`<${Dialog} title=${`Delete ${name}?`} action=${`Delete ${name}`} isDestructive isReady=${typed === name} command=${commandLine("weir topic delete", name)} run=${run} onClose=${onClose}>
+    <p>This immediately deletes ${measurementText(sizeBytes, size, "an unknown amount")} of records and cannot be undone.</p>
+    ${isUseUnknown && html`<p data-status="unknown">It is unknown whether the topic is in use.</p>`}
     ${isUsed && html`<ol class="findings panel"><li data-status="broken"><div><h2>The topic is in use</h2><p>${usageText}</p></div></li></ol>`}
     <label>Type <b>${name}</b> to confirm <input value=${typed} autocomplete="off" spellcheck="false" onInput=${e => setTyped(e.target.value)}/></label>
   </>`;

@@ -1,115 +1,155 @@
 // The page of one topic: its partitions, consumer groups, configs and records.
-import { html, useEffect, useState } from "./preact.js";
-import { isDenied, isSubjectToAcls, poll, useCall } from "./api.js";
-import { Bar, DeniedPage, Findings, link, ErrorBanner, SkeletonRows } from "./components.js";
-import { ChangeConfig, configText, Delete, AddPartitions } from "./settings.js";
+import { html, useState } from "./preact.js";
+import { isDenied, isSubjectToAcls, useCall } from "./api.js";
+import {
+  Bar,
+  DeniedPage,
+  Findings,
+  link,
+  ErrorBanner,
+  Pagination,
+  setParams,
+  SkeletonRows,
+  FailureNote,
+  MissingGroupsNote,
+} from "./components.js";
+import { ChangeConfig, configSource, configText, Delete, AddPartitions } from "./settings.js";
 import { ChangeReplicationFactor, ElectLeaders, ReassignPartition, replicationFactor } from "./plans.js";
 import { Records } from "./records.js";
-import { count, duration, rate, plural, size } from "./format.js";
+import { duration, rate, plural, size } from "./format.js";
+import { formatList } from "./offsets.js";
+import { isExact, lowerBound, measured, measurementText, sumOf } from "./measurement.js";
+import { ActionButton } from "./permissions.js";
+import { RangeCells, RangeHeaders, useOffsetRanges } from "./ranges.js";
 
 const NODES_SHOWN = 12,
-  MAX_COUNTED_PARTITIONS = 100;
-
-// Returns the number of offsets between each partition's log start offset and high watermark, polled every 30 s.
-function useRecordCounts(name, partitions) {
-  const [recordCounts, setRecordCounts] = useState({});
-  useEffect(() => {
-    if (!partitions || partitions > MAX_COUNTED_PARTITIONS) return;
-    const controller = new AbortController();
-    const load = () =>
-      document.hidden ||
-      Array.from({ length: partitions }, (_, partition) =>
-        poll(
-          "FetchService/ListOffsets",
-          { topic: { name }, partition, position: { latest: true } },
-          controller.signal,
-        ).then(
-          response =>
-            setRecordCounts(previous => ({
-              ...previous,
-              [partition]: BigInt(response.highWatermark || 0) - BigInt(response.logStartOffset || 0),
-            })),
-          () => {},
-        ),
-      );
-    load();
-    const timer = setInterval(load, 30000);
-    return () => {
-      clearInterval(timer);
-      controller.abort();
-    };
-  }, [name, partitions]);
-  return recordCounts;
-}
+  PAGE_SIZE = 100;
 
 // Whether a reassignment is adding a replica on the node, or is queued to do so.
 const isIncoming = ({ replicas = [], addedReplicas = [], targetReplicas = [] }, node) =>
   addedReplicas.includes(node) || (targetReplicas.includes(node) && !replicas.includes(node));
 
-const Replica = ({ partition, node, unresponsive }) => {
-  const status =
-    partition.leader === node
-      ? ["leader", "leader"]
-      : (partition.isr || []).includes(node)
-        ? ["in-sync", "in sync"]
-        : isIncoming(partition, node)
-          ? ["adding", "being added"]
-          : (partition.replicas || []).includes(node)
-            ? ["out-of-sync", unresponsive.includes(node) ? "unresponsive" : "catching up"]
-            : ["none", "no replica"];
-  return html`<td class="c"><i data-replica=${status[0]}>${status[1]}</i></td>`;
+// Returns the style and the label of a replica. The ISR alone proves nothing: its last member stays in it after a
+// failure, and it cannot change without a controller. `usage` is the response of DescribeReplicas, if there is one.
+function replicaStatus(partition, node, usage) {
+  if (!(partition.replicas || []).includes(node))
+    return isIncoming(partition, node) ? ["adding", "being added"] : ["none", "no replica"];
+  if (partition.leader === undefined) return ["out-of-sync", "offline"];
+  if (!usage) return ["unknown", "unknown"];
+  if (usage.unresponsiveNodes?.includes(node)) return ["out-of-sync", "unresponsive"];
+  if (partition.leader === node) return ["leader", "leader"];
+  if ((partition.isr || []).includes(node)) return ["in-sync", "in sync"];
+  return isIncoming(partition, node) ? ["adding", "being added"] : ["out-of-sync", "catching up"];
+}
+
+// Returns a field of each leader's ReplicaUsage, as measurements in the order of `partitions`.
+function leaderMeasurements(partitions, usage, field) {
+  const values = new Map(usage?.replicas?.map(each => [`${each.partition || 0}/${each.nodeId}`, each[field] ?? 0]));
+  return partitions.map((each, i) => measured(values.get(`${i}/${each.leader}`)));
+}
+
+// The cluster's findings name only one topic per problem, so the page checks its own partitions.
+function Availability({ partitions, usage }) {
+  const offline = partitions.flatMap((each, i) => (each.leader === undefined ? [i] : [])),
+    unresponsive = usage?.unresponsiveNodes || [];
+  const subject = (noun, ids) => `${noun}${ids.length > 1 ? "s" : ""} ${formatList(ids)}`;
+  return [
+    offline.length > 0 &&
+      html`<p class="note" data-status="broken" role="alert">
+        ${subject("Partition", offline)} ${offline.length > 1 ? "have" : "has"} no leader, so reads and writes fail.</p>`,
+    unresponsive.length > 0 &&
+      html`<p class="note" data-status="unknown">${subject("Node", unresponsive)} did not respond.</p>`,
+  ];
+}
+
+const preferredLeader = partition => partition.replicas?.[0];
+
+const Replica = ({ partition, node, usage }) => {
+  const status = replicaStatus(partition, node, usage);
+  const symbol = html`<i data-replica=${status[0]}>${status[1]}</i>`;
+  if (node !== preferredLeader(partition)) return html`<td class="c">${symbol}</td>`;
+  return html`<td class="c" title="Preferred leader"><span data-preferred>${symbol}</span></td>`;
 };
 
-function Partitions({ name, partitions, usage, onOpen }) {
+function Partitions({ name, values, partitions, usage, onOpen }) {
   const nodes = [
       ...new Set(partitions.flatMap(each => [...(each.replicas || []), ...(each.targetReplicas || [])])),
     ].sort((a, b) => a - b),
-    reassigning = partitions.filter(each => each.targetReplicas).length,
-    recordCounts = useRecordCounts(name, partitions.length);
-  const leaders = new Map((usage.replicas || []).map(each => [`${each.partition || 0}/${each.nodeId}`, each]));
-  const leaderUsage = each => leaders.get(`${each.partition || 0}/${each.leader}`) || {};
-  const sizes = partitions.map(each => Number(leaderUsage(each).sizeBytes || 0)),
+    reassigning = partitions.filter(each => each.targetReplicas).length;
+  const skip = values.skip > 0 && values.skip < partitions.length ? Math.floor(values.skip) : 0;
+  const shown = [...partitions.keys()].slice(skip, skip + PAGE_SIZE);
+  const isAvailable = ({ leader }) => leader !== undefined && !usage?.unresponsiveNodes?.includes(leader);
+  const ranges = useOffsetRanges(
+    name,
+    shown.filter(i => isAvailable(partitions[i])),
+  );
+  const notPreferred = partitions.filter(
+    each => each.leader !== undefined && each.leader !== preferredLeader(each),
+  ).length;
+  const measuredSizes = leaderMeasurements(partitions, usage, "sizeBytes"),
+    rates = leaderMeasurements(partitions, usage, "bytesPerSecond");
+  const sizes = measuredSizes.map(lowerBound),
     maxSize = Math.max(...sizes, 1),
     medianSize = [...sizes].sort((a, b) => a - b)[sizes.length >> 1];
   const largest = sizes.indexOf(maxSize),
-    isMap = nodes.length <= NODES_SHOWN,
-    unresponsive = usage.unresponsiveNodes || [];
+    isMap = nodes.length <= NODES_SHOWN;
   return html`<section class="panel"><header><h2>Partitions</h2>
       <small class="row"><span><i data-replica="leader" aria-hidden="true"></i> leader</span> <span><i data-replica="in-sync" aria-hidden="true"></i> in sync</span> <span><i data-replica="out-of-sync" aria-hidden="true"></i> out of sync</span>
+        <span data-preferred>preferred leader</span>
         ${reassigning > 0 && html`<span><i data-replica="adding" aria-hidden="true"></i> being added</span>`}</small></header>
-    <table><thead><tr><th class="n">ID</th>${isMap ? nodes.map((node, i) => html`<th class="c">${i ? node : `Node ${node}`}</th>`) : html`<th>Leader</th><th>ISR</th>`}<th class="fill wide-only">Share</th><th class="n">Size</th><th class="n wide-only">Bytes in</th><th class="n wide-only">Records</th></tr></thead>
-    <tbody>${partitions.map(
-      (
-        each,
-        i,
-      ) => html`<tr key=${i}><th scope="row" class="n"><a href=${link("topic", { name, tab: "records", partition: i })}>${i}</a></th>
-      ${isMap ? nodes.map(node => html`<${Replica} partition=${each} node=${node} unresponsive=${unresponsive}/>`) : html`<td>${each.leader ?? "none"}</td><td>${(each.isr || []).join(", ")}</td>`}
-      <td class="fill wide-only"><${Bar} share=${sizes[i] / maxSize}/></td><td class="n">${leaderUsage(each).sizeBytes === undefined && !usage.replicas ? "" : size(leaderUsage(each).sizeBytes)}</td>
-      <td class="n wide-only">${rate(leaderUsage(each).bytesPerSecond)}</td><td class="n wide-only" title="An upper bound, because compaction may have removed records">${recordCounts[i] === undefined ? "" : count(String(recordCounts[i]))}</td></tr>`,
-    )}</tbody></table>
-    ${medianSize > 1e6 && maxSize > 2 * medianSize ? html`<p class="note">Partition ${largest} is ${(maxSize / medianSize).toFixed(1)} times the median size, which suggests skewed keys.</p>` : ""}
+    <${Availability} partitions=${partitions} usage=${usage}/>
+    <table><thead><tr><th class="n">ID</th>${isMap ? nodes.map((node, i) => html`<th class="c">${i ? node : `Node ${node}`}</th>`) : html`<th>Leader</th><th>Preferred</th><th>ISR</th>`}<th class="fill wide-only">Share</th><th class="n">Size</th><th class="n wide-only">Bytes in</th><${RangeHeaders}/></tr></thead>
+    <tbody>${shown
+      .map(i => [partitions[i], i])
+      .map(
+        ([
+          each,
+          i,
+        ]) => html`<tr key=${i}><th scope="row" class="n"><a href=${link("topic", { name, tab: "records", partition: i })}>${i}</a></th>
+      ${isMap ? nodes.map(node => html`<${Replica} partition=${each} node=${node} usage=${usage}/>`) : html`<td>${each.leader ?? "no leader"}</td><td>${preferredLeader(each)}</td><td>${each.leader === undefined ? "none" : (each.isr || []).join(", ")}</td>`}
+      <td class="fill wide-only"><${Bar} share=${sizes[i] / maxSize}/></td><td class="n">${measurementText(measuredSizes[i], size)}</td>
+      <td class="n wide-only">${measurementText(rates[i], rate)}</td>
+      <${RangeCells} range=${isAvailable(each) ? ranges[i] : null}/></tr>`,
+      )}</tbody></table>
+    ${
+      partitions.length > PAGE_SIZE &&
+      html`<${Pagination} skip=${skip} max=${PAGE_SIZE} shown=${shown.length}
+      matches=${partitions.length} onSkip=${n => setParams({ skip: n || "" }, true)}/>`
+    }
+    ${
+      notPreferred > 0 &&
+      html`<p class="note">
+      ${plural(notPreferred, "partition is not led by its", "partitions are not led by their")} preferred leader.</p>`
+    }
+    ${measuredSizes.every(isExact) && medianSize > 1e6 && maxSize > 2 * medianSize ? html`<p class="note">Partition ${largest} is ${(maxSize / medianSize).toFixed(1)} times the median size, which suggests skewed keys.</p>` : ""}
     ${reassigning > 0 && html`<p class="note"><a class="inline" href=${link("reassignments")}>${plural(reassigning, "partition is", "partitions are")} being reassigned</a></p>`}
-    <p class="note row"><button onClick=${() => onOpen("grow")}>Add partitions…</button>
-      <button onClick=${() => onOpen("factor")}>Replication factor…</button>
-      <button onClick=${() => onOpen("reassign")}>Reassign…</button>
-      <button onClick=${() => onOpen("elect")}>Elect preferred leaders…</button></p>
+    <p class="note row"><${ActionButton} action="ADD_PARTITIONS" onClick=${() => onOpen("grow")}>Add partitions…</>
+      <${ActionButton} action="CHANGE_REPLICATION_FACTOR" onClick=${() => onOpen("factor")}>Replication factor…</>
+      <${ActionButton} action="OPERATE_CLUSTER" onClick=${() => onOpen("reassign")}>Reassign…</>
+      <${ActionButton} action="OPERATE_CLUSTER" onClick=${() => onOpen("elect")}>Elect preferred leaders…</></p>
   </section>`;
 }
 
 function ConsumerGroups({ name }) {
-  const { data } = useCall("ClusterStatusService/SearchGroups", { nameContains: name, max: 200 });
-  const groups = (data?.groups || []).filter(each => (each.topics || []).includes(name));
-  return html`<section class="panel"><header><h2>Consumer groups</h2> <a href=${link("groups", { q: name })}>${plural(groups.length, "group")}</a></header>
-    ${groups.length ? html`<table><tbody>${groups.slice(0, 8).map(each => html`<tr key=${each.group}><th scope="row" class="fill"><a href=${link("group", { name: each.group })}>${each.group}</a></th><td class="n">${duration(each.lagMs)}${each.members ? "" : ", empty"}</td></tr>`)}</tbody></table>` : html`<p class="pad muted">No group ${isSubjectToAcls() ? "that you may describe " : ""}consumes this topic.</p>`}
+  const { current, error } = useCall("ClusterStatusService/SearchGroups", { topic: name, max: 8 });
+  const groups = current?.groups || [],
+    total = current?.measuredMatches;
+  const toRow = each => html`<tr key=${each.group}>
+    <th scope="row" class="fill"><a href=${link("group", { name: each.group })}>${each.group}</a></th>
+    <td class="n">${measurementText(each.measuredLagMs, duration)}${each.members ? "" : ", empty"}</td></tr>`;
+  return html`<section class="panel"><header><h2>Consumer groups</h2>
+      <a href=${link("groups", { q: name })}>${measurementText(total, n => plural(n, "group"), "Search")}</a></header>
+    ${groups.length > 0 && html`<table><tbody>${groups.map(toRow)}</tbody></table>`}
+    ${
+      !groups.length &&
+      isExact(total) &&
+      html`<p class="pad muted">No group ${isSubjectToAcls() ? "that you may describe " : ""}consumes this topic.</p>`
+    }
+    <${MissingGroupsNote} data=${current}/>
+    <${FailureNote} error=${error} subject="the groups"/>
   </section>`;
 }
 
-const SOURCES = {
-  CONFIG_SOURCE_TOPIC: "this topic",
-  CONFIG_SOURCE_CLUSTER: "cluster",
-  CONFIG_SOURCE_BROKER: "node",
-  CONFIG_SOURCE_FILE: "file",
-};
 const COMMON_CONFIGS = ["retention.ms", "min.insync.replicas", "cleanup.policy", "durability"];
 
 function Settings({ configs, onOpen }) {
@@ -121,14 +161,14 @@ function Settings({ configs, onOpen }) {
   const sorted = [...configs].sort((a, b) => isOverride(b) - isOverride(a) || rank(a) - rank(b));
   const shown =
     isAll || !isComplete ? sorted : sorted.filter(each => isOverride(each) || COMMON_CONFIGS.includes(each.name));
-  return html`<section class="panel"><header><h2>Configs</h2> ${isComplete && html`<button onClick=${() => onOpen("change")}>Change</button>`}</header>
+  return html`<section class="panel"><header><h2>Configs</h2> ${isComplete && html`<${ActionButton} action="ALTER_TOPIC_CONFIGS" onClick=${() => onOpen("change")}>Change</>`}</header>
     <table><tbody>${shown.map(
       each => html`<tr key=${each.name}><th scope="row" class="fill" title=${each.name + ": " + each.description}>${each.name}</th>
-      <td class="n">${isOverride(each) ? html`<b>${configText(each)}</b>` : configText(each)}</td><td class=${isOverride(each) ? "" : "muted"}>${SOURCES[each.source] || "default"}</td></tr>`,
+      <td class="n">${isOverride(each) ? html`<b>${configText(each)}</b>` : configText(each)}</td><td class=${isOverride(each) ? "" : "muted"}>${configSource(each)}</td></tr>`,
     )}</tbody></table>
     ${!isComplete && html`<p class="note" data-status="idle">The other configs require DESCRIBE_CONFIGS on this topic.</p>`}
     <p class="note row">${isAll || shown.length === configs.length ? "" : html`<button class="link" onClick=${() => setAll(true)}>${configs.length - shown.length} more${sorted.slice(shown.length).every(each => each.source === "CONFIG_SOURCE_DEFAULT") ? ", all default" : ""}</button>`}
-      <button class="push" onClick=${() => onOpen("delete")}>Delete topic…</button></p>
+      <${ActionButton} action="DELETE_TOPIC" class="push" onClick=${() => onOpen("delete")}>Delete topic…</></p>
   </section>`;
 }
 
@@ -138,19 +178,20 @@ function replicasText(partitions) {
   return (factors.length > 1 ? `${factors[0]} to ` : "") + plural(factors.at(-1), "replica");
 }
 
+const usageText = (sizeBytes, written) =>
+  measurementText(sizeBytes, n => `${size(n)} before replication`, "size unknown") +
+  ", " +
+  measurementText(written, n => (n ? rate(n) : "no recent writes"), "write rate unknown");
+
 export function Topic({ values, health }) {
   const { name, tab } = values,
     [dialog, open] = useState(),
     { data, error, atMs, refresh } = useCall("MetadataService/DescribeTopic", { topic: { name } });
-  const usage = useCall("MetadataService/DescribeReplicas", { topic: { name } }).data || {},
+  const usage = useCall("MetadataService/DescribeReplicas", { topic: { name } }).current,
     topic = data?.topic,
     partitions = topic?.partitions || [];
-  const usageByReplica = new Map((usage.replicas || []).map(each => [`${each.partition || 0}/${each.nodeId}`, each])),
-    sum = field =>
-      partitions.reduce(
-        (n, each) => n + Number(usageByReplica.get(`${each.partition || 0}/${each.leader}`)?.[field] || 0),
-        0,
-      );
+  const sizeBytes = sumOf(leaderMeasurements(partitions, usage, "sizeBytes")),
+    written = sumOf(leaderMeasurements(partitions, usage, "bytesPerSecond"));
   const [first] = useState({}),
     id = topic?.id;
   if (id && !first.id) first.id = id;
@@ -162,7 +203,7 @@ export function Topic({ values, health }) {
     },
     isMissing = error?.reason === "UNKNOWN_TOPIC_OR_PARTITION";
   return html`
-    <div class="page-header"><div><h1>${name}</h1><p>${topic ? `${plural(partitions.length, "partition")}, ${replicasText(partitions)} each${usage.replicas ? `, ${size(sum("sizeBytes"))} before replication, ${sum("bytesPerSecond") ? rate(sum("bytesPerSecond")) : "no recent writes"}` : ""}` : " "}</p></div>
+    <div class="page-header"><div><h1>${name}</h1><p>${topic ? `${plural(partitions.length, "partition")}, ${replicasText(partitions)} each, ${usageText(sizeBytes, written)}` : " "}</p></div>
       <nav class="tabs row" aria-label=${name}><a class="btn" href=${link("topic", { name })} aria-current=${isRecords ? undefined : "page"}>Partitions</a><a class="btn" href=${link("topic", { name, tab: "records" })} aria-current=${isRecords ? "page" : undefined}>Records</a></nav></div>
     ${isMissing ? html`<section class="panel"><p class="empty">${data ? "This topic has been deleted." : html`Topic <b>${name}</b> does not exist.`} <a href=${link("history", { q: name })}>Search the history</a></p></section>` : html`<${ErrorBanner} error=${error} atMs=${atMs}/>`}
     ${id && id !== first.id ? html`<section class="panel"><p class="note">This topic was deleted and recreated while the page was open.</p></section>` : ""}
@@ -170,10 +211,10 @@ export function Topic({ values, health }) {
       isMissing
         ? ""
         : isRecords
-          ? html`<${Records} name=${name} partitions=${partitions.length} values=${values}/>`
+          ? html`<${Records} key=${id === first.id ? "" : id} name=${name} partitions=${partitions.length} values=${values}/>`
           : html`
       <${Findings} findings=${(health.data?.findings || []).filter(each => each.topic === name)}/>
-      <div class="cols">${topic ? html`<${Partitions} name=${name} partitions=${partitions} usage=${usage} onOpen=${open}/>` : html`<section class="panel"><table><tbody><${SkeletonRows} columns="6"/></tbody></table></section>`}
+      <div class="cols">${topic ? html`<${Partitions} name=${name} values=${values} partitions=${partitions} usage=${usage} onOpen=${open}/>` : html`<section class="panel"><table><tbody><${SkeletonRows} columns="6"/></tbody></table></section>`}
         <div class="stack"><${ConsumerGroups} name=${name}/>${topic && html`<${Settings} configs=${topic.configs || []} onOpen=${open}/>`}</div></div>`
     }
     ${dialog === "change" && html`<${ChangeConfig} name=${name} configs=${topic.configs} onClose=${close}/>`}
@@ -181,5 +222,5 @@ export function Topic({ values, health }) {
     ${dialog === "factor" && html`<${ChangeReplicationFactor} name=${name} current=${replicationFactor(partitions[0])} onClose=${close}/>`}
     ${dialog === "reassign" && html`<${ReassignPartition} name=${name} partitions=${partitions} onClose=${close}/>`}
     ${dialog === "elect" && html`<${ElectLeaders} name=${name} partitions=${partitions} onClose=${close}/>`}
-    ${dialog === "delete" && html`<${Delete} name=${name} sizeBytes=${usage.replicas && sum("sizeBytes")} written=${sum("bytesPerSecond")} onClose=${close}/>`}`;
+    ${dialog === "delete" && html`<${Delete} name=${name} sizeBytes=${sizeBytes} written=${written} onClose=${close}/>`}`;
 }

@@ -14,7 +14,9 @@ import {
   useStableOrder,
   SkeletonRows,
 } from "./components.js";
-import { ago, count, rate, plural, shellQuote, size } from "./format.js";
+import { ago, commandLine, count, plural, rate, size } from "./format.js";
+import { bounded, isExact, lowerBound, measurementText } from "./measurement.js";
+import { ActionButton, useDenial } from "./permissions.js";
 
 const PAGE_SIZE = 100;
 const FILTERS = [
@@ -22,6 +24,7 @@ const FILTERS = [
   ["TOPIC_FILTER_UNHEALTHY", "Unhealthy"],
   ["TOPIC_FILTER_NO_CONSUMERS", "No consumers"],
   ["TOPIC_FILTER_IDLE", "Idle for 30 days"],
+  ["TOPIC_FILTER_INTERNAL", "Internal"],
 ];
 
 export const Health = ({ topic }) =>
@@ -29,7 +32,27 @@ export const Health = ({ topic }) =>
     ? html`<${Status} kind="broken">${topic.offlinePartitions} of ${topic.partitions} offline</>`
     : topic.underReplicatedPartitions
       ? html`<${Status} kind="degraded">${topic.underReplicatedPartitions} of ${topic.partitions} under-replicated</>`
-      : html`<span class="muted">${topic.reassigningPartitions ? `reassigning ${topic.reassigningPartitions} of ${topic.partitions}` : "healthy"}</span>`;
+      : topic.unconfirmedPartitions
+        ? html`<${Status} kind="unknown">${topic.unconfirmedPartitions} of ${topic.partitions} unknown</>`
+        : html`<span class="muted">${topic.reassigningPartitions ? `reassigning ${topic.reassigningPartitions} of ${topic.partitions}` : "healthy"}</span>`;
+
+// If the write rate is exact, all leaders have responded, and the size can lack only logs that are not open.
+const Size = ({ topic }) =>
+  isExact(topic.measuredSizeBytes) || !isExact(topic.measuredBytesPerSecond)
+    ? measurementText(topic.measuredSizeBytes, size)
+    : html`<span class="muted" title="Some partitions have not been used since their leader started">
+        ${measurementText(topic.measuredSizeBytes, size, "not loaded")}</span>`;
+
+function lastWriteText(timeMs) {
+  if (!lowerBound(timeMs)) return isExact(timeMs) ? "–" : "unknown";
+  const text = ago(lowerBound(timeMs));
+  return isExact(timeMs) || text === "now" ? text : `at most ${text}`;
+}
+
+function filterCount(data, filter, index) {
+  const isComplete = !(data.incompleteFilters || []).includes(filter);
+  return measurementText(bounded(data.countsByFilter?.[index] || 0, isComplete));
+}
 
 export function Topics({ values }) {
   const [isCreating, setCreating] = useState(false);
@@ -47,12 +70,12 @@ export function Topics({ values }) {
   const sort = (order, isAscending) => setParams({ by: order, up: isAscending ? 1 : "", skip: "" }),
     sortProps = { currentOrder: by, isAscending: !!up, onSort: sort };
   return html`
-    <div class="page-header"><div><h1>Topics</h1><p>${data ? `${plural(data.totalTopics, "topic")}, ${plural(data.totalPartitions, "partition")}, ${size(data.totalBytes)} before replication` : " "}</p></div>
-      <button class="primary" onClick=${() => setCreating(true)}>New topic</button></div>
+    <div class="page-header"><div><h1>Topics</h1><p>${data ? `${plural(data.totalTopics, "topic")}, ${plural(data.totalPartitions, "partition")}, ${measurementText(data.measuredTotalBytes, n => `${size(n)} before replication`, "size unknown")}` : " "}</p></div>
+      <${ActionButton} action="CREATE_TOPIC" class="primary" onClick=${() => setCreating(true)}>New topic</></div>
     <${ErrorBanner} error=${error} atMs=${atMs}/>
     <section class="panel">
       <search class="row"><${SearchInput} value=${q} hint="Filter by name" label="Filter topics by name" onInput=${text => setParams({ q: text, skip: "" })}/>
-        <${FilterButtons} selected=${kind} onChoose=${next => setParams({ kind: next, skip: "" })} options=${FILTERS.map(([value, name], i) => [value, name, data && count(data.countsByFilter?.[i])])}/></search>
+        <${FilterButtons} selected=${kind} onChoose=${next => setParams({ kind: next, skip: "" })} options=${FILTERS.map(([value, name], i) => [value, name, data && filterCount(data, value, i)])}/></search>
       <table id="topics"><thead><tr>
         <${SortHeader} ...${sortProps} order="TOPIC_ORDER_NAME" class="fill">Topic</><${SortHeader} ...${sortProps} order="TOPIC_ORDER_PARTITIONS" class="n wide-only">Partitions</><th>Health</th>
         <${SortHeader} ...${sortProps} order="" class="n">Size</><${SortHeader} ...${sortProps} order="TOPIC_ORDER_WRITTEN" class="n wide-only">Bytes in</>
@@ -62,16 +85,18 @@ export function Topics({ values }) {
           ? topics.map(
               each => html`<tr key=${each.name}>
         <th scope="row" class="fill"><a href=${link("topic", { name: each.name })}>${each.name}</a></th><td class="n wide-only">${count(each.partitions)}</td><td><${Health} topic=${each}/></td>
-        <td class="n">${each.sizeBytes === undefined ? html`<span class="muted" title="The topic has not been used since its leaders started">not loaded</span>` : size(each.sizeBytes)}</td><td class="n wide-only">${rate(each.bytesPerSecond)}</td>
-        <td class="n wide-only">${each.groups ? count(each.groups) : "–"}</td><td class="n wide-only">${each.lastWriteMs ? ago(each.lastWriteMs) : "–"}</td></tr>`,
+        <td class="n"><${Size} topic=${each}/></td>
+        <td class="n wide-only">${measurementText(each.measuredBytesPerSecond, rate)}</td>
+        <td class="n wide-only">${measurementText(each.measuredGroups)}</td>
+        <td class="n wide-only">${lastWriteText(each.measuredLastWriteMs)}</td></tr>`,
             )
           : html`<${SkeletonRows} columns="7"/>`
       }</tbody></table>
       ${
         topics && !topics.length
           ? q || kind
-            ? html`<p class="empty">No topics match${q ? html` “<b>${q}</b>”` : ""}${kind ? `${q ? " and" : ""} this filter` : ""}.</p>`
-            : html`<div class="empty stack"><p>${isSubjectToAcls() ? "There are no topics that you may describe." : "No topics yet."}</p><button class="primary" onClick=${() => setCreating(true)}>New topic</button><code>weir topic create orders --partitions 6</code></div>`
+            ? html`<p class="empty">No topics ${data.incompleteFilters?.includes(kind) ? "are known to " : ""}match${q ? html` “<b>${q}</b>”` : ""}${kind ? `${q ? " and" : ""} this filter` : ""}.</p>`
+            : html`<div class="empty stack"><p>${isSubjectToAcls() ? "There are no topics that you may describe." : "No topics yet."}</p><${ActionButton} action="CREATE_TOPIC" class="primary" onClick=${() => setCreating(true)}>New topic</><code>weir topic create orders --partitions 6</code></div>`
           : ""
       }
       <${Pagination} skip=${request.skip} max=${PAGE_SIZE} shown=${topics?.length || 0} matches=${data?.matches || 0} onSkip=${n => setParams({ skip: n || "" }, true)}/>
@@ -101,15 +126,16 @@ function NewTopic({ onClose }) {
     [retention, setRetention] = useState("");
   const configs =
     retention === "compact" ? { "cleanup.policy": "compact" } : retention ? { "retention.ms": retention } : {};
-  const command = [
+  const command = commandLine(
     "weir topic create",
-    shellQuote(name || "NAME"),
+    name || "NAME",
     "--partitions",
     partitions || 0,
     ...(replicas ? ["--replication-factor", replicas] : []),
     ...Object.entries(configs).map(([k, v]) => `--config ${k}=${v}`),
-  ].join(" ");
+  );
   const isValidName = /^[\w.-]{1,249}$/.test(name);
+  const denial = useDenial("CREATE_TOPIC", { topic: isValidName ? name : "" });
   const create = async () => {
     await call("AdminService/CreateTopic", {
       name,
@@ -121,7 +147,8 @@ function NewTopic({ onClose }) {
   };
   const numberField = (value, set, label, hint, advice) =>
     html`<label>${label} <small>${advice}</small><input inputmode="numeric" pattern="[0-9]*" value=${value} placeholder=${hint} onInput=${e => set(e.target.value.trim())}/></label>`;
-  return html`<${Dialog} title="New topic" action=${name ? `Create ${name}` : "Create"} isReady=${isValidName && /^\d+$/.test(partitions) && /^\d*$/.test(replicas)} command=${command} run=${create} onClose=${onClose}>
+  return html`<${Dialog} title="New topic" denial=${denial}
+      action=${name ? `Create ${name}` : "Create"} isReady=${isValidName && /^[1-9]\d*$/.test(partitions) && /^([1-9]\d*)?$/.test(replicas)} command=${command} run=${create} onClose=${onClose}>
     <label>Name <input value=${name} autocomplete="off" spellcheck="false" onInput=${e => setName(e.target.value)}/></label>
     ${name && !isValidName ? html`<p data-status="degraded">A name can contain only letters, digits, dots, hyphens and underscores, up to 249 characters.</p>` : ""}
     ${numberField(partitions, setPartitions, "Partitions", "", "limits the parallel consumers in a group; can be increased later")}
