@@ -5,6 +5,7 @@ import { currentRoute, link, StaleNotice, Time } from "./components.js";
 import { exactTime, plural, zone } from "./format.js";
 import { GoToDialog, ShortcutsDialog } from "./find.js";
 import { Overview } from "./overview.js";
+import { PagePermissions } from "./permissions.js";
 
 // Returns a component that loads its module when it is first shown, so that no page waits for the code of the others.
 function lazy(importModule, exportName) {
@@ -78,6 +79,7 @@ export const PAGES = {
   },
   topic: { parent: "topics", component: lazy(() => import("./topic.js"), "Topic") },
   group: { parent: "groups", component: lazy(() => import("./group.js"), "Group") },
+  node: { parent: "nodes", title: "Node configuration", component: lazy(() => import("./node.js"), "NodePage") },
 };
 
 const store = (key, value) => {
@@ -239,7 +241,11 @@ function Console() {
       <${Menu} current=${page.parent || name} findings=${findings}/>
       <${Footer} node=${health.data?.nodeId} onOpen=${open} onZone=${toggleZone}/>
     </header>
-    <main id="main" tabindex="-1">${name === "overview" ? "" : html`<${StaleNotice} health=${health}/>`}<${page.component} key=${name + (route.values.name || "")} values=${route.values} health=${health}/></main>
+    <main id="main" tabindex="-1">${name === "overview" ? "" : html`<${StaleNotice} health=${health}/>`}
+      <${PagePermissions} topic=${name === "topic" ? route.values.name : ""} group=${name === "group" ? route.values.name : ""}>
+        <${page.component} key=${name + (route.values.name || "")} values=${route.values} health=${health}/>
+      </>
+    </main>
     ${dialog === "keys" && html`<${ShortcutsDialog} shortcuts=${shortcuts(open)} isOn=${store("keys") !== "off"} onToggle=${isOn => store("keys", isOn ? "on" : "off")} onClose=${() => open()}/>`}
     ${dialog === "find" && html`<${GoToDialog} pages=${PAGES} onClose=${() => open()}/>`}`;
 }

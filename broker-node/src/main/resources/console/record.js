@@ -1,62 +1,90 @@
 // One record: its row in the list, and its details when it is opened.
 import { html, useEffect, useMemo, useState } from "./preact.js";
-import { call } from "./api.js";
 import { CopyButton, download, link, setParams, Time } from "./components.js";
-import { base64Length, hexDump, fromBase64, hex, textOf } from "./bytes.js";
+import { fromBase64, hex, textOf } from "./bytes.js";
+import { DECODERS } from "./decoders.js";
 import { useSchema } from "./schema.js";
-import { line, LongText, pretty, escapeBidi } from "./text.js";
-import { count, exactTime, size, timeOrDate, zone } from "./format.js";
+import { isTruncated, readWholeRecord } from "./search.js";
+import { escapeControls, HexDump, line, LongText, pretty, ShowMore } from "./text.js";
+import { exactTime, size, timeOrDate, zone } from "./format.js";
+import { ActionButton } from "./permissions.js";
 
 const FORMATS = { AVRO: "Avro", PROTOBUF: "Protobuf", JSON: "JSON" };
-const HEADERS_SHOWN = 100;
+const FIRST_HEADERS = 100;
+const MORE_HEADERS = 2000;
+const SHORT_FIELD_CHARS = 400;
+const SHORT_FIELD_BYTES = 32;
 
 export const idOf = match => `${match.partition}:${match.record.offset}`;
 
 const ExactTime = ({ ms }) =>
   Number(ms) < 0 ? "no timestamp" : html`<${Time} ms=${ms} as=${t => timeOrDate(t, exactTime)}/>`;
 
+// Decodes a key, a value or a header's value with the named decoder. Returns { text, schema, mismatch }, where `text` is
+// undefined for binary data. If the bytes do not have the decoder's format, `mismatch` is a note that says so, and the
+// format is detected automatically.
+function useDecoded(raw, decoderName, isPartial) {
+  const decoder = DECODERS.get(decoderName);
+  const chosen = decoder?.decode(raw, isPartial);
+  const schema = useSchema(chosen === undefined ? raw : undefined);
+  const mismatch = decoder && chosen === undefined && html`<em class="muted">not ${decoder.label}: </em>`;
+  return { text: chosen ?? schema.text ?? textOf(raw, isPartial), schema, mismatch };
+}
+
+// Shows a text completely, with quotes if it begins or ends with white space.
+const quoted = text => (text === text.trim() ? escapeControls(text) : `“${escapeControls(text)}”`);
+
 // A one-line preview of a key or value. `base64` and `payload` are Base64; `bytes` is the length before truncation.
-function FieldPreview({ base64, bytes = 0, payload, words, nullLabel }) {
+function FieldPreview({ base64, bytes = 0, payload, words, decoder, nullLabel }) {
   const raw = fromBase64(base64 || "");
-  const isTruncated = raw.length < bytes;
-  const text = useSchema(raw).text ?? textOf(raw, isTruncated);
+  const isPartial = raw.length < bytes;
+  const { text, mismatch } = useDecoded(raw, decoder, isPartial);
   if (base64 === undefined) return html`<em class="muted">${nullLabel}</em>`;
   if (!raw.length) return html`<em class="muted">empty</em>`;
-  if (text === undefined) return html`<span class="mono muted">${hex(raw, 24)}</span>`;
-  if (text !== text.trim() && text.length < 200) return `“${escapeBidi(text)}”`;
-  return line(text, words, isTruncated, payload && textOf(fromBase64(payload), true));
+  if (text === undefined) return [mismatch, html`<span class="mono muted">${hex(raw, 24)}</span>`];
+  if (text !== text.trim() && text.length < 200) return [mismatch, quoted(text)];
+  return [mismatch, line(text, words, isPartial, payload && !decoder ? textOf(fromBase64(payload), true) : undefined)];
+}
+
+const ExpandableText = ({ text, label }) =>
+  text.length <= SHORT_FIELD_CHARS
+    ? quoted(text)
+    : html`<${LongText} text=${text} label=${label} firstChars=${SHORT_FIELD_CHARS}/>`;
+
+// The key or a header's value of an open record. A long one can be expanded to its full length.
+function FullField({ base64, decoder, label, isPartial }) {
+  const raw = fromBase64(base64 || "");
+  const { text, mismatch } = useDecoded(raw, decoder, isPartial);
+  if (!raw.length) return html`<em class="muted">${base64 === undefined ? "null" : "empty"}</em>`;
+  if (text !== undefined) return [mismatch, html`<${ExpandableText} text=${text} label=${label}/>`];
+  if (raw.length <= SHORT_FIELD_BYTES) return [mismatch, html`<span class="mono muted">${hex(raw, raw.length)}</span>`];
+  return [mismatch, html`<${HexDump} bytes=${raw} label=${label} firstBytes=${SHORT_FIELD_BYTES}/>`];
 }
 
 // The whole record, which is fetched if the search has truncated it.
-function useWholeRecord(topic, { partition, record, keyBytes = 0, valueBytes = 0 }) {
-  const isWhole = valueBytes <= base64Length(record.value) && keyBytes <= base64Length(record.key);
-  const [state, setState] = useState({ record, isWhole });
+function useWholeRecord(topic, match) {
+  const [state, setState] = useState({ record: match.record, isWhole: !isTruncated(match) });
   useEffect(() => {
-    if (isWhole) return;
-    const request = { topic: { name: topic }, partition, start: { offset: record.offset }, maxRecords: 1 };
-    call("FetchService/Read", { ...request, maxBytes: 8 << 20 }).then(
-      response => setState({ record: { offset: "0", timestampMs: "0", ...response.records?.[0] }, isWhole: true }),
-      error => setState({ record, error }),
+    if (state.isWhole) return;
+    readWholeRecord(topic, match).then(
+      record => setState({ record, isWhole: true }),
+      error => setState({ ...state, error }),
     );
   }, []);
   return state;
 }
 
-function Details({ topic, match, words, onSend }) {
+function Details({ topic, match, words, decoders, onSend }) {
   const { record, isWhole, error } = useWholeRecord(topic, match);
   const [asStored, setAsStored] = useState(false);
+  const [headerLimit, setHeaderLimit] = useState(FIRST_HEADERS);
   const raw = useMemo(() => fromBase64(record.value || ""), [record]);
-  const schema = useSchema(raw);
+  const { text, schema, mismatch } = useDecoded(raw, decoders.valueAs, !isWhole);
   const hasValue = record.value !== undefined;
-  const text = hasValue ? (schema.text ?? textOf(raw, !isWhole)) : undefined;
-  const pieces = useMemo(() => text && pretty(text, words), [text, words]);
-  const shown = !hasValue
-    ? { text: "null (tombstone)" }
-    : text === undefined || (asStored && schema.id)
-      ? { text: hexDump(raw) }
-      : asStored || !pieces
-        ? { text, words }
-        : { pieces };
+  const canBeJson = !decoders.valueAs || decoders.valueAs === "text";
+  const pieces = useMemo(() => canBeJson && text && pretty(text, words), [text, words, canBeJson]);
+  const isDump = hasValue && (text === undefined || decoders.valueAs === "hex" || (asStored && schema.id));
+  const shown = !hasValue ? { text: "null (tombstone)" } : asStored || !pieces ? { text, words } : { pieces };
   const format = schema.id
     ? `, ${FORMATS[schema.type] || "binary"}, schema ${schema.id}`
     : pieces
@@ -75,28 +103,36 @@ function Details({ topic, match, words, onSend }) {
       from: "offset",
       at: record.offset,
       open: idOf(match),
+      ...decoders,
     });
   const save = () => download(`${topic}-${match.partition}-${record.offset}`, raw);
   return html`<tr class="details"><td colspan="5"><div class="cols">
-    <${LongText} ...${shown}/>
+    ${isDump ? html`<${HexDump} bytes=${raw} label="Value"/>` : html`<${LongText} ...${shown} label="Value"/>`}
     <div class="stack">
       <dl>
         <dt>offset</dt><dd>${record.offset}</dd>
         <dt>timestamp</dt><dd><${ExactTime} ms=${record.timestampMs}/></dd>
-        <dt>key</dt><dd><${FieldPreview} base64=${record.key} nullLabel="null"/></dd>
-        <dt>value</dt><dd>${size(match.valueBytes)}${format}</dd>
-        ${headers.slice(0, HEADERS_SHOWN).map(
+        <dt>key</dt>
+        <dd><${FullField} base64=${record.key} decoder=${decoders.keyAs} label="Key" isPartial=${!isWhole}/></dd>
+        <dt>value</dt><dd>${hasValue && mismatch}${size(match.valueBytes ?? 0)}${format}</dd>
+        ${headers.slice(0, headerLimit).map(
           each => html`
-          <dt>${escapeBidi((each.key || "").slice(0, 400))}</dt><dd><${FieldPreview} base64=${each.value} nullLabel="null"/></dd>`,
+          <dt><${ExpandableText} text=${each.key || ""} label="Header key"/></dt>
+          <dd><${FullField} base64=${each.value} decoder=${decoders.headersAs} label="Header value"/></dd>`,
         )}
       </dl>
-      ${headers.length > HEADERS_SHOWN && html`<p class="muted">${count(headers.length)} headers in total.</p>`}
-      ${error && html`<p data-status="broken">${error.message}</p>`}
+      <${ShowMore} hidden=${headers.length - headerLimit} unit="header"
+        onClick=${() => setHeaderLimit(headerLimit + MORE_HEADERS)}/>
+      ${
+        !isWhole &&
+        html`<p data-status=${error ? "broken" : "unknown"}>
+        Only the beginning of this record is shown: ${error?.message ?? "the rest is loading"}.</p>`
+      }
       ${schema.error && html`<p class="muted">${schema.error}</p>`}
       <div class="row">
-        <${CopyButton} text=${() => text ?? hex(raw, raw.length)}/>
+        ${isWhole && html`<${CopyButton} text=${() => text ?? hex(raw, raw.length)}/>`}
         <${CopyButton} text=${permalink}>Link</>
-        <button disabled=${!isWhole} onClick=${() => onSend(record)}>Send again…</button>
+        <${ActionButton} action="PRODUCE_RECORDS" disabled=${!isWhole} onClick=${() => onSend(record)}>Send again…</>
       </div>
       <div class="row">
         <button disabled=${!isWhole} onClick=${save}>Save</button>
@@ -111,7 +147,7 @@ function Details({ topic, match, words, onSend }) {
 }
 
 // A record never changes, so its row is rendered once, and not again for every record that arrives.
-export function RecordRow({ topic, match, words, isOpen, onSend }) {
+export function RecordRow({ topic, match, words, decoders, isOpen, onSend }) {
   const { partition, record } = match;
   const toggle = () => setParams({ open: isOpen ? "" : idOf(match) });
   return useMemo(
@@ -122,16 +158,17 @@ export function RecordRow({ topic, match, words, isOpen, onSend }) {
       <td class="n wide-only">${partition}</td>
       <td class="n wide-only">${record.offset}</td>
       <td class="wide-only"><span class="clip">
-        <${FieldPreview} base64=${record.key} bytes=${match.keyBytes} payload=${match.keyPayload} words=${words} nullLabel="null"/>
+        <${FieldPreview} base64=${record.key} bytes=${match.keyBytes} payload=${match.keyPayload} words=${words}
+          decoder=${decoders.keyAs} nullLabel="null"/>
       </span></td>
       <td class="fill">${
         isOpen
-          ? size(match.valueBytes)
+          ? size(match.valueBytes ?? 0)
           : html`<${FieldPreview} base64=${record.value} bytes=${match.valueBytes}
-        payload=${match.valuePayload} words=${words} nullLabel="null (tombstone)"/>`
+        payload=${match.valuePayload} words=${words} decoder=${decoders.valueAs} nullLabel="null (tombstone)"/>`
       }</td>
     </tr>
-    ${isOpen && html`<${Details} topic=${topic} match=${match} words=${words} onSend=${onSend}/>`}`,
-    [words, isOpen, zone.isLocal],
+    ${isOpen && html`<${Details} topic=${topic} match=${match} words=${words} decoders=${decoders} onSend=${onSend}/>`}`,
+    [words, isOpen, zone.isLocal, ...Object.values(decoders)],
   );
 }

@@ -1,12 +1,16 @@
-// The dialog that copies the records that match a filter to another topic. The node copies them in bounded steps, so no
-// record passes through the browser. Stopping takes effect before the next step.
+// The dialog that copies the records that the Records tab selects to another topic. The node copies them in bounded
+// steps, so no record passes through the browser. Stopping takes effect before the next step.
 import { html, useEffect, useRef, useState } from "./preact.js";
 import { call, post, useCall } from "./api.js";
 import { Bar, Dialog, link, KEEP_OPEN } from "./components.js";
 import { clamp, formatList, Unavailable, useOffsets } from "./offsets.js";
-import { isoTime, plural, shellQuote } from "./format.js";
+import { MODES, QuerySummary } from "./query.js";
+import { addCounts, hasUnsearched, Unevaluated } from "./unevaluated.js";
+import { commandLine, isoTime, plural, shellQuote } from "./format.js";
+import { useDenial } from "./permissions.js";
 
 const sum = (tasks, pick) => tasks.reduce((n, task) => n + Number(pick(task)), 0);
+const totalCounts = tasks => tasks.reduce((counts, task) => addCounts(counts, task.filterCounts), {});
 
 // One task per partition: offsets from `next` up to `end` remain to be read.
 const toTasks = rows =>
@@ -17,7 +21,6 @@ const toTasks = rows =>
     next: start,
     matched: 0,
     sent: 0,
-    skipped: 0,
     failedOffsets: [],
   }));
 
@@ -32,7 +35,7 @@ async function step(request, task) {
     task.next = BigInt(result.nextOffset);
     task.matched += result.matched;
     task.sent += result.sent;
-    task.skipped += result.skipped;
+    task.filterCounts = addCounts(task.filterCounts, result.filterCounts);
     task.failedOffsets = result.failedOffsets;
     task.error = result.failure && { message: result.failure };
   } catch (error) {
@@ -52,6 +55,22 @@ async function runTasks(request, tasks, signal, onProgress) {
   }
 }
 
+// Returns the offsets that a query covers, as `rows`, [{ partition, start, end }], and the `failures` of unavailable
+// partitions. Returns {} until they are known.
+function useRanges({ topic, partitions, fromOffset, beforeOffset, sinceMs }) {
+  const ends = useOffsets(topic, partitions, { latest: true });
+  // The node tests every timestamp. This lookup only avoids reading the records before the first possible match.
+  const starts = useOffsets(topic, partitions, sinceMs && { timestampMs: String(sinceMs) });
+  if (!ends.rows || (sinceMs && !starts.rows)) return {};
+  const firstOffsets = new Map(starts.rows?.map(row => [row.partition, row.offset]));
+  const rows = ends.rows.map(({ partition, start, offset: end }) => ({
+    partition,
+    start: clamp(fromOffset ?? firstOffsets.get(partition) ?? start, start, end),
+    end: clamp(beforeOffset ?? end, start, end),
+  }));
+  return { rows, failures: ends.failures };
+}
+
 // Counts the matches in `rows` while `isEnabled`.
 function useCount(request, rows, isEnabled) {
   const [state, setState] = useState({});
@@ -65,13 +84,34 @@ function useCount(request, rows, isEnabled) {
     return () => controller.abort();
   }, [!rows, isEnabled]);
   const tasks = state.tasks || [];
-  return { ...state, matched: sum(tasks, task => task.matched), failures: tasks.filter(task => task.error) };
+  return {
+    ...state,
+    matched: sum(tasks, task => task.matched),
+    filterCounts: totalCounts(tasks),
+    failures: tasks.filter(task => task.error),
+  };
 }
 
-function Outcome({ tasks, isRunning, isPartial, target, commandFor }) {
+// Returns the commands that do the remaining work of `tasks`. Each partition has its own command with explicit offsets,
+// because a command without them would also send the records that arrive later.
+function commands({ topic, mode, filter, sinceMs, untilMs }, target, tasks) {
+  const common = [
+    // With "=", a filter that begins with "-" or "@" is not taken for an option or an argument file.
+    filter && `${MODES.get(mode).option}=${shellQuote(filter)}`,
+    sinceMs !== undefined && `--from-timestamp ${isoTime(sinceMs)}`,
+    untilMs !== undefined && `--before-timestamp ${isoTime(untilMs + 1)}`,
+  ].filter(Boolean);
+  return tasks
+    .filter(task => task.next < task.end)
+    .map(task => `--partition ${task.partition} --from ${task.next} --before ${task.end}`)
+    .map(range => commandLine("weir topic resend", [topic, target], ...common, range))
+    .join("\n");
+}
+
+function Outcome({ tasks, isRunning, isPartial, target, query }) {
   const failed = tasks.filter(task => task.error);
   const remaining = tasks.filter(task => task.next < task.end);
-  const skipped = sum(tasks, task => task.skipped);
+  const filterCounts = totalCounts(tasks);
   const sent = html`<b>${plural(
     sum(tasks, task => task.sent),
     "record",
@@ -86,14 +126,10 @@ function Outcome({ tasks, isRunning, isPartial, target, commandFor }) {
       );
     return html`<p role="status">Sent ${sent} so far, ${Math.floor(share * 100)} % read.</p><${Bar} share=${share}/>`;
   }
-  const isIncomplete = isPartial || failed.length || remaining.length || skipped;
+  const isIncomplete = isPartial || failed.length || remaining.length || hasUnsearched(filterCounts);
   return html`
     <p role="status">${isIncomplete ? "Incomplete: sent" : "Sent"} ${sent} to ${to}.</p>
-    ${
-      skipped > 0 &&
-      html`<p data-status="degraded">
-      Too large for this filter, and neither searched nor sent: ${plural(skipped, "record")}.</p>`
-    }
+    <${Unevaluated} counts=${filterCounts}/>
     ${failed.map(
       task => html`<p data-status="broken" role="alert" key=${task.partition}>
       Partition ${task.partition}${task.failedOffsets.length ? `, offset ${formatList(task.failedOffsets)}` : ""}
@@ -102,24 +138,24 @@ function Outcome({ tasks, isRunning, isPartial, target, commandFor }) {
     ${
       remaining.length > 0 &&
       html`<p>To send the records that were not read yet:</p>
-      <pre class="cmd" tabindex="0">${remaining.map(commandFor).join("\n")}</pre>`
+      <pre class="cmd" tabindex="0">${commands(query, target, tasks)}</pre>`
     }`;
 }
 
-// upTo: where the page's list begins, { offset } or { timeMs }, both inclusive; {} for the newest record.
-export function Resend({ name, numbers, partition, filter, upTo, onClose }) {
+export function Resend({ query: currentQuery, onClose }) {
+  // The count, the commands and the job must agree, even if the topic gains partitions while the dialog is open.
+  const [query] = useState(currentQuery);
+  const { topic: name, mode, filter, sinceMs, untilMs } = query;
+  const request = { topic: name, mode, filter, sinceMs, untilMs };
   const [typed, setTyped] = useState("");
   const [job, setJob] = useState();
   const controller = useRef(new AbortController()).current;
   const target = typed.trim();
+  const denial = useDenial("PRODUCE_RECORDS", { topic: target });
   const topics = useCall("ClusterStatusService/SearchTopics", { nameContains: target, max: 20 }, 0).data?.topics || [];
-  const position = upTo.timeMs === undefined ? { latest: true } : { timestampMs: String(upTo.timeMs + 1) };
-  const offsets = useOffsets(name, numbers, position);
-  const rows = offsets.rows?.map(row => ({
-    ...row,
-    end: clamp(upTo.offset === undefined ? row.offset : upTo.offset + 1n, row.start, row.end),
-  }));
-  const counted = useCount({ topic: name, filter }, rows, !job);
+  const offsets = useRanges(query);
+  const { rows } = offsets;
+  const counted = useCount(request, rows, !job);
   // Leaving the page must stop the job too.
   useEffect(() => () => controller.abort(), []);
 
@@ -129,44 +165,35 @@ export function Resend({ name, numbers, partition, filter, upTo, onClose }) {
     const tasks = toTasks(rows);
     const report = () => setJob({ tasks, isRunning: true });
     report();
-    await runTasks({ topic: name, filter, target }, tasks, controller.signal, report);
+    await runTasks({ ...request, target }, tasks, controller.signal, report);
     setJob({ tasks });
     return KEEP_OPEN;
   };
 
-  const base =
-    `weir topic resend ${shellQuote(name)} ${shellQuote(target || "TARGET")}` +
-    (filter ? ` --filter ${shellQuote(filter)}` : "");
   const title = `Re-send records of ${name}`;
   const unavailable = html`<${Unavailable} failures=${offsets.failures} effect="excluded"/>`;
   if (job) {
-    const commandFor = task => `${base} --partition ${task.partition} --from ${task.next} --before ${task.end}`;
     return html`<${Dialog} title=${title} close="Close" onClose=${onClose}
         onStop=${job.isRunning ? () => controller.abort() : undefined}>
-      <${Outcome} ...${job} isPartial=${offsets.failures.length > 0} target=${target} commandFor=${commandFor}/>
+      <${Outcome} ...${job} isPartial=${offsets.failures.length > 0} target=${target} query=${query}/>
       ${unavailable}
     </>`;
   }
-  const command = [
-    base,
-    partition !== "" && `--partition ${partition}`,
-    upTo.offset !== undefined && `--before ${upTo.offset + 1n}`,
-    upTo.timeMs !== undefined && `--before-timestamp ${isoTime(upTo.timeMs + 1)}`,
-  ]
-    .filter(Boolean)
-    .join(" ");
+  const command = rows && commands(query, target || "TARGET", toTasks(rows));
+  const isCountExact = counted.isComplete && !offsets.failures?.length;
   const isReady = !!rows?.length && !!target && target !== name && !(counted.isComplete && !counted.matched);
-  return html`<${Dialog} title=${title} isReady=${isReady} command=${command} run=${run} onClose=${onClose}
+  return html`<${Dialog} title=${title} isReady=${isReady} denial=${denial} command=${command} run=${run} onClose=${onClose}
       action=${counted.isComplete ? `Send ${plural(counted.matched, "record")}` : "Send all matches"}>
+    <${QuerySummary} query=${query}/>
     <label>Target topic
       <input list="targets" value=${typed} spellcheck="false" onInput=${e => setTyped(e.target.value)}/></label>
     <datalist id="targets">
       ${topics.filter(each => each.name !== name).map(each => html`<option value=${each.name}/>`)}
     </datalist>
     ${target === name && html`<p data-status="degraded">Choose a topic other than ${name}.</p>`}
-    <p role="status">${counted.isComplete ? "Found" : counted.isFinished ? "Found at least" : "Counting, so far"}
-      ${" "}<b>${plural(counted.matched, "record")}</b>
-      ${filter ? html` matching <code>${filter}</code>.` : ", without a filter."}</p>
+    <p role="status">${isCountExact ? "Found" : counted.isFinished ? "Found at least" : "Counting, so far"}
+      ${" "}<b>${plural(counted.matched, "record")}</b>.</p>
+    <${Unevaluated} counts=${counted.filterCounts}/>
     ${unavailable}
     <${Unavailable} failures=${counted.failures} effect="not counted"/>
     <p class="muted">Keys, values and headers are copied unchanged, in the order of each partition, with new

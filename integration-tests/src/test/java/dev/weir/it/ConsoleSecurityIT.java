@@ -5,21 +5,28 @@ import static dev.weir.it.ClusterAwait.awaitCluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.gson.JsonParser;
+
 import dev.weir.client.tls.ReloadingTls;
 import dev.weir.testkit.FreePorts;
 
 import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.ResourceLock;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.util.Base64;
 import java.util.List;
 import java.util.stream.IntStream;
 
@@ -41,6 +48,7 @@ class ConsoleSecurityIT {
     private static HeadlessBrowser browser;
     private static ConsolePage page;
     private static String base;
+    private static Path adminProfile;
 
     @BeforeAll
     static void start(@TempDir Path directory) throws Exception {
@@ -61,7 +69,8 @@ class ConsoleSecurityIT {
         var lines =
                 "console.address=127.0.0.1:" + port + "\ntls.dir=" + files.resolve("node-1/tls");
         cluster = ProcessCluster.start(directory, 1, ConsolePage.firstNodeWith(lines));
-        var tls = new ReloadingTls(files.resolve("admin"), _ -> {});
+        adminProfile = files.resolve("admin");
+        var tls = new ReloadingTls(adminProfile, _ -> {});
         var context = SSLContext.getInstance("TLS");
         context.init(
                 new KeyManager[] {tls.keyManager()}, new TrustManager[] {tls.trustManager()}, null);
@@ -245,6 +254,7 @@ class ConsoleSecurityIT {
                         "topic?name=secret|DESCRIBE topic \"secret\"",
                         "reassignments|DESCRIBE the cluster",
                         "group?name=billing|DESCRIBE group \"billing\"",
+                        "node?id=1|DESCRIBE_CONFIGS the cluster",
                         "history|DESCRIBE the cluster",
                         "access?tab=audit|READ topic",
                         "access|DESCRIBE the cluster")) {
@@ -322,6 +332,255 @@ class ConsoleSecurityIT {
         page.awaitText("created user alice");
         assertThat(page.text(".timeline")).contains("created the ACL", "producer_byte_rate");
         page.assertAccessible("history-security");
+    }
+
+    /// Waits until exactly the named buttons are disabled with a cause.
+    private static void awaitDenied(String... labels) {
+        var script =
+                """
+                const buttons = [...document.querySelectorAll("main button:disabled[title*=authorized]")];
+                return [...new Set(buttons.map(each => each.textContent.trim().replace("…", "")))].join("\\n");
+                """;
+        awaitCluster("the denied actions are disabled")
+                .untilAsserted(
+                        () ->
+                                assertThat(browser.run(script).lines())
+                                        .containsExactlyInAnyOrder(labels));
+    }
+
+    private static void assertDeniedOn(String address, String... labels) {
+        page.show(address);
+        awaitDenied(labels);
+    }
+
+    private static void signInAsNewUser(String user, String address) throws Exception {
+        call(
+                "SecurityService/CreateUser",
+                "{'name':'%s','password':'%s'}".formatted(user, PASSWORD));
+        openLogin(address);
+        signIn(user);
+    }
+
+    @AfterEach
+    void deleteTemporaryAcls() throws Exception {
+        call(
+                "SecurityService/DeleteAcls",
+                "{'filters':[{'principal':'User:viewer'},{'principal':'User:tenant'}]}");
+    }
+
+    @Test
+    void readOnlyUserIsOfferedNoChange() throws Exception {
+        allow(
+                List.of(
+                        acl("viewer", "READ", "TOPIC", "LITERAL", "*"),
+                        acl("viewer", "DESCRIBE_CONFIGS", "TOPIC", "LITERAL", "*"),
+                        acl("viewer", "DESCRIBE", "GROUP", "LITERAL", "*"),
+                        acl("viewer", "DESCRIBE", "CLUSTER", "LITERAL", ""),
+                        acl("viewer", "DESCRIBE_CONFIGS", "CLUSTER", "LITERAL", "")));
+        call(
+                "GroupService/CommitOffsets",
+                "{'group':'viewed','offsets':[{'topic':{'name':'orders'},'offset':1}]}");
+        signInAsNewUser("viewer", "topics");
+
+        awaitDenied("New topic");
+        assertDeniedOn(
+                "topic?name=orders",
+                "Add partitions",
+                "Replication factor",
+                "Reassign",
+                "Elect preferred leaders",
+                "Change",
+                "Delete topic");
+        assertDeniedOn("topic?name=orders&tab=records", "Produce", "Re-send", "Delete");
+        page.awaitText("first order");
+        browser.run("document.querySelector('.records [aria-expanded]').click()");
+        awaitDenied("Produce", "Re-send", "Delete", "Send again");
+        assertDeniedOn("group?name=viewed", "Reset offsets", "Delete");
+        assertDeniedOn(
+                "reassignments",
+                "Balance",
+                "Decommission a node",
+                "Elect preferred leaders",
+                "Change throttle");
+        assertDeniedOn("access", "New ACL", "Delete");
+        assertDeniedOn("access?tab=users", "New user", "Password", "Delete");
+        assertAccessibleInAllLayouts("read-only-users");
+        assertDeniedOn("access?tab=quotas", "New quota", "Edit", "Delete");
+        assertDeniedOn("nodes", "Decommission a node", "Drain");
+
+        allow(List.of(acl("viewer", "OPERATE", "CLUSTER", "LITERAL", "")));
+        awaitDenied();
+    }
+
+    @Test
+    void tenantIsOfferedOnlyTopicsAndAclsOfItsPrefix() throws Exception {
+        allow(
+                List.of(
+                        acl("tenant", "ALL", "TOPIC", "PREFIXED", "team-"),
+                        acl("tenant", "GRANT", "TOPIC", "PREFIXED", "team-")));
+        signInAsNewUser("tenant", "topics");
+
+        page.click("New topic");
+        page.enter("dialog input", "other");
+        page.awaitText("not authorized to CREATE topic \"other\"");
+        assertThat(page.isTrue("document.querySelector('dialog .primary').disabled")).isTrue();
+        page.enter("dialog input", "team-a");
+        page.click("Create team-a");
+
+        awaitDenied("Replication factor", "Reassign", "Elect preferred leaders");
+        page.show("access");
+        page.click("New ACL");
+        page.awaitText("weir acl grant");
+    }
+
+    /// Confirms the open dialog with its button, or runs its command with `input` and cancels it.
+    private static void confirm(String button, boolean usesCommand, String input) {
+        if (usesCommand) {
+            var shell = CliRunner.builder();
+            var script =
+                    "weir() { printf %s \"$INPUT\" | \"$0\" \"$@\"; }; " + page.text("dialog .cmd");
+            shell.command().addAll(0, List.of("sh", "-c", script));
+            shell.environment().put("INPUT", input);
+            shell.environment().put("WEIR_PROFILE", adminProfile.toString());
+            shell.environment().put("WEIR_BOOTSTRAP", cluster.bootstrap());
+            WeirBinary.await(CliRunner.start(shell)).assertSucceeded();
+        }
+        page.click(usesCommand ? "Cancel" : button);
+        awaitCluster("the dialog is closed")
+                .until(() -> !page.isTrue("document.querySelector('dialog')"));
+    }
+
+    private static void enterPassword(String password) {
+        page.enter("dialog [name=password]", password);
+        page.enter("dialog [name=repeated]", "mistyped");
+        page.awaitText("The passwords differ");
+        page.enter("dialog [name=repeated]", password);
+        assertThat(page.text("dialog")).doesNotContain(password);
+    }
+
+    private static boolean canSignIn(String user, String password) throws Exception {
+        var credentials =
+                Base64.getEncoder()
+                        .encodeToString((user + ":" + password).getBytes(StandardCharsets.UTF_8));
+        var request =
+                HttpRequest.newBuilder(URI.create(base + "session"))
+                        .header("Authorization", "Basic " + credentials);
+        var context = SSLContext.getInstance("TLS");
+        context.init(
+                null,
+                new TrustManager[] {new ReloadingTls(adminProfile, _ -> {}).trustManager()},
+                null);
+        try (var client = HttpClient.newBuilder().sslContext(context).build()) {
+            return client.send(request.build(), HttpResponse.BodyHandlers.discarding()).statusCode()
+                    == 200;
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void userDialogsAndTheirCommandsHaveTheSameEffect(boolean usesCommand) throws Exception {
+        var name = "-o'neil $HOME";
+        openLogin("access?tab=users&q=neil");
+        signIn("operator");
+
+        page.click("New user");
+        page.enter("dialog [name=user]", name);
+        enterPassword("first secret");
+        page.assertAccessible("user-new");
+        confirm("Create user", usesCommand, "first secret");
+        assertThat(canSignIn(name, "first secret")).isTrue();
+
+        page.click("Password");
+        enterPassword("second secret");
+        confirm("Set password", usesCommand, "second secret");
+        assertThat(canSignIn(name, "second secret")).isTrue();
+
+        page.click("Delete");
+        confirm("Delete user", usesCommand, "");
+        page.awaitText("No users match");
+        assertThat(canSignIn(name, "second secret")).isFalse();
+    }
+
+    /// Asserts all quotas except the one of the user alice.
+    private static void assertQuotas(String json) throws Exception {
+        var quotas =
+                JsonParser.parseString(call("SecurityService/ListQuotas", "{}"))
+                        .getAsJsonObject()
+                        .getAsJsonArray("quotas");
+        quotas.asList().removeIf(each -> each.toString().contains("alice"));
+        assertThat(quotas).isEqualTo(JsonParser.parseString(json));
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void quotaDialogsAndTheirCommandsHaveTheSameEffect(boolean usesCommand) throws Exception {
+        var quota = "[{entity:{defaultUser:true,clientId:'-nightly job'},limits:{%s}}]";
+        openLogin("access?tab=quotas&q=nightly");
+        signIn("operator");
+
+        page.click("New quota");
+        page.enter("dialog [name=scope]", "user and client id");
+        page.enter("dialog [name=clientId]", "-nightly job");
+        browser.run("document.querySelector('dialog [name=defaultUser]').click()");
+        page.enter("dialog [name=request_percentage]", "12.5");
+        for (var invalid : List.of("10M", "1,5", "0", "9007199254740993")) {
+            page.enter("dialog [name=producer_byte_rate]", invalid);
+            page.awaitText("“" + invalid + "” is");
+            assertThat(page.isTrue("document.querySelector('dialog .primary').disabled")).isTrue();
+        }
+        page.enter("dialog [name=producer_byte_rate]", "2MiB");
+        assertAccessibleInAllLayouts("quota-new");
+        confirm("Save quota", usesCommand, "");
+        assertQuotas(quota.formatted("producer_byte_rate:2097152,request_percentage:12.5"));
+
+        page.click("Edit");
+        page.enter("dialog [name=producer_byte_rate]", "");
+        page.enter("dialog [name=consumer_byte_rate]", "3000");
+        confirm("Save quota", usesCommand, "");
+        assertQuotas(quota.formatted("consumer_byte_rate:3000,request_percentage:12.5"));
+
+        page.click("Delete");
+        confirm("Delete quota", usesCommand, "");
+        assertQuotas("[]");
+
+        page.enter("[type=search]", "192.0.2.1");
+        page.click("New quota");
+        page.enter("dialog [name=scope]", "IP address");
+        page.enter("dialog [name=ip]", "192.0.2.1");
+        page.enter("dialog [name=connection_creation_rate]", "7");
+        confirm("Save quota", usesCommand, "");
+        assertQuotas("[{entity:{ip:'192.0.2.1'},limits:{connection_creation_rate:7}}]");
+        page.click("Delete");
+        confirm("Delete quota", false, "");
+        assertQuotas("[]");
+    }
+
+    @Test
+    void internalTopicsAreListedSeparatelyAndCannotBeDeleted() throws Exception {
+        call("AdminService/CreateTopic", "{'name':'_schemas','partitions':1}");
+        openLogin("topics");
+        signIn("operator");
+        page.awaitText("_schemas");
+        assertThat(page.text("#topics")).doesNotContain("__weir_audit");
+
+        page.click("Internal");
+        page.awaitText("__weir_audit");
+        assertThat(page.text("#topics")).doesNotContain("_schemas", "orders");
+        assertAccessibleInAllLayouts("internal-topics");
+        page.click("__weir_audit");
+        awaitCluster("the topic cannot be deleted")
+                .until(
+                        () ->
+                                page.text("button.push:disabled[title*=__weir_audit]")
+                                        .contains("Delete topic"));
+        assertThat(call("SecurityService/ListDeniedActions", "{'topic':'__weir_audit'}"))
+                .as("the actions that are denied even to a super user")
+                .contains("DELETE_TOPIC", "DELETE_RECORDS", "PRODUCE_RECORDS", "ADD_PARTITIONS")
+                .doesNotContain("READ_RECORDS", "ALTER_TOPIC_CONFIGS");
+
+        page.show("topic?name=_schemas");
+        page.click("Delete topic");
+        page.awaitText("Delete _schemas?");
     }
 
     @Test
