@@ -2,7 +2,7 @@
 import { html, useState } from "./preact.js";
 import { call } from "./api.js";
 import { Dialog, KEEP_OPEN, Status } from "./components.js";
-import { plural, shellQuote } from "./format.js";
+import { commandOption, plural, shellQuote } from "./format.js";
 
 // The operations that requests can require, by resource type.
 const OPERATIONS = {
@@ -49,13 +49,15 @@ export const AclCells = ({ row }) => html`
 
 const optionText = constant => constant.toLowerCase().replaceAll("_", "-");
 
-// Returns the equivalent command, or undefined for the resource types that only Kafka's tools can name.
-function command(verb, { principal, type, pattern, host }, operations) {
-  if (!OPERATIONS[type]) return undefined;
+// Returns the equivalent command, or undefined for the resources that only Kafka's tools can name.
+function command(verb, { acl, principal, type, pattern, host }, operations) {
+  // The command would read such a name as a prefix, and so select another ACL.
+  const isLiteralStar = acl?.patternType === "ACL_PATTERN_TYPE_LITERAL" && /.\*$/.test(pattern);
+  if (!OPERATIONS[type] || isLiteralStar) return undefined;
   return [
     `weir acl ${verb} ${shellQuote(principal.replace(/^User:(?!-|@|User:)/, ""))}`,
     `--operation ${operations.map(optionText).join(",") || "OPERATION"}`,
-    type === "CLUSTER" ? "--cluster" : `--${optionText(type)} ${shellQuote(pattern)}`,
+    type === "CLUSTER" ? "--cluster" : commandOption(`--${optionText(type)}`, pattern),
     ...(host ? [`--host ${shellQuote(host)}`] : []),
   ].join(" ");
 }

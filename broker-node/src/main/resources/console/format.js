@@ -131,3 +131,13 @@ export const isoTime = ms => new Date(Number(ms)).toISOString().replace(/(:00)?\
 
 // Quotes a shell argument, so that a topic or group name cannot inject commands.
 export const shellQuote = text => (/^[\w.@:,+=/-]+$/.test(text) ? text : `'${text.replaceAll("'", `'\\''`)}'`);
+
+// Formats an option of a command. The "=" keeps a value from looking like another option or an argument file.
+export const commandOption = (option, value) => option + (/^[-@]/.test(value) ? "=" : " ") + shellQuote(value);
+
+// Formats a command whose parameters are one name or an array of names, which may also begin with "-" or "@".
+export function commandLine(command, names, ...options) {
+  const parameters = [names].flat().map(name => shellQuote(name.replace(/^@/, "@@")));
+  const hasHyphen = [names].flat().some(name => name.startsWith("-"));
+  return [command, ...(hasHyphen ? [...options, "--", ...parameters] : [...parameters, ...options])].join(" ");
+}

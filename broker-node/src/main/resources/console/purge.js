@@ -4,15 +4,14 @@ import { call } from "./api.js";
 import { Dialog, Scroller, KEEP_OPEN } from "./components.js";
 import { clamp, Unavailable, useOffsets } from "./offsets.js";
 import {
+  commandLine,
   count,
   day,
-  isoTime,
   minute,
-  plural,
-  shellQuote,
   OFFSET_FORMAT_HINT,
   parseOffset,
   parseTime,
+  plural,
   timeProblem,
 } from "./format.js";
 
@@ -23,19 +22,18 @@ const MODES = [
   ["all", "all records"],
 ];
 
-// Returns the position to look up and the option of the command, or the problem with the input.
+// Returns the position to look up, or the problem with the input.
 function parse(mode, text, partitionCount) {
-  if (mode === "all") return { position: { latest: true }, option: "--before -1" };
+  if (mode === "all") return { position: { latest: true } };
   if (mode === "offset") {
     if (partitionCount > 1) return { problem: "Choose one partition: each has its own offsets." };
     const offset = parseOffset(text);
     if (offset === undefined) return { problem: OFFSET_FORMAT_HINT };
-    return { position: { latest: true }, offset, option: `--before ${text}` };
+    return { position: { latest: true }, offset };
   }
   const ms = parseTime(text);
   if (ms === undefined) return { problem: timeProblem(text) };
-  if (ms > Date.now()) return { problem: "This time is in the future. To delete everything, choose “all records”." };
-  return { position: { timestampMs: String(ms) }, option: `--before-timestamp ${isoTime(ms)}` };
+  return { position: { timestampMs: String(ms) } };
 }
 
 const total = rows => String(rows.reduce((sum, row) => sum + row.newStart - row.start, 0n));
@@ -98,10 +96,13 @@ export function DeleteRecords({ name, partitions, partition, filter, onDeleted, 
       <${Unavailable} failures=${result.failures} effect="unchanged"/>
     </>`;
   }
-  const command = `weir topic delete-records ${shellQuote(name)}${onlyPartition === "" ? "" : ` --partition ${onlyPartition}`}`;
+  // The commands name offsets, because a time or "all" would also delete records that arrive after the preview.
+  const command = affected
+    .map(row => commandLine("weir topic delete-records", name, `--partition ${row.partition} --before ${row.newStart}`))
+    .join("\n");
   return html`<${Dialog} title=${title} isDestructive isReady=${affected.length > 0} run=${run} onClose=${onClose}
       action=${rows ? `Delete ${plural(total(affected), "record")}` : "Delete"}
-      command=${input.option && `${command} ${input.option}`}>
+      command=${command}>
     <div class="row">
       <label class="row">Delete <select value=${mode} onChange=${changeMode}>
         ${MODES.map(([value, label]) => html`<option value=${value}>${label}</option>`)}</select></label>

@@ -3,7 +3,10 @@ import { html, useState } from "./preact.js";
 import { call } from "./api.js";
 import { Dialog, KEEP_OPEN } from "./components.js";
 import { fromBase64, textOf, toBase64, toBytes } from "./bytes.js";
-import { shellQuote } from "./format.js";
+import { commandLine, shellQuote } from "./format.js";
+
+const MAX_COMMAND_CHARS = 20000;
+const EMPTY_TEXT = { kind: "text", text: "" };
 
 // Returns the initial state of a field: text, Base64 for binary data, or null.
 const initialField = value =>
@@ -12,50 +15,136 @@ const initialField = value =>
     : textOf(fromBase64(value)) === undefined
       ? { kind: "bytes", text: value }
       : { kind: "text", text: textOf(fromBase64(value)) };
-const encoded = ({ kind, text }) =>
-  kind === "none" ? undefined : kind === "bytes" ? text.trim() : toBase64(toBytes(text));
 
-function Field({ label, field, onChange, rows, nullLabel }) {
-  return html`<label>${label} <select aria-label="${label} format" value=${field.kind} onChange=${e => onChange({ ...field, kind: e.target.value })}><option value="text">text</option><option value="none">${nullLabel}</option><option value="bytes">bytes, as Base64</option></select>
-    ${field.kind === "none" ? "" : html`<textarea class="mono" rows=${rows} aria-label=${label} spellcheck="false" value=${field.text} onInput=${e => onChange({ ...field, text: e.target.value })}></textarea>`}</label>`;
+// Returns the bytes of a field as Base64, or undefined for null. Throws if the field has invalid Base64.
+const encoded = ({ kind, text }) =>
+  kind === "none" ? undefined : toBase64(kind === "bytes" ? fromBase64(text) : toBytes(text));
+
+// Returns the record that the form describes, in the API's format, or undefined if a field has invalid Base64.
+function toRecord(key, value, headers) {
+  try {
+    return {
+      key: encoded(key),
+      value: encoded(value),
+      headers: headers.map(({ name, field }) => ({ key: name, value: encoded(field) })),
+    };
+  } catch {
+    return undefined;
+  }
 }
 
+// Returns Base64 bytes as text if they are unchanged by copying them from the page into a terminal, which does not hold
+// for tabs, carriage returns, non-breaking spaces and invisible characters. Otherwise, returns undefined.
+function pastableText(base64) {
+  const text = base64 === undefined ? undefined : textOf(fromBase64(base64));
+  return text === undefined || /(?![ \n])[\p{C}\p{Z}]/u.test(text) ? undefined : text;
+}
+
+// Whether the CLI takes a text as an option's value, rather than as another option or an argument file.
+const isOptionValue = text => text !== undefined && /^[^-@]/.test(text);
+
+// Returns the --header option for a header, or undefined if the option cannot express it.
+function headerOption({ key, value }) {
+  const name = pastableText(toBase64(toBytes(key)));
+  const text = pastableText(value);
+  if (!isOptionValue(name) || name.includes("=") || text === undefined) return undefined;
+  return `--header ${shellQuote(`${name}=${text}`)}`;
+}
+
+// Returns the standard input (as Base64) and the option with which `weir produce` writes a key and a value. A key that
+// cannot be an argument precedes the value in the input.
+function keyAndInput({ key, value = "" }) {
+  if (key === undefined) return { input: value };
+  const text = pastableText(key);
+  if (isOptionValue(text)) return { input: value, keyOption: `--key ${shellQuote(text)}` };
+  const keyBytes = atob(key);
+  let separator = ":";
+  for (let i = 0; keyBytes.includes(separator); i++) separator = `:${i}`;
+  return { input: btoa(keyBytes + separator + atob(value)), keyOption: `--key-separator ${separator}` };
+}
+
+// Returns { command }, a shell command that produces exactly `record`, or { reason } why there is none.
+function produceCommand(topic, partition, record) {
+  if (JSON.stringify(record).length > MAX_COMMAND_CHARS) return { reason: "the record is too large" };
+  const headerOptions = record.headers.map(headerOption);
+  if (headerOptions.includes(undefined)) return { reason: "weir produce accepts only plain text in headers" };
+  const { input, keyOption } = keyAndInput(record);
+  const text = pastableText(input);
+  const source = text === undefined ? `printf %s ${input} | base64 -d` : `printf %s ${shellQuote(text)}`;
+  const options = [
+    "--whole-file",
+    keyOption,
+    record.value === undefined && "--null-value ''",
+    ...headerOptions,
+    partition !== "" && `--partition ${partition}`,
+  ];
+  return { command: `${source} | ${commandLine("weir produce", topic, ...options.filter(Boolean))}` };
+}
+
+const Field = ({ label, field, onChange, rows = 1, nullLabel = "null" }) => html`<label>${label}${" "}
+  <select aria-label="${label} format" value=${field.kind} onChange=${e => onChange({ ...field, kind: e.target.value })}>
+    <option value="text">text</option>
+    <option value="none">${nullLabel}</option>
+    <option value="bytes">bytes, as Base64</option>
+  </select>
+  ${
+    field.kind !== "none" &&
+    html`<textarea class="mono" rows=${rows} aria-label=${label} spellcheck="false" value=${field.text}
+    onInput=${e => onChange({ ...field, text: e.target.value })}></textarea>`
+  }
+</label>`;
+
+const Header = ({ header, onChange, onRemove }) => html`
+  <div class="row">
+    <input aria-label="Header key" placeholder="Header key" value=${header.name}
+      onInput=${e => onChange({ ...header, name: e.target.value })}/>
+    <button type="button" onClick=${onRemove}>Remove</button>
+  </div>
+  <${Field} label="Header value" field=${header.field} onChange=${field => onChange({ ...header, field })}/>`;
+
+// A header that was added to the form and never edited. It is not sent.
+const BLANK_HEADER = { name: "", field: EMPTY_TEXT };
+
+// `record` is the record to copy, or {} for a new one.
 export function Send({ topic, record, partitions, onClose }) {
-  const isNew = record.offset === undefined,
-    [key, setKey] = useState(isNew ? { kind: "none", text: "" } : initialField(record.key)),
-    [value, setValue] = useState(isNew ? { kind: "text", text: "" } : initialField(record.value));
-  const [partition, setPartition] = useState(""),
-    [headers, setHeaders] = useState((record.headers || []).map(each => [each.key || "", initialField(each.value)])),
-    [sent, setSent] = useState();
+  const isNew = record.offset === undefined;
+  const [key, setKey] = useState(() => initialField(record.key));
+  const [value, setValue] = useState(() => (isNew ? EMPTY_TEXT : initialField(record.value)));
+  const [headers, setHeaders] = useState(() =>
+    (record.headers || []).map(each => ({ name: each.key || "", field: initialField(each.value) })),
+  );
+  const [partition, setPartition] = useState("");
+  const [sent, setSent] = useState();
+  const editedHeaders = headers.filter(each => each !== BLANK_HEADER);
+  const edited = toRecord(key, value, editedHeaders);
+  const { command, reason } = edited ? produceCommand(topic, partition, edited) : {};
   const run = async () => {
     const response = await call("ProduceService/Append", {
       topic: { name: topic },
       partition: partition === "" ? undefined : Number(partition),
-      records: {
-        records: [
-          {
-            key: encoded(key),
-            value: encoded(value),
-            headers: headers.filter(([name]) => name).map(([name, field]) => ({ key: name, value: encoded(field) })),
-          },
-        ],
-      },
+      records: { records: [edited] },
     });
     setSent(response.positions?.[0] || {});
     return KEEP_OPEN;
   };
-  const options = [
-    ...(key.kind === "text" ? ["--key", shellQuote(key.text)] : []),
-    ...(value.kind === "none" ? ["--null-value ''"] : []),
-    ...headers.filter(([name]) => name).map(([name, field]) => `--header ${shellQuote(name + "=" + field.text)}`),
-    ...(partition === "" ? [] : ["--partition", partition]),
-  ];
-  return html`<${Dialog} title=${isNew ? `Produce to ${topic}` : `Send the record at offset ${record.offset} again`} action=${sent ? "Produce again" : "Produce"} isDone=${!!sent} close=${sent ? "Close" : "Cancel"} run=${run} onClose=${onClose} command=${`printf '%s\\n' ${value.kind === "text" ? shellQuote(value.text.slice(0, 60)) : "''"} | weir produce ${shellQuote(topic)} ${options.join(" ")}`}>
-    <${Field} label="Key" field=${key} onChange=${setKey} rows="1" nullLabel="null"/>
+  return html`<${Dialog} title=${isNew ? `Produce to ${topic}` : `Send the record at offset ${record.offset} again`}
+      action=${sent ? "Produce again" : "Produce"} close=${sent ? "Close" : "Cancel"} isReady=${!!edited}
+      isDone=${!!sent} command=${command} run=${run} onClose=${onClose}>
+    <${Field} label="Key" field=${key} onChange=${setKey}/>
     <${Field} label="Value" field=${value} onChange=${setValue} rows="8" nullLabel="null (tombstone)"/>
-    ${headers.map(([name, field], i) => html`<div class="row"><input aria-label="Header key" placeholder="Header key" value=${name} onInput=${e => setHeaders(headers.with(i, [e.target.value, field]))}/> <input aria-label="Header value" value=${field.text} onInput=${e => setHeaders(headers.with(i, [name, { kind: "text", text: e.target.value }]))}/> <button type="button" onClick=${() => setHeaders(headers.toSpliced(i, 1))}>Remove</button></div>`)}
-    <div class="row"><button type="button" onClick=${() => setHeaders([...headers, ["", { kind: "text", text: "" }]])}>Add a header</button>
-      <select aria-label="Partition" value=${partition} onChange=${e => setPartition(e.target.value)}><option value="">partition by key</option>${Array.from({ length: partitions }, (_, i) => html`<option value=${i}>partition ${i}</option>`)}</select></div>
+    ${headers.map(
+      (header, i) => html`<${Header} header=${header} onChange=${changed => setHeaders(headers.with(i, changed))}
+      onRemove=${() => setHeaders(headers.toSpliced(i, 1))}/>`,
+    )}
+    <div class="row">
+      <button type="button" onClick=${() => setHeaders([...headers, BLANK_HEADER])}>Add a header</button>
+      <select aria-label="Partition" value=${partition} onChange=${e => setPartition(e.target.value)}>
+        <option value="">partition by key</option>
+        ${Array.from({ length: partitions }, (_, i) => html`<option value=${i}>partition ${i}</option>`)}
+      </select>
+    </div>
+    ${!edited && html`<p data-status="degraded">A field is not valid Base64. Correct it, or change its format.</p>`}
+    ${reason && html`<p class="muted">No equivalent command is shown, because ${reason}.</p>`}
     ${sent && html`<p role="status">Written to partition ${sent.partition || 0} at offset ${sent.offset || 0}.</p>`}
   </>`;
 }
