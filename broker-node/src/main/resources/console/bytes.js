@@ -19,6 +19,10 @@ export const toBytes = text => new TextEncoder().encode(text);
 // Decodes UTF-8 text. Returns undefined if the bytes are invalid or contain control characters.
 export function textOf(bytes, isTruncated = false) {
   for (const b of bytes) if (b < 32 && b !== 9 && b !== 10 && b !== 13) return undefined;
+  return utf8(bytes, isTruncated);
+}
+// Like textOf, but accepts control characters.
+export function utf8(bytes, isTruncated = false) {
   try {
     // Truncation can split a character.
     return new TextDecoder("utf-8", { fatal: true, ignoreBOM: true }).decode(bytes, { stream: isTruncated });
@@ -31,7 +35,7 @@ export const hex = (bytes, maxBytes = 48) =>
   [...bytes.subarray(0, maxBytes)].map(hexByte).join(" ") + (bytes.length > maxBytes ? " …" : "");
 export function hexDump(bytes) {
   const lines = [];
-  for (let i = 0; i < Math.min(bytes.length, 4096); i += 16) {
+  for (let i = 0; i < bytes.length; i += 16) {
     const line = bytes.subarray(i, i + 16);
     lines.push(
       `${i.toString(16).padStart(6, "0")}  ${[...line].map(hexByte).join(" ").padEnd(47)}  ${[...line].map(b => (b > 31 && b < 127 ? String.fromCharCode(b) : "·")).join("")}`,

@@ -1,6 +1,8 @@
-// Searches the partitions of a topic backwards and merges their matches, newest first. Within a partition, matches are
-// in offset order regardless of their timestamps.
+// Searches the partitions of a topic and merges their matches by timestamp, newest or oldest first. Within a partition,
+// matches are in offset order regardless of their timestamps.
 import { call } from "./api.js";
+import { base64Length } from "./bytes.js";
+import { addCounts } from "./unevaluated.js";
 
 // A browser opens at most six connections to a node, and the event stream takes one.
 export const MAX_CONCURRENT_CALLS = 5;
@@ -12,39 +14,55 @@ export const toMatch = (partition, found) => ({
   record: { offset: "0", timestampMs: "0", ...found.record },
 });
 
-const timeOf = match => Number(match.record.timestampMs);
+// Whether the node has returned only the beginning of a match's key or value.
+export const isTruncated = ({ record, keyBytes = 0, valueBytes = 0 }) =>
+  keyBytes > base64Length(record.key) || valueBytes > base64Length(record.value);
 
-// The index of the queue whose first match is the newest; -1 if all are empty.
-function newest(queues) {
-  let best = -1;
-  queues.forEach((queue, i) => {
-    if (queue.length && (best < 0 || timeOf(queue[0]) > timeOf(queues[best][0]))) best = i;
-  });
-  return best;
+// Returns the record of a match with its whole key and value. Throws if the record cannot be read.
+export async function readWholeRecord(topic, { partition, record: { offset } }) {
+  const request = { topic: { name: topic }, partition, start: { offset }, maxRecords: 1, maxBytes: 8 << 20 };
+  const [record] = (await call("FetchService/Read", request)).records ?? [];
+  // If compaction has removed the record, the response begins with a later one.
+  if (!record || (record.offset ?? "0") !== offset) throw new Error(`the record at offset ${offset} no longer exists`);
+  return toMatch(partition, { record }).record;
 }
 
-// A match is first buffered with its partition, and becomes "settled" once no other partition can have a newer
-// one. Both kinds are visible through matches(), so that a partition without matches does not hide the others.
+// A match is first buffered with its partition, and becomes "settled" once no other partition can have one that is
+// listed before it. Both kinds are visible through matches(), so that a partition without matches does not hide the
+// others. The "rank" of a match is its timestamp, negated if the oldest is first, so the highest rank is always first.
 export class RecordSearch {
-  // before: exclusive offsets by partition; absent means the end.
-  // failures: [{ partition, error }] for partitions that are known to be unavailable.
-  constructor({ topic, partitions, filter, before = {}, failures = [], valueBytes, perCall = 50 }) {
-    Object.assign(this, { topic, filter, valueBytes, perCall, settled: [], searchedBytes: 0, skippedRecords: 0 });
-    this.cursors = partitions.map(partition => ({
+  // `query` is a result of parseQuery.
+  constructor(query, { valueBytes, perCall = 50 } = {}) {
+    Object.assign(this, { query, valueBytes, perCall, settled: [], searchedBytes: 0, filterCounts: {} });
+    this.sign = query.isOldestFirst ? -1 : 1;
+    this.cursors = query.partitions.map(partition => ({
       partition,
-      before: before[partition],
+      // The offsets that remain to be searched.
+      range: { fromOffset: query.fromOffset?.toString(), beforeOffset: query.beforeOffset?.toString() },
       buffered: [],
-      // Matches that are not fetched yet are expected to be no newer than this.
-      frontierMs: Infinity,
-      error: failures.find(each => each.partition === partition)?.error,
+      // Matches that are not fetched yet are expected to have at most this rank.
+      frontier: Infinity,
     }));
+  }
+
+  rankOf(match) {
+    return this.sign * Number(match.record.timestampMs);
+  }
+
+  // The index of the queue whose first match has the highest rank; -1 if all are empty.
+  nextQueue(queues) {
+    let best = -1;
+    queues.forEach((queue, i) => {
+      if (queue.length && (best < 0 || this.rankOf(queue[0]) > this.rankOf(queues[best][0]))) best = i;
+    });
+    return best;
   }
 
   get openCursors() {
     return this.cursors.filter(each => !each.isEnded && !each.error);
   }
 
-  // Whether every available partition has been searched to its beginning, and all matches are settled.
+  // Whether every available partition has been searched completely, and all matches are settled.
   get isEnded() {
     return !this.openCursors.length && this.cursors.every(each => !each.buffered.length);
   }
@@ -55,20 +73,21 @@ export class RecordSearch {
 
   // The partitions in which an open transaction hid the newest records from the search.
   get blockedPartitions() {
-    return this.cursors.filter(each => each.isBlocked).map(({ partition }) => ({ topic: this.topic, partition }));
+    return this.cursors.filter(each => each.isBlocked).map(({ partition }) => ({ topic: this.query.topic, partition }));
   }
 
-  // The time back to which all available partitions have been searched; undefined until each has responded.
-  get backToMs() {
-    const ms = Math.max(...this.openCursors.map(each => each.frontierMs));
-    return Number.isFinite(ms) ? ms : undefined;
+  // The timestamp that the search has reached in all available partitions; undefined until each has responded.
+  get reachedMs() {
+    const rank = Math.max(...this.openCursors.map(each => each.frontier));
+    return Number.isFinite(rank) ? this.sign * rank : undefined;
   }
 
-  // The newest matches found so far, at most `limit`.
+  // The first matches found so far, at most `limit`.
   matches(limit) {
     const merged = this.settled.slice(0, limit);
     const queues = this.cursors.map(each => [...each.buffered]);
-    for (let i = newest(queues); i >= 0 && merged.length < limit; i = newest(queues)) merged.push(queues[i].shift());
+    for (let i = this.nextQueue(queues); i >= 0 && merged.length < limit; i = this.nextQueue(queues))
+      merged.push(queues[i].shift());
     return merged;
   }
 
@@ -98,34 +117,40 @@ export class RecordSearch {
   }
 
   // Settles as many matches as possible. Returns the cursors that must advance before more can be settled, the one
-  // with the newest frontier first, so that all partitions move back in time together.
+  // with the highest frontier first, so that all partitions advance in time together.
   settle(limit) {
     const queues = this.cursors.map(each => each.buffered);
     while (this.settled.length < limit) {
-      const i = newest(queues);
-      const nextMs = i < 0 ? -Infinity : timeOf(queues[i][0]);
-      const needed = this.openCursors.filter(each => !each.buffered.length && each.frontierMs > nextMs);
-      if (needed.length || i < 0) return needed.sort((a, b) => b.frontierMs - a.frontierMs || 0);
+      const i = this.nextQueue(queues);
+      const nextRank = i < 0 ? -Infinity : this.rankOf(queues[i][0]);
+      const needed = this.openCursors.filter(each => !each.buffered.length && each.frontier > nextRank);
+      if (needed.length || i < 0) return needed.sort((a, b) => b.frontier - a.frontier || 0);
       this.settled.push(queues[i].shift());
     }
     return [];
   }
 
   async fetch(cursor, signal) {
+    const { topic, mode, filter, isOldestFirst, sinceMs, untilMs } = this.query;
     let response;
     try {
       response = await call(
         "FetchService/Search",
         {
-          topic: { name: this.topic },
+          topic: { name: topic },
           partition: cursor.partition,
-          filter: this.filter,
-          beforeOffset: cursor.before,
+          recordFilter: filter ? { [mode]: filter } : undefined,
+          oldestFirst: isOldestFirst,
+          ...cursor.range,
+          sinceMs,
+          untilMs,
           maxRecords: this.perCall,
           maxValueBytes: this.valueBytes,
         },
         signal,
       );
+      // Behind a load balancer, the call may reach an older node, which ignores the filter and the bounds.
+      if (!response.filterCounts) throw new Error("the node's version does not support this search; upgrade it");
     } catch (error) {
       if (!signal.aborted) cursor.error = error;
       return;
@@ -133,13 +158,16 @@ export class RecordSearch {
     if (signal.aborted) return;
     const found = (response.records || []).map(each => toMatch(cursor.partition, each));
     cursor.buffered.push(...found);
-    cursor.before = response.nextBeforeOffset || "0";
+    if (isOldestFirst) cursor.range.fromOffset = response.nextFromOffset || "0";
+    else cursor.range.beforeOffset = response.nextBeforeOffset || "0";
     cursor.isEnded = !!response.ended;
     cursor.isBlocked ??=
       BigInt(response.lastStableOffset ?? response.highWatermark ?? 0) < (response.highWatermark ?? 0);
     // The node may have scanned beyond the last match that it returned.
-    cursor.frontierMs = found.length ? timeOf(found.at(-1)) : Number(response.searchedBackToMs ?? cursor.frontierMs);
+    const reachedMs = isOldestFirst ? response.searchedForwardToMs : response.searchedBackToMs;
+    if (found.length) cursor.frontier = this.rankOf(found.at(-1));
+    else if (reachedMs !== undefined) cursor.frontier = this.sign * Number(reachedMs);
     this.searchedBytes += Number(response.searchedBytes || 0);
-    this.skippedRecords += Number(response.skippedRecords || 0);
+    this.filterCounts = addCounts(this.filterCounts, response.filterCounts);
   }
 }

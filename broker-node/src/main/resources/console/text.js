@@ -1,8 +1,8 @@
-// Displays keys and values, as a one-line preview and in full. JSON is tokenized rather than parsed, so digits, field
-// order and escapes appear as stored.
-import { html } from "./preact.js";
-import { tokens } from "./bytes.js";
-import { count } from "./format.js";
+// Displays keys and values, as a one-line preview and in full. JSON is tokenized rather than parsed, so digits and field
+// order appear as stored.
+import { html, useState } from "./preact.js";
+import { hexDump, tokens } from "./bytes.js";
+import { plural } from "./format.js";
 
 const PREVIEW_CHARS = 2000;
 const PREVIEW_FIELDS = 14;
@@ -11,10 +11,22 @@ const PRETTY_CHARS_MAX = 1100000;
 const PRETTY_TOKENS_MAX = 60000;
 const SHOWN_CHARS_MAX = 2000000;
 const BLOCK_CHARS = 2000;
+const FIRST_DUMP_BYTES = 4096;
+const MORE_DUMP_BYTES = 256 << 10;
 
-// Bidirectional overrides, embeddings and isolates reverse the text after them, so they are shown as escapes.
-export const escapeBidi = text =>
-  text.replace(/[\u202a-\u202e\u2066-\u2069]/g, c => "\\u" + c.charCodeAt(0).toString(16));
+// Control characters are invisible, and bidirectional overrides, embeddings and isolates reverse the text after them,
+// so both are shown as escapes.
+export const escapeControls = text =>
+  text.replace(
+    /[\0-\x08\x0b\x0c\x0e-\x1f\u202a-\u202e\u2066-\u2069]/g,
+    c => "\\u" + c.charCodeAt(0).toString(16).padStart(4, "0"),
+  );
+
+// Replaces the optional escapes of a JSON token, such as \u00fc and \/, with the characters that a search matches.
+const unescaped = token =>
+  token.replace(/(?:\\(?:u[0-9a-fA-F]{4}|[\\/]))+/g, run => JSON.stringify(JSON.parse(`"${run}"`)).slice(1, -1));
+
+const abbreviate = (text, maxChars) => (text.length > maxChars ? text.slice(0, maxChars) + "…" : text);
 
 // Splits a text into pieces, { text, tag }, so that the first of the search words is highlighted.
 function highlighted(text, words = "") {
@@ -28,9 +40,10 @@ function highlighted(text, words = "") {
   return [{ text: text.slice(0, hit.index) }, { text: hit[0], tag: "mark" }, { text: text.slice(end) }];
 }
 
-const render = pieces => pieces.map(({ text, tag }) => (tag ? html`<${tag}>${escapeBidi(text)}</>` : escapeBidi(text)));
+const render = pieces =>
+  pieces.map(({ text, tag }) => (tag ? html`<${tag}>${escapeControls(text)}</>` : escapeControls(text)));
 
-const unquoted = text => text.replace(/^"(.*)"$/s, "$1");
+const unquoted = text => unescaped(text).replace(/^"(.*)"$/s, "$1");
 
 // The scalar fields of a JSON object as [{ path, value }]. Arrays are not entered.
 function fields(all) {
@@ -65,29 +78,30 @@ export function line(text, words, isTruncated, payload = payloadOf(text)) {
   const isPartial = isTruncated || payload !== undefined || text.length > PREVIEW_CHARS;
   const all = /^\s*\{/.test(shown) && tokens(shown, isPartial);
   const perObject = new Map();
-  const chosen = (all ? fields(all) : []).filter(({ path }) => {
+  const found = all ? fields(all) : [];
+  const chosen = found.filter(({ path }) => {
     perObject.set(path[0], (perObject.get(path[0]) || 0) + 1);
     return path.length === 1 || perObject.get(path[0]) <= PREVIEW_FIELDS_PER_OBJECT;
   });
   if (!chosen.length) {
     const plain = payload === undefined ? shown : shown.replace(/\}\s*$/, "");
-    return render(highlighted(plain.length > 400 ? plain.slice(0, 400) + "…" : plain, words));
+    return render(highlighted(abbreviate(tokens(plain, isPartial) ? unescaped(plain) : plain, 400), words));
   }
-  return render(
-    chosen
-      .slice(0, PREVIEW_FIELDS)
-      .flatMap(({ path, value }) => [
-        { text: path.join("."), tag: "small" },
-        ...highlighted(` ${value.slice(0, 200)} `, words),
-      ]),
-  );
+  const listed = chosen.slice(0, PREVIEW_FIELDS);
+  const pieces = listed.flatMap(({ path, value }) => [
+    { text: path.join("."), tag: "small" },
+    ...highlighted(` ${abbreviate(value, 200)} `, words),
+  ]);
+  const hasMore = isTruncated || listed.length < found.length || (payload ?? text).length > PREVIEW_CHARS;
+  return render(hasMore ? [...pieces, { text: "…" }] : pieces);
 }
 
 // A JSON text with line breaks and indentation, as pieces; undefined if it is not JSON, or too large.
 export function pretty(text, words) {
   const all = text.length <= PRETTY_CHARS_MAX && tokens(text);
   if (!all || all.length > PRETTY_TOKENS_MAX) return undefined;
-  return all.flatMap(({ kind, text: token, depth }, i) => {
+  return all.flatMap(({ kind, text: stored, depth }, i) => {
+    const token = unescaped(stored);
     const previous = all[i - 1];
     const startsLine = previous?.text === "," || (previous?.kind === "open") !== (kind === "close");
     const indent = startsLine ? [{ text: "\n" }, { text: "  ".repeat(Math.min(depth, 40)) }] : [];
@@ -131,14 +145,30 @@ function blocks(pieces) {
   return all;
 }
 
+// States that `hidden` items are not displayed, with a button that displays more. `unit` is a singular noun.
+export const ShowMore = ({ hidden, unit, onClick }) =>
+  hidden > 0 &&
+  html`<p class="muted">${plural(hidden, "more " + unit)}.${" "}
+    <button class="link" onClick=${onClick}>Show more</button></p>`;
+
 // A value in full, from a text or from pieces. Chromium needs quadratic time to lay out a line that mixes fonts,
 // as all Korean text does in a monospace font. So long text is split into blocks, and the style sheet lets the
 // browser lay out only the visible ones.
-export function LongText({ text = "", pieces, words }) {
-  const all = blocks(pieces ?? highlighted(text.slice(0, SHOWN_CHARS_MAX), words));
-  const hidden = pieces ? 0 : text.length - SHOWN_CHARS_MAX;
-  return html`<pre tabindex="0" role="region" aria-label="Value">
-    ${all.map(block => html`<span class="block">${render(block)}</span>`)}
-    ${hidden > 0 && html`<em class="block muted">${count(hidden)} more characters: use Copy or Save.</em>`}
-  </pre>`;
+export function LongText({ text = "", pieces, words, label, firstChars = SHOWN_CHARS_MAX }) {
+  const [limit, setLimit] = useState(firstChars);
+  const all = blocks(pieces ?? highlighted(text.slice(0, limit), words));
+  return html`<div>
+    <pre tabindex="0" role="group" aria-label=${label}>
+      ${all.map(block => html`<span class="block">${render(block)}</span>`)}
+    </pre>
+    <${ShowMore} hidden=${text.length - limit} unit="character" onClick=${() => setLimit(limit + SHOWN_CHARS_MAX)}/>
+  </div>`;
+}
+
+export function HexDump({ bytes, label, firstBytes = FIRST_DUMP_BYTES }) {
+  const [limit, setLimit] = useState(firstBytes);
+  return html`<div>
+    <${LongText} text=${hexDump(bytes.subarray(0, limit))} label=${label} firstChars=${Infinity}/>
+    <${ShowMore} hidden=${bytes.length - limit} unit="byte" onClick=${() => setLimit(limit + MORE_DUMP_BYTES)}/>
+  </div>`;
 }

@@ -119,7 +119,7 @@ class ConsoleActionsIT {
         awaitCluster("the target is reported as unknown")
                 .until(() -> page.text("dialog [role=alert]").contains("missing"));
         page.enter("dialog input", "retries");
-        page.awaitText("weir topic resend dead-letters retries --filter timeout");
+        page.awaitText("weir topic resend dead-letters retries --words=timeout --partition 1");
         page.assertAccessible("resend");
         page.click("Send 100 records");
         page.awaitText("Sent 100 records to retries.");
@@ -161,6 +161,9 @@ class ConsoleActionsIT {
                 .contains(
                         "sent " + sent + " records",
                         "--partition 0 --from " + sent + " --before 16000");
+
+        console.runInShell(page.text("dialog .cmd"));
+        assertThat(contents(console.read("some", 0))).isEqualTo(contents(console.read("many", 0)));
     }
 
     @Test

@@ -14,6 +14,8 @@ import dev.weir.client.WeirClient;
 import dev.weir.record.Record;
 import dev.weir.testkit.FreePorts;
 
+import java.io.PrintWriter;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -79,6 +81,19 @@ record ConsoleFixture(
                             });
         }
         return records;
+    }
+
+    /// Runs commands that the console has displayed against this cluster, and asserts that they
+    /// succeed.
+    void runInShell(String commands) {
+        var script = "weir() { \"$0\" \"$@\"; }\n" + commands;
+        // Standard input, unlike an argument, does not depend on the locale of this process.
+        var shell = CliRunner.builder();
+        shell.command().addAll(0, List.of("sh", "-ec", "eval \"$(cat)\""));
+        shell.environment().put("WEIR_BOOTSTRAP", cluster.bootstrap());
+        var process = CliRunner.start(shell);
+        new PrintWriter(process.getOutputStream(), true, StandardCharsets.UTF_8).println(script);
+        WeirBinary.await(process).assertSucceeded();
     }
 
     @Override

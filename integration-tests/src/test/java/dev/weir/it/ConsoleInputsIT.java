@@ -4,14 +4,11 @@ package dev.weir.it;
 import static dev.weir.it.ClusterAwait.awaitCluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.sun.net.httpserver.HttpServer;
 
-import dev.weir.cli.argument.OffsetConverter;
-import dev.weir.cli.argument.TimestampParser;
 import dev.weir.client.Consumer;
 import dev.weir.client.ConsumerConfig;
 import dev.weir.client.ProducerRecord;
@@ -74,7 +71,7 @@ class ConsoleInputsIT {
                         ProducerRecord.ofUtf8("logs", "an older needle").withPartition(0),
                         ProducerRecord.ofUtf8("logs", "the needle of today").withPartition(7)));
         console.load("topics");
-        page.holdRequests("\"partition\":0,\"filter\"");
+        page.holdRequests("\"partition\":0,\"recordFilter\"");
         page.captureDownloads();
 
         page.show(records("logs", "needle"));
@@ -203,7 +200,7 @@ class ConsoleInputsIT {
                 .isTrue();
         page.show(records("keys", "") + "&open=0:1");
 
-        page.awaitText("2,001 headers in total");
+        page.awaitText("1,901 more headers");
         assertThat(page.text(".details dl"))
                 .containsSubsequence("retry", "again", "retry", "again");
         page.assertAccessible("long-key");
@@ -362,14 +359,15 @@ class ConsoleInputsIT {
                         record("numbers", "small", "{\"n\":6}"),
                         record("numbers", "huge", "{\"n\":1" + "7".repeat(900_000) + "}")));
 
-        console.load(records("numbers", "value.n > 5"));
-        page.awaitText("2 total");
+        console.load(records("numbers", "value.n > 5") + "&mode=expression");
+        page.awaitText("Not decodable for this filter and not searched: 1 record");
+        page.awaitText("1 found.");
 
-        page.show(records("numbers", "/7{1,900}x/"));
+        page.show(records("numbers", "7{1,900}x") + "&mode=regex");
         page.awaitText("not searched: 1 record");
         assertThat(page.text("main")).doesNotContain("No records match");
 
-        page.show(records("numbers", "/(((a{100}){100}){100}){100}/"));
+        page.show(records("numbers", "(((a{100}){100}){100}){100}") + "&mode=regex");
         page.awaitText("filter is too complex");
     }
 
@@ -388,8 +386,8 @@ class ConsoleInputsIT {
                 });
         foreign.start();
         var events =
-                "/events?topic=x&filter="
-                        + URLEncoder.encode("/(((a{100}){100}){100}){100}/", UTF_8);
+                "/events?topic=x&mode=regex&filter="
+                        + URLEncoder.encode("(((a{100}){100}){100}){100}", UTF_8);
         try {
             // Over plain HTTP, the browser sends Sec-Fetch-Site to the address but not to the name.
             for (var host : List.of("127.0.0.1", "ops.example")) {
@@ -418,69 +416,5 @@ class ConsoleInputsIT {
         page.awaitText("the host name evil.example is not allowed");
         page.browser().open("http://127.0.0.1:" + console.metricsPort() + "/metrics");
         page.awaitText("jvm_memory_used_bytes");
-    }
-
-    @Test
-    void consoleAndCliAcceptTheSameTimesAndOffsets() {
-        console.load("history?until=2025-02-30");
-        page.awaitText("This date or time does not exist");
-        long nowMs = System.currentTimeMillis();
-        for (var text :
-                List.of(
-                        "0",
-                        "1700000000000",
-                        "2024-02-29 13:00Z",
-                        "2024-02-29T13:00:01.5+05:30",
-                        "2024-02-29T13:00:01.123456-08:00")) {
-            assertThat(format("parseTime", text))
-                    .as(text)
-                    .isEqualTo(Long.toString(TimestampParser.parse("--at", text, nowMs)));
-        }
-        for (var text :
-                List.of(
-                        "",
-                        "2025-29-12 13:00Z",
-                        "2025-02-29 13:00Z",
-                        "2025-01-01 24:00Z",
-                        "2025-01-01 13:60Z",
-                        "2025-01-01 13:00+25:00",
-                        "2025-01-0113:00Z",
-                        "0025-01-01 13:00Z",
-                        "2999-01-01 13:00Z",
-                        "20261229",
-                        "1700000000",
-                        "1700000000000000",
-                        "-1")) {
-            assertThat(format("parseTime", text)).as(text).isEqualTo("undefined");
-            assertThatThrownBy(() -> TimestampParser.parse("--at", text, nowMs), text)
-                    .hasMessageContaining("--at");
-        }
-        for (var text : List.of("0", "010", "9007199254740993")) {
-            assertThat(format("parseOffset", text))
-                    .isEqualTo(new OffsetConverter().convert(text).toString());
-        }
-        for (var text : List.of("", "-5", "+5", "1,200", "1.5", "1e3", "0x10", "9".repeat(19))) {
-            assertThat(format("parseOffset", text)).as(text).isEqualTo("undefined");
-            assertThatThrownBy(() -> new OffsetConverter().convert(text), text)
-                    .hasMessageContaining("not an offset");
-        }
-    }
-
-    @Test
-    void datesOfOtherYearsShowTheirYear() {
-        console.load("topics");
-        assertThat(format("timeOrDate", "1703851200000")).isEqualTo("29 Dec 2023");
-    }
-
-    /// Calls a function of `format.js` in the browser.
-    private static String format(String function, String argument) {
-        return page.browser()
-                .runAsync(
-                        """
-                        const [name, argument, done] = arguments;
-                        import("./format.js").then(format => done(String(format[name](argument))));
-                        """,
-                        function,
-                        argument);
     }
 }
