@@ -5,8 +5,11 @@ import static dev.weir.testkit.Await.await;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.protobuf.ByteString;
 import com.google.protobuf.Descriptors;
 
+import dev.weir.api.v1.AppendRequest;
+import dev.weir.api.v1.ProduceServiceGrpc;
 import dev.weir.broker.AuthenticationFixture;
 import dev.weir.broker.TestCluster;
 import dev.weir.broker.kafka.KeyedEntries;
@@ -187,6 +190,31 @@ class RequestWorkTest {
             checkUntilRefused(GrpcCases.of(method), ELEMENTS, each -> sender(grpc, method, each));
         }
         sendUnfinishedGrpcRequests(stranger);
+    }
+
+    /// Runs first, because the other tests change the node's metadata.
+    @Test
+    @Order(0)
+    void recordFilters() throws Exception {
+        var grpc = new GrpcSender(node.channel(user));
+        node.createTopic(FilterCases.TOPIC, 1);
+        var append = AppendRequest.newBuilder();
+        append.getTopicBuilder().setName(FilterCases.TOPIC);
+        for (var value : FilterCases.VALUES) {
+            append.getRecordsBuilder().addRecordsBuilder().setValue(ByteString.copyFromUtf8(value));
+        }
+        ProduceServiceGrpc.newBlockingStub(grpc.channel()).append(append.build());
+
+        var codes = new ArrayList<Status.Code>();
+        for (var method : GrpcCases.methods()) {
+            for (var each : FilterCases.of(method)) {
+                check(
+                        each,
+                        FilterCases.ELEMENTS,
+                        request -> codes.add(grpc.send(method, request, false)));
+            }
+        }
+        assertThat(codes).containsOnly(Status.Code.OK, Status.Code.INVALID_ARGUMENT);
     }
 
     private void checkKafka(
