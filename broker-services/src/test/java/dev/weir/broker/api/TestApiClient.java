@@ -63,7 +63,7 @@ public record TestApiClient(Channel channel) {
                 .withDeadlineAfter(TIMEOUT_SECONDS, TimeUnit.SECONDS);
     }
 
-    FetchServiceGrpc.FetchServiceBlockingStub fetch() {
+    public FetchServiceGrpc.FetchServiceBlockingStub fetch() {
         return FetchServiceGrpc.newBlockingStub(channel)
                 .withDeadlineAfter(TIMEOUT_SECONDS, TimeUnit.SECONDS);
     }
