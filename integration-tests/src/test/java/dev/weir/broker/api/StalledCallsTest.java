@@ -42,15 +42,19 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Isolated;
 
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 
 /// Tests that a node ends the gRPC calls whose client has stopped, although their connection is
-/// alive, and that it keeps those that are only slow.
+/// alive, and that it keeps those that are only slow. It runs alone, because other tests could
+/// delay its clients beyond the short timeouts.
 @Tag("long")
+@Isolated
 @Timeout(20)
 class StalledCallsTest {
 
@@ -111,7 +115,7 @@ class StalledCallsTest {
     void keepsIdleStreamButResetsItInTheMiddleOfARequest() {
         var call = open(TransactionServiceGrpc.getTransactMethod());
         awaitOpenStreams("transaction", 1);
-        assertStaysOpen("transaction", () -> {});
+        assertStaysOpen("transaction");
 
         link.holdAfter(30_000);
         call.sendMessage(write(60_000));
@@ -126,11 +130,15 @@ class StalledCallsTest {
         var request =
                 TestApiClient.request(1, TestApiClient.topic("missing"), TestApiClient.batch("a"));
         var call = open(ProduceServiceGrpc.getProduceMethod());
-        for (int i = 0; i < 2_000; i++) {
-            call.sendMessage(request);
-        }
         awaitOpenStreams("produce", 1);
-        assertStaysOpen("produce", () -> call.request(2));
+        // The reader has its own thread, because sending or a scrape can outlast the timeout.
+        try (var reader = Executors.newSingleThreadScheduledExecutor()) {
+            var _ = reader.scheduleAtFixedRate(() -> call.request(2), 0, 25, TimeUnit.MILLISECONDS);
+            for (int i = 0; i < 2_000; i++) {
+                call.sendMessage(request);
+            }
+            assertStaysOpen("produce");
+        }
 
         awaitOpenStreams("produce", 0);
 
@@ -164,10 +172,10 @@ class StalledCallsTest {
                         .build());
         awaitOpenStreams("group", 1);
 
-        assertStaysOpen("group", () -> {});
+        assertStaysOpen("group");
 
         awaitOpenStreams("group", 0);
-        outlastIdleTimeout(() -> {});
+        outlastIdleTimeout();
         call.request(Integer.MAX_VALUE);
         assertThat(closed.join().getCode()).isEqualTo(Status.Code.CANCELLED);
         assertThat(node.node().scrapeMetrics()).contains("PROCESSING_TIMED_OUT");
@@ -195,7 +203,7 @@ class StalledCallsTest {
         stream.result(first.getDeliveryId(), write(50_000).getWrite());
         stream.result(((ConsumeResponse) stream.next()).getDeliveryId());
 
-        assertStaysOpen("group", () -> {});
+        assertStaysOpen("group");
         stream.end();
     }
 
@@ -231,19 +239,14 @@ class StalledCallsTest {
         return call;
     }
 
-    /// Repeats `step` for twice `stream.idle.ms`.
-    private static void outlastIdleTimeout(Runnable step) {
+    /// Waits for twice `stream.idle.ms`.
+    private static void outlastIdleTimeout() {
         long endNs = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(2 * IDLE_MS);
-        await("the end of the period")
-                .until(
-                        () -> {
-                            step.run();
-                            return System.nanoTime() - endNs >= 0;
-                        });
+        await("the end of the period").until(() -> System.nanoTime() - endNs >= 0);
     }
 
-    private static void assertStaysOpen(String kind, Runnable step) {
-        outlastIdleTimeout(step);
+    private static void assertStaysOpen(String kind) {
+        outlastIdleTimeout();
         assertThat(hasOpenStreams(kind, 1)).as("the stream is open").isTrue();
     }
 
