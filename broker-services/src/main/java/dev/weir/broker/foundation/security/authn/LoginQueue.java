@@ -18,8 +18,10 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 
 /// Runs the checks of passwords and tokens on a thread pool, and slows down client addresses whose
 /// logins fail.
@@ -33,12 +35,18 @@ import java.util.function.Supplier;
 /// whose last login succeeded, then users without a known result, then users whose last login
 /// failed. A full queue drops a lower-priority check to make room for a higher-priority check.
 ///
+/// A user with valid credentials can also flood a shared address, because some proxies open a
+/// connection for each stream. Users of the highest priority therefore take turns, and one check in
+/// [#LOWER_PRIORITY_INTERVAL] is left to the others. A user with more than half of a full queue is
+/// the first to lose a check.
+///
 /// Thread-safe.
 final class LoginQueue {
 
     static final int FREE_FAILURES = 5;
     static final long MAX_PAUSE_MS = 100;
     static final int MAX_WAITING_PER_ADDRESS = 512;
+    static final int LOWER_PRIORITY_INTERVAL = 16;
 
     private static final Logger LOG = LoggerFactory.getLogger(LoginQueue.class);
 
@@ -63,9 +71,10 @@ final class LoginQueue {
     /// Ordered by the last failure.
     private final LinkedHashMap<String, Failures> failures = new LinkedHashMap<>();
 
-    /// Ordered by the last success.
-    private final LinkedHashSet<Name> successes = new LinkedHashSet<>();
+    /// The sequence number of each name's last success, in ascending order.
+    private final LinkedHashMap<Name, Long> successes = new LinkedHashMap<>();
 
+    private long successCount;
     private int waitingCount;
 
     private record Check(
@@ -113,7 +122,7 @@ final class LoginQueue {
         if (waiting == null) {
             var added = new ArrayList<Check>();
             active.put(address, added);
-            var _ = scheduler.schedule(0, () -> runNext(address, added));
+            var _ = scheduler.schedule(0, () -> runNext(address, added, 1));
             waiting = added;
         }
         waiting.add(check);
@@ -121,25 +130,41 @@ final class LoginQueue {
         return check.result;
     }
 
-    /// Refuses the newest check of the lowest priority, if that is lower than `newcomer`'s.
+    /// Refuses a waiting check to make room for `newcomer`, and returns whether there was one.
     private boolean evictFor(Check newcomer, String address, List<Check> waiting) {
         var order = byPriority(address);
-        var lowest = waiting.reversed().stream().max(order).orElse(newcomer);
-        if (order.compare(lowest, newcomer) <= 0) {
+        var ofLowerPriority =
+                waiting.reversed().stream()
+                        .max(order)
+                        .filter(check -> order.compare(check, newcomer) > 0);
+        var evicted =
+                newestOfMajority(waiting)
+                        .or(() -> ofLowerPriority)
+                        .filter(check -> check.nameHash != newcomer.nameHash)
+                        .orElse(null);
+        if (evicted == null) {
             return false;
         }
-        waiting.remove(lowest);
+        waiting.remove(evicted);
         waitingCount--;
         // The result's callbacks must not run under the lock.
-        var _ = scheduler.schedule(0, () -> lowest.result.complete(OVERLOADED));
+        var _ = scheduler.schedule(0, () -> evicted.result.complete(OVERLOADED));
         return true;
+    }
+
+    /// Returns the newest check of the name that has several checks, and more than half of all.
+    private static Optional<Check> newestOfMajority(List<Check> waiting) {
+        return waiting.stream().collect(Collectors.groupingBy(Check::nameHash)).values().stream()
+                .filter(checks -> checks.size() > Math.max(1, waiting.size() / 2))
+                .findAny()
+                .map(List::getLast);
     }
 
     private Comparator<Check> byPriority(String address) {
         var recent = recentFailures(address);
         return Comparator.comparing(
                 check -> {
-                    if (successes.contains(new Name(address, check.nameHash))) {
+                    if (lastSuccess(address, check) > 0) {
                         return Priority.SUCCEEDED;
                     }
                     return recent != null && recent.nameHashes.contains(check.nameHash)
@@ -148,8 +173,14 @@ final class LoginQueue {
                 });
     }
 
-    private void runNext(String address, List<Check> waiting) {
-        var check = poll(address, waiting);
+    /// Returns the sequence number of the name's last login, or 0 unless that login succeeded.
+    private long lastSuccess(String address, Check check) {
+        return successes.getOrDefault(new Name(address, check.nameHash), 0L);
+    }
+
+    /// @param turn counts the address's checks since it was last idle, from 1
+    private void runNext(String address, List<Check> waiting, long turn) {
+        var check = poll(address, waiting, turn);
         if (check == null) {
             return;
         }
@@ -159,7 +190,7 @@ final class LoginQueue {
         }
         boolean hasFailed = result instanceof Rejected(var failure, _) && !failure.isTemporary();
         long pauseMs = hasFailed ? recordFailure(address, check.nameHash) : 0;
-        var _ = scheduler.schedule(pauseMs, () -> runNext(address, waiting));
+        var _ = scheduler.schedule(pauseMs, () -> runNext(address, waiting, turn + 1));
         check.result.complete(result);
     }
 
@@ -176,22 +207,28 @@ final class LoginQueue {
         }
     }
 
-    /// Removes the oldest check of the highest priority.
-    private synchronized @Nullable Check poll(String address, List<Check> waiting) {
+    /// Removes the check that runs next. Among equal checks, that is the oldest.
+    private synchronized @Nullable Check poll(String address, List<Check> waiting, long turn) {
         if (waiting.isEmpty()) {
             active.remove(address);
             return null;
         }
-        var check = Collections.min(waiting, byPriority(address));
+        var order = byPriority(address).thenComparingLong(each -> lastSuccess(address, each));
+        if (turn % LOWER_PRIORITY_INTERVAL == 0) {
+            order =
+                    Comparator.comparing((Check each) -> lastSuccess(address, each) > 0)
+                            .thenComparing(order);
+        }
+        var check = Collections.min(waiting, order);
         waiting.remove(check);
         waitingCount--;
         return check;
     }
 
     private synchronized void recordSuccess(String address, int nameHash) {
-        successes.addLast(new Name(address, nameHash));
+        successes.putLast(new Name(address, nameHash), ++successCount);
         if (successes.size() > MAX_SUCCESSES) {
-            successes.removeFirst();
+            successes.pollFirstEntry();
         }
     }
 

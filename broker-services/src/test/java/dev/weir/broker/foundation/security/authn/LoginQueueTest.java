@@ -10,10 +10,14 @@ import dev.weir.time.Clock;
 
 import org.junit.jupiter.api.Test;
 
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
+import java.util.List;
 import java.util.PriorityQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /// Tests the order in which logins are processed and the back-off after failed logins, on a
 /// simulated clock.
@@ -104,6 +108,31 @@ class LoginQueueTest {
         runAll();
 
         assertThat(bob).isCompletedWithValue(0L);
+    }
+
+    @Test
+    void floodOfValidLoginsDoesNotDelayOtherUsersOfItsAddress() {
+        Stream.of("mallory", "alice")
+                .forEach(name -> queue.submit("a", name, () -> ACCEPTED).isDone());
+        runAll();
+        var checked = new ArrayList<String>();
+        var names = new ArrayList<>(Collections.nCopies(1_000, "mallory"));
+        names.addAll(List.of("alice", "new user"));
+
+        for (var name : names) {
+            var _ =
+                    queue.submit(
+                            "a",
+                            name,
+                            () -> {
+                                checked.add(name);
+                                return ACCEPTED;
+                            });
+        }
+        runAll();
+
+        assertThat(checked.subList(0, 2)).contains("alice");
+        assertThat(checked.subList(0, LoginQueue.LOWER_PRIORITY_INTERVAL)).contains("new user");
     }
 
     @Test
