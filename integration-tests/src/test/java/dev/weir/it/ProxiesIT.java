@@ -7,6 +7,8 @@ import static dev.weir.testkit.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertAll;
 
+import dev.weir.api.v1.MetadataServiceGrpc;
+import dev.weir.api.v1.WatchMetadataRequest;
 import dev.weir.broker.TestCertificates;
 import dev.weir.broker.foundation.security.TestAcls;
 import dev.weir.client.NewTopic;
@@ -15,6 +17,8 @@ import dev.weir.client.ProducerRecord;
 import dev.weir.client.WeirClient;
 import dev.weir.testkit.FreePorts;
 import dev.weir.testkit.Latency;
+
+import io.grpc.Channel;
 
 import org.apache.kafka.clients.admin.Admin;
 import org.junit.jupiter.api.AfterAll;
@@ -365,6 +369,32 @@ class ProxiesIT {
 
     @Test
     @Order(7)
+    void nginxIngressSlowsDownAClientThatKeepsReopeningStreams() throws Throwable {
+        var route = proxies.get(ReverseProxy.Kind.NGINX.ordinal()).routes().getLast();
+        var channel = route.newIngressChannel();
+        resources.push(channel::shutdownNow);
+        long startNs = System.nanoTime();
+
+        Concurrently.forEach(Collections.nCopies(25, channel), each -> reopenWatch(each, 4));
+
+        assertThat(since(startNs))
+                .as("100 streams: 20 at once, and then 10 per second")
+                .isGreaterThan(Duration.ofSeconds(7));
+        assertWorkloadsContinue();
+    }
+
+    private static void reopenWatch(Channel channel, int times) throws Exception {
+        for (int i = 0; i < times; i++) {
+            var watch =
+                    MetadataServiceGrpc.newBlockingV2Stub(channel)
+                            .watchMetadata(WatchMetadataRequest.getDefaultInstance());
+            assertThat(watch.read()).isNotNull();
+            watch.cancel("the test reopens the stream", null);
+        }
+    }
+
+    @Test
+    @Order(8)
     void clientsContinueAfterNginxAndHaproxyAreKilled() throws Throwable {
         // A starting Traefik responds with 404, which gRPC reports as the permanent UNIMPLEMENTED.
         var killed =
@@ -378,7 +408,7 @@ class ProxiesIT {
     }
 
     @Test
-    @Order(8)
+    @Order(9)
     void clientsContinueAfterANodeIsKilled() throws Throwable {
         var endedBefore = endedStreams();
 

@@ -5,7 +5,16 @@ import dev.weir.client.ConnectionConfig;
 import dev.weir.client.Credentials;
 import dev.weir.client.LeaderRouting;
 
+import io.grpc.Grpc;
+import io.grpc.ManagedChannel;
+import io.grpc.Metadata;
+import io.grpc.TlsChannelCredentials;
+import io.grpc.stub.MetadataUtils;
+
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.util.Base64;
 
 /// A path from clients to a cluster: one proxy, either with or without TLS to the nodes.
 ///
@@ -29,6 +38,21 @@ record ProxyRoute(String name, String stubAddress, String clientAddress, String 
                 ? config
                 : config.withTls(Path.of(profile))
                         .withCredentials(Credentials.password(USER, PASSWORD));
+    }
+
+    /// Returns a channel to the ingress of a route with TLS. Its calls carry the user's password.
+    ManagedChannel newIngressChannel() throws IOException {
+        var headers = new Metadata();
+        var pair = (USER + ":" + PASSWORD).getBytes(StandardCharsets.UTF_8);
+        headers.put(
+                Metadata.Key.of("authorization", Metadata.ASCII_STRING_MARSHALLER),
+                "Basic " + Base64.getEncoder().encodeToString(pair));
+        var tls =
+                TlsChannelCredentials.newBuilder()
+                        .trustManager(Path.of(profile, "ca.crt").toFile());
+        return Grpc.newChannelBuilder(clientAddress, tls.build())
+                .intercept(MetadataUtils.newAttachHeadersInterceptor(headers))
+                .build();
     }
 
     /// Returns a command-line argument for [#parse].
