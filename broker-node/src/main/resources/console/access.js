@@ -62,11 +62,23 @@ function FilteredTable({ list, values, subject, hint, header, textOf, cellsOf, a
     shown = matches?.slice(skip, skip + PAGE_SIZE);
   return html`<${ErrorBanner} error=${error} atMs=${atMs}/>
     <section class="panel">
-      <search class="row"><${SearchInput} value=${q} hint=${hint} label=${`Filter ${subject}`} onInput=${text => setParams({ q: text, skip: "" })}/>${actions}</search>
+      <search class="row">
+        <${SearchInput} value=${q} hint=${hint} label=${`Filter ${subject}`}
+        onInput=${text => setParams({ q: text, skip: "" })}/>${actions}</search>
       <table><thead><tr>${header}</tr></thead>
-        <tbody>${shown ? shown.map(([text, item]) => html`<tr key=${text}>${cellsOf(item)}</tr>`) : html`<${SkeletonRows} columns=${header.length}/>`}</tbody></table>
-      ${shown?.length === 0 && (items.length ? html`<p class="empty">No ${subject} match.</p>` : html`<div class="empty stack">${children}</div>`)}
-      <${Pagination} skip=${skip} max=${PAGE_SIZE} shown=${shown?.length || 0} matches=${matches?.length || 0} onSkip=${n => setParams({ skip: n || "" }, true)}/>
+        <tbody>${
+          shown
+            ? shown.map(([text, item]) => html`<tr key=${text}>${cellsOf(item)}</tr>`)
+            : html`<${SkeletonRows} columns=${header.length}/>`
+        }</tbody></table>
+      ${
+        shown?.length === 0 &&
+        (items.length
+          ? html`<p class="empty">No ${subject} match.</p>`
+          : html`<div class="empty stack">${children}</div>`)
+      }
+      <${Pagination} skip=${skip} max=${PAGE_SIZE} shown=${shown?.length || 0} matches=${matches?.length || 0}
+        onSkip=${n => setParams({ skip: n || "" }, true)}/>
     </section>`;
 }
 
@@ -92,8 +104,10 @@ function Acls({ values }) {
       <${ActionButton} action="ALTER_ACLS" class="link" aria-label=${`Delete ${aclText(row)}`}
         onClick=${() => open(DeleteAcl, { row })}>Delete…</></td>`;
   };
-  return html`<${FilteredTable} list=${list} values=${values} subject="ACLs" hint="User, operation, resource or host" textOf=${acl => aclText(toRow(acl))} cellsOf=${cellsOf}
-      header=${html`<th>Principal</th><th class="wide-only">Permission</th><th class="wide-only">Operation</th><th class="fill">Resource</th><th class="wide-only">Host</th><td></td>`}
+  return html`<${FilteredTable} list=${list} values=${values} subject="ACLs" hint="User, operation, resource or host"
+    textOf=${acl => aclText(toRow(acl))} cellsOf=${cellsOf}
+      header=${html`<th>Principal</th><th class="wide-only">Permission</th><th class="wide-only">Operation</th>
+        <th class="fill">Resource</th><th class="wide-only">Host</th><td></td>`}
       actions=${html`<${ActionButton} action="ALTER_ACLS" class="primary" onClick=${() => open(NewAcl)}>New ACL</>`}>
       <p>No ACLs yet. Without an ACL, a user may do nothing.</p><code>weir acl grant alice --read 'orders*'</code></>
     ${dialog}`;
@@ -112,8 +126,10 @@ function Users({ values }) {
   return html`<${FilteredTable} list=${list} values=${values} subject="users" hint="Filter by name"
       textOf=${user => user.name} cellsOf=${cellsOf}
       header=${html`<th class="fill">User</th><th class="wide-only">Password mechanisms</th><td colspan="3"></td>`}
-      actions=${html`<${ActionButton} action="ALTER_USERS" class="primary" onClick=${() => open(EditUser)}>New user</>`}>
-      <p>No user has a password. Users with a certificate or a token need none.</p><code>weir user create alice</code></>
+      actions=${html`<${ActionButton} action="ALTER_USERS" class="primary" onClick=${() => open(EditUser)}>
+        New user</>`}>
+      <p>No user has a password. Users with a certificate or a token need none.</p>
+        <code>weir user create alice</code></>
     ${dialog}`;
 }
 
@@ -129,7 +145,8 @@ function Quotas({ values }) {
   const cellsOf = ({ entity, limits = {} }) => {
     const [user, client] = entityNames(entity),
       others = Object.entries(limits).filter(([key]) => !QUOTA_RATES.includes(key));
-    return html`<th scope="row"><span class="clip" title=${user}>${user}</span></th><td class="fill" title=${client}>${client}</td>
+    return html`<th scope="row"><span class="clip" title=${user}>${user}</span></th>
+      <td class="fill" title=${client}>${client}</td>
       ${QUOTA_RATES.map(key => html`<td class="n">${rate(limits[key])}</td>`)}
       <td class="wide-only">${others.map(([key, value]) => `${key}=${value}`).join(", ") || "–"}</td>
       <td class="n wrap">
@@ -138,9 +155,12 @@ function Quotas({ values }) {
         <${ActionButton} action="ALTER_QUOTAS" class="link" aria-label=${`Delete the quota of ${entityText(entity)}`}
           onClick=${() => open(DeleteQuota, { entity })}>Delete…</></td>`;
   };
-  return html`<${FilteredTable} list=${list} values=${values} subject="quotas" hint="User or client id" textOf=${quota => entityNames(quota.entity).join(" ")} cellsOf=${cellsOf}
-      header=${html`<th>User</th><th class="fill">Client id</th><th class="n" title="On each node">Produce</th><th class="n" title="On each node">Consume</th><th class="wide-only">Other limits</th><td></td>`}
-      actions=${html`<${ActionButton} action="ALTER_QUOTAS" class="primary" onClick=${() => open(EditQuota)}>New quota</>`}>
+  return html`<${FilteredTable} list=${list} values=${values} subject="quotas" hint="User or client id"
+    textOf=${quota => entityNames(quota.entity).join(" ")} cellsOf=${cellsOf}
+      header=${html`<th>User</th><th class="fill">Client id</th><th class="n" title="On each node">Produce</th>
+        <th class="n" title="On each node">Consume</th><th class="wide-only">Other limits</th><td></td>`}
+      actions=${html`<${ActionButton} action="ALTER_QUOTAS" class="primary" onClick=${() => open(EditQuota)}>
+        New quota</>`}>
     <p>No quotas. Clients are not throttled.</p><code>weir quota set --user alice --producer-byte-rate 10MiB</code></>
     ${dialog}`;
 }
@@ -162,10 +182,12 @@ const OffsetChanges = ({ offsets }) =>
 function AuditRow({ event }) {
   const [kind, label] = EVENT_TYPES[event.type] || ["unknown", "unknown"],
     detail = [event.action, event.cause].filter(Boolean).join(": ");
-  return html`<tr><td><${Time} ms=${event.timeMs} as=${ms => timeOrDate(ms, second)}/></td><td><${Status} kind=${kind}>${label}</></td>
+  return html`<tr><td><${Time} ms=${event.timeMs} as=${ms => timeOrDate(ms, second)}/></td>
+    <td><${Status} kind=${kind}>${label}</></td>
     <td><span class="clip" title=${event.principal}>${event.principal || "–"}</span></td>
     <td class="fill wrap">${detail}${event.offsets && html`<${OffsetChanges} offsets=${event.offsets}/>`}</td>
-    <td class="wide-only">${event.host || "–"}</td><td class="wide-only">${event.protocol}</td><td class="n wide-only">${event.nodeId || 0}</td><td class="n wide-only">${count(event.count)}</td></tr>`;
+    <td class="wide-only">${event.host || "–"}</td><td class="wide-only">${event.protocol}</td>
+      <td class="n wide-only">${event.nodeId || 0}</td><td class="n wide-only">${count(event.count)}</td></tr>`;
 }
 
 function AuditLog({ values }) {
@@ -179,11 +201,26 @@ function AuditLog({ values }) {
   if (isDenied(error)) return html`<${ErrorBanner} error=${error}/>`;
   return html`<${ErrorBanner} error=${error} atMs=${atMs}/>
     <section class="panel">
-      <search class="row"><${SearchInput} value=${q} hint="Words, such as alice denied" label="Filter the audit log" onInput=${text => setParams({ q: text, before: "" })}/></search>
-      <table><thead><tr><th>Time</th><th>Event</th><th>User</th><th class="fill">Details</th><th class="wide-only">Host</th><th class="wide-only">Protocol</th><th class="n wide-only">Node</th><th class="n wide-only">Count</th></tr></thead>
-        <tbody>${data ? data.events?.map(event => html`<${AuditRow} event=${event}/>`) : html`<${SkeletonRows} columns="8"/>`}</tbody></table>
-      ${data && !data.events && html`<p class="empty">No events${q ? " match" : ""}${older ? " in this part of the log" : ""}.</p>`}
-      ${(before || older) && html`<footer class="row note"><button class="push" disabled=${!before} onClick=${() => setParams({ before: "" }, true)}>Newest</button><button disabled=${!older} onClick=${() => setParams({ before: older }, true)}>Older</button></footer>`}
+      <search class="row">
+        <${SearchInput} value=${q} hint="Words, such as alice denied" label="Filter the audit log"
+        onInput=${text => setParams({ q: text, before: "" })}/></search>
+      <table><thead><tr><th>Time</th><th>Event</th><th>User</th><th class="fill">Details</th>
+        <th class="wide-only">Host</th><th class="wide-only">Protocol</th><th class="n wide-only">Node</th>
+        <th class="n wide-only">Count</th></tr></thead>
+        <tbody>${
+          data ? data.events?.map(event => html`<${AuditRow} event=${event}/>`) : html`<${SkeletonRows} columns="8"/>`
+        }</tbody></table>
+      ${
+        data &&
+        !data.events &&
+        html`<p class="empty">No events${q ? " match" : ""}${older ? " in this part of the log" : ""}.</p>`
+      }
+      ${
+        (before || older) &&
+        html`<footer class="row note">
+          <button class="push" disabled=${!before} onClick=${() => setParams({ before: "" }, true)}>Newest</button>
+          <button disabled=${!older} onClick=${() => setParams({ before: older }, true)}>Older</button></footer>`
+      }
     </section>`;
 }
 
@@ -198,8 +235,21 @@ export function Access({ values }) {
   const [current, , Tab] = TABS.find(([tab]) => tab === values.tab) || TABS[0],
     caller = useCall("SecurityService/WhoAmI", {}, 0).data;
   return html`
-    <div class="page-header"><div><h1>Access</h1><p>A request needs an ACL that allows it and none that denies it. Super users may do everything.</p></div>
-      <nav class="tabs row" aria-label="Access">${TABS.map(([tab, title]) => html`<a class="btn" href=${link("access", { tab })} aria-current=${tab === current ? "page" : undefined}>${title}</a>`)}</nav></div>
-    ${caller && !caller.securityEnforced && html`<section class="panel"><ol class="findings"><li data-status="degraded"><div><h2>This node does not require credentials</h2><p>Clients without credentials may do everything, whatever the ACLs say. Set tls.dir, and remove client from insecure.listeners.</p></div></li></ol></section>`}
+    <div class="page-header"><div><h1>Access</h1>
+      <p>A request needs an ACL that allows it and none that denies it. Super users may do everything.</p></div>
+      <nav class="tabs row" aria-label="Access">${TABS.map(
+        ([tab, title]) =>
+          html`<a class="btn" href=${link("access", { tab })} aria-current=${tab === current ? "page" : undefined}>
+            ${title}</a>`,
+      )}</nav></div>
+    ${
+      caller &&
+      !caller.securityEnforced &&
+      html`<section class="panel"><ol class="findings"><li data-status="degraded">
+        <div><h2>This node does not require credentials</h2>
+        <p>
+        Clients without credentials may do everything, whatever the ACLs say. Set tls.dir,
+        and remove client from insecure.listeners.</p></div></li></ol></section>`
+    }
     <${Tab} values=${values}/>`;
 }

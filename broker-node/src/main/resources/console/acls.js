@@ -44,7 +44,9 @@ export const AclCells = ({ row }) => html`
   <th scope="row"><span class="clip" title=${row.principal}>${row.principal}</span></th>
   <td class="wide-only">${row.isDeny ? html`<${Status} kind="broken">deny</>` : "allow"}</td>
   <td class="wide-only">${row.operation}</td>
-  <td class="fill wrap" title=${resourceText(row)}><div class="narrow-only">${row.isDeny && html`<b>deny </b>`}${row.operation}</div>${row.type === "CLUSTER" ? "cluster" : html`<span class="muted">${typeText(row.type)}</span> ${row.pattern}`}</td>
+  <td class="fill wrap" title=${resourceText(row)}>
+    <div class="narrow-only">${row.isDeny && html`<b>deny </b>`}${row.operation}</div>
+    ${row.type === "CLUSTER" ? "cluster" : html`<span class="muted">${typeText(row.type)}</span> ${row.pattern}`}</td>
   <td class="wide-only">${row.host === "*" ? html`<span class="muted">any</span>` : row.host}</td>`;
 
 const optionText = constant => constant.toLowerCase().replaceAll("_", "-");
@@ -58,7 +60,7 @@ function command(verb, { acl, principal, type, pattern, host }, operations) {
     `weir acl ${verb} ${shellQuote(principal.replace(/^User:(?!-|@|User:)/, ""))}`,
     `--operation ${operations.map(optionText).join(",") || "OPERATION"}`,
     type === "CLUSTER" ? "--cluster" : commandOption(`--${optionText(type)}`, pattern),
-    ...(host ? [`--host ${shellQuote(host)}`] : []),
+    ...(host ? [commandOption("--host", host)] : []),
   ].join(" ");
 }
 
@@ -110,30 +112,51 @@ export function NewAcl({ onClose }) {
     return html`<${Dialog} title=${`Created ${plural(operations.length, "ACL")}`} close="Close" onClose=${onClose}>
       ${warnings.map(each => html`<p data-status="degraded" role="alert">${each}</p>`)}</>`;
   const field = (key, label, advice) =>
-    html`<label>${label} <small>${advice}</small><input name=${key} value=${form[key]} autocomplete="off" spellcheck="false" onInput=${e => change({ [key]: e.target.value })}/></label>`;
+    html`<label>${label} <small>${advice}</small>
+      <input name=${key} value=${form[key]} autocomplete="off" spellcheck="false"
+      onInput=${e => change({ [key]: e.target.value })}/></label>`;
   const toggle = (operation, isOn) =>
     change({ operations: isOn ? [...operations, operation] : operations.filter(each => each !== operation) });
-  return html`<${Dialog} title="New ACL" action=${`Create ${plural(operations.length, "ACL")}`} isReady=${isReady} command=${command(isDeny ? "deny" : "grant", { ...row, pattern: pattern || "NAME" }, operations)} run=${create} onClose=${onClose}>
+  return html`
+    <${Dialog} title="New ACL" action=${`Create ${plural(operations.length, "ACL")}`} isReady=${isReady}
+    command=${command(isDeny ? "deny" : "grant", { ...row, pattern: pattern || "NAME" }, operations)} run=${create}
+    onClose=${onClose}>
     ${field("user", "User", "* for every authenticated user")}
     <div class="row">
-      <label class="row">Permission <select name="permission" value=${isDeny ? "deny" : "allow"} onChange=${e => change({ isDeny: e.target.value === "deny" })}><option value="allow">allow</option><option value="deny">deny</option></select></label>
-      <label class="row">Resource <select name="type" value=${type} onChange=${e => change({ type: e.target.value })}>${Object.keys(OPERATIONS).map(each => html`<option value=${each}>${typeText(each)}</option>`)}</select></label>
+      <label class="row">
+        Permission <select name="permission" value=${isDeny ? "deny" : "allow"}
+        onChange=${e => change({ isDeny: e.target.value === "deny" })}><option value="allow">allow</option>
+        <option value="deny">deny</option></select></label>
+      <label class="row">Resource <select name="type" value=${type} onChange=${e => change({ type: e.target.value })}>
+        ${Object.keys(OPERATIONS).map(each => html`<option value=${each}>${typeText(each)}</option>`)}</select></label>
     </div>
     ${type !== "CLUSTER" && field("name", "Name", "orders* for a prefix, * for all")}
     <div class="row" role="group" aria-label="Operations">${OPERATIONS[type].map(
       each =>
-        html`<label key=${each} class="check"><input type="checkbox" checked=${operations.includes(each)} onChange=${e => toggle(each, e.target.checked)}/>${each}</label>`,
+        html`<label key=${each} class="check">
+          <input type="checkbox" checked=${operations.includes(each)} onChange=${e => toggle(each, e.target.checked)}/>
+          ${each}</label>`,
     )}</div>
     ${field("host", "Host", "the client's IP address; empty for any")}
-    ${isReady && html`<p>This ${isDeny ? "denies" : "allows"} ${whoText(row)} ${operations.join(", ")} on ${targetText(row)}.${isDeny ? " It takes precedence over every ACL that allows the same." : ""}</p>`}
+    ${
+      isReady &&
+      html`<p>This ${isDeny ? "denies" : "allows"} ${whoText(row)}${" "}
+        ${operations.join(", ")} on${" "}
+        ${targetText(row)}.${isDeny ? " It takes precedence over every ACL that allows the same." : ""}</p>`
+    }
   </>`;
 }
 
 export function DeleteAcl({ row, onClose }) {
   // Every field of the ACL is set, so as a filter it matches only itself.
   const run = () => call("SecurityService/DeleteAcls", { filters: [row.acl] });
-  return html`<${Dialog} title="Delete this ACL?" action="Delete ACL" isDestructive command=${command(row.isDeny ? "revoke --deny" : "revoke", row, [row.operation])} run=${run} onClose=${onClose}>
+  return html`<${Dialog} title="Delete this ACL?" action="Delete ACL" isDestructive
+    command=${command(row.isDeny ? "revoke --deny" : "revoke", row, [row.operation])} run=${run} onClose=${onClose}>
     <p>It <b>${row.isDeny ? "denies" : "allows"}</b> ${whoText(row)} <b>${row.operation}</b> on ${targetText(row)}.</p>
-    <p>${row.isDeny ? "Deleting it grants this access if another ACL allows it." : "Running clients lose this access at once, unless another ACL allows it."}</p>
+    <p>${
+      row.isDeny
+        ? "Deleting it grants this access if another ACL allows it."
+        : "Running clients lose this access at once, unless another ACL allows it."
+    }</p>
   </>`;
 }

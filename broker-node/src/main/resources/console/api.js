@@ -60,13 +60,19 @@ let lastInputMs = Date.now();
 for (const type of ["pointerdown", "pointermove", "keydown", "wheel"])
   addEventListener(type, () => (lastInputMs = Date.now()), { capture: true, passive: true });
 
+// Without a timeout, a node that hangs would leave its last figures on the page as if they were current.
+const POLL_TIMEOUT_MS = 35000;
+
 // Like `call`, for automatic refreshes. They extend the session only while somebody uses the page.
-export const poll = (method, request = {}, signal) =>
-  post("weir.v1." + method, request, signal, Date.now() - lastInputMs > ACTIVE_MS ? { "Weir-Unattended": "true" } : {});
+export function poll(method, request = {}, signal) {
+  const headers = Date.now() - lastInputMs > ACTIVE_MS ? { "Weir-Unattended": "true" } : {};
+  const signals = [AbortSignal.timeout(POLL_TIMEOUT_MS), signal].filter(Boolean);
+  return post("weir.v1." + method, request, AbortSignal.any(signals), headers);
+}
 
 // Posts JSON to a console path and returns the JSON response. Throws ApiError.
 export async function post(path, request, signal, headers) {
-  let response;
+  let response, text;
   try {
     response = await fetch(path, {
       method: "POST",
@@ -74,12 +80,12 @@ export async function post(path, request, signal, headers) {
       body: JSON.stringify(request),
       signal,
     });
+    text = await response.text();
   } catch (e) {
     if (e.name === "AbortError") throw e;
     throw new ApiError({ message: "the node did not respond", code: "UNREACHABLE" });
   }
   if (response.status === 401) returnToLogin();
-  const text = await response.text();
   let body;
   try {
     body = JSON.parse(text);
@@ -156,6 +162,9 @@ function connect() {
   stream.addEventListener("begin", e => {
     saveEventId(e);
     setLive(true);
+    // If the stream has a topic, its event ids have the form METADATA_OFFSET/PARTITION:OFFSET,...
+    const positions = e.lastEventId.split("/")[1]?.split(",");
+    if (positions) emit("positions", Object.fromEntries(positions.map(each => each.split(":"))));
     checkSession();
   });
   stream.addEventListener("change", e => {
@@ -215,54 +224,60 @@ export function useLive(handler) {
 }
 
 const MIN_REFRESH_INTERVAL_MS = 500;
+const RETRY_INTERVAL_MS = 5000;
+const TRANSIENT_CODES = ["UNREACHABLE", "UNAVAILABLE", "DEADLINE_EXCEEDED", "RESOURCE_EXHAUSTED"];
 
 // Returns the response of a call, refreshed after each metadata change and every `intervalMs` (0 disables polling). The
 // previous data is kept while a refresh is pending, and if it fails. A denied call discards the data and is repeated only
 // by `refresh`, because every denial is written to the audit log. Where no ErrorBanner gives the age of `data`, use
-// `current`, which is undefined after a failure.
+// `current`, which is undefined after a failure. `key` identifies the request that `data` belongs to, and `isOld` is
+// true while that is an earlier request.
 export function useCall(method, request = {}, intervalMs = 5000) {
   const [state, setState] = useState({});
   const key = method && method + JSON.stringify(request),
     run = useRef(() => {});
   useEffect(() => {
     if (!method) return;
+    const controller = new AbortController();
     let timer,
-      controller,
       lastCallMs = 0,
-      isUnmounted = false;
+      isLoading = false,
+      isOutdated = false;
     const load = async () => {
-      clearTimeout(timer);
-      controller?.abort();
-      const ownController = (controller = new AbortController());
+      isLoading = true;
+      isOutdated = false;
       lastCallMs = Date.now();
-      try {
-        const data = await poll(method, request, ownController.signal);
-        if (!isUnmounted && ownController === controller) setState({ key, data, atMs: Date.now() });
-      } catch (error) {
-        if (isUnmounted || ownController !== controller || error.name === "AbortError") return;
-        if (isDenied(error)) {
-          clearTimeout(timer);
-          return setState({ key, error });
-        }
-        setState(previous => (previous.key === key ? { ...previous, error } : { key, error }));
-      }
-      if (!isUnmounted && intervalMs) timer = setTimeout(() => document.hidden || load(), intervalMs);
+      const { data, error } = await poll(method, request, controller.signal).then(
+        data => ({ data }),
+        error => ({ error }),
+      );
+      isLoading = false;
+      if (controller.signal.aborted) return;
+      if (isDenied(error)) return setState({ key, error });
+      if (error) setState(previous => (previous.key === key ? { ...previous, error } : { key, error }));
+      else setState({ key, data, atMs: Date.now() });
+      if (isOutdated) run.current();
+      else if (intervalMs || TRANSIENT_CODES.includes(error?.code))
+        timer = setTimeout(() => document.hidden || load(), intervalMs || RETRY_INTERVAL_MS);
     };
+    // A pending call may finish first. If it were aborted, frequent changes would prevent any slow call from finishing.
     run.current = () => {
+      isOutdated = true;
+      if (isLoading) return;
       clearTimeout(timer);
       timer = setTimeout(load, Math.max(0, lastCallMs + MIN_REFRESH_INTERVAL_MS - Date.now()));
     };
     load();
     return () => {
-      isUnmounted = true;
+      run.current = () => {};
       clearTimeout(timer);
-      controller?.abort();
+      controller.abort();
     };
   }, [key]);
   useLive(name => {
     if (state.key === key && isDenied(state.error)) return;
     if (name === "change" || (name === "live" && live.isOn)) run.current();
   });
-  const current = state.error ? undefined : state.data;
-  return { ...state, current, isOld: state.key !== key, refresh: () => run.current() };
+  const isOld = state.key !== key;
+  return { ...state, current: state.error || isOld ? undefined : state.data, isOld, refresh: () => run.current() };
 }

@@ -100,7 +100,8 @@ export function Chart({ times, series, label, onPoint, minScale = 1, ceiling = I
       chart.current?.destroy();
     };
   }, []);
-  return html`<div class="chart" ref=${container} role="img" aria-label=${label}>${times.length > 1 ? "" : html`<p class="empty">Collecting data. The chart appears in about 30 seconds.</p>`}</div>
+  return html`<div class="chart" ref=${container} role="img" aria-label=${label}>
+    ${times.length > 1 ? "" : html`<p class="empty">Collecting data. The chart appears in about 30 seconds.</p>`}</div>
     ${
       times.length > 1 &&
       incompleteCount > 0 &&

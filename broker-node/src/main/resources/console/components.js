@@ -1,16 +1,14 @@
 // Routing helpers and the UI components that the pages share.
-import { html, useEffect, useRef, useState } from "./preact.js";
+import { createContext, html, useEffect, useRef, useState } from "./preact.js";
 import { isDenied } from "./api.js";
-import { minute, timeOrDate, exactTime } from "./format.js";
+import { count, timeOrDate, exactTime } from "./format.js";
 import { isExact } from "./measurement.js";
 
 // Returns the URL of a page. All view state is in the fragment, so that links can be shared and the back button works.
-export const link = (page, values = {}) =>
-  "#" +
-  page +
-  ([...Object.entries(values)].some(([, v]) => v !== undefined && v !== "")
-    ? "?" + new URLSearchParams(Object.entries(values).filter(([, v]) => v !== undefined && v !== ""))
-    : "");
+export function link(page, values = {}) {
+  const entries = Object.entries(values).filter(([, value]) => value !== undefined && value !== "");
+  return entries.length ? `#${page}?${new URLSearchParams(entries)}` : `#${page}`;
+}
 export function currentRoute() {
   const [page, query = ""] = location.hash.slice(1).split(/\?(.*)/s);
   return { page: page || "overview", values: Object.fromEntries(new URLSearchParams(query)) };
@@ -26,7 +24,9 @@ export const Status = ({ kind, children }) => html`<span data-status=${kind}>${c
 export const Time = ({ ms, as = timeOrDate }) =>
   html`<time title=${exactTime(ms) ? new Date(Number(ms)).toISOString() : undefined}>${as(ms) ?? String(ms)}</time>`;
 export const Bar = ({ share, next = 0 }) =>
-  html`<svg class="bar" aria-hidden="true">${next ? html`<rect class="next" width=${Math.min(100, next * 100) + "%"} height="100%"/>` : ""}<rect width=${Math.max(0, Math.min(100, share * 100)) + "%"} height="100%"/></svg>`;
+  html`<svg class="bar" aria-hidden="true">
+    ${next ? html`<rect class="next" width=${Math.min(100, next * 100) + "%"} height="100%"/>` : ""}
+    <rect width=${Math.max(0, Math.min(100, share * 100)) + "%"} height="100%"/></svg>`;
 
 // A null value leaves a gap.
 export function Sparkline({ values, label }) {
@@ -49,7 +49,7 @@ function FindingTitle({ finding }) {
     finding.node === undefined
       ? name.replace(/[\\^$.*+?()[\]{}|]/g, "\\$&") + (finding.topic ? "(?:-\\d+)?" : "")
       : name;
-  const match = new RegExp(pattern).exec(finding.title);
+  const match = new RegExp(`(?<![\\w-])${pattern}(?![\\w-])`).exec(finding.title);
   const href =
     finding.topic !== undefined
       ? link("topic", { name: finding.topic })
@@ -57,7 +57,8 @@ function FindingTitle({ finding }) {
         ? link("group", { name: finding.group })
         : link("nodes");
   if (!match) return html`<a href=${href}>${finding.title}</a>`;
-  return html`${finding.title.slice(0, match.index)}<a href=${href}>${match[0]}</a>${finding.title.slice(match.index + match[0].length)}`;
+  return html`${finding.title.slice(0, match.index)}<a href=${href}>${match[0]}</a>
+    ${finding.title.slice(match.index + match[0].length)}`;
 }
 const severity = { SEVERITY_BROKEN: "broken", SEVERITY_DEGRADED: "degraded" };
 export const Findings = ({ findings = [], children }) =>
@@ -68,7 +69,8 @@ export const Findings = ({ findings = [], children }) =>
     each => html`
     <li key=${each.title} data-status=${severity[each.severity] || "unknown"}>
       <div><h2><${FindingTitle} finding=${each}/></h2><p>${each.detail}</p></div>
-      <span class="push">${each.actionRequired ? html`<b>Action required</b>` : "Resolves automatically"} ${Number(each.sinceMs) > 0 ? html`<small>since <${Time} ms=${each.sinceMs}/></small>` : ""}</span>
+      <span class="push">${each.actionRequired ? html`<b>Action required</b>` : "Resolves automatically"}${" "}
+        ${Number(each.sinceMs) > 0 ? html`<small>since <${Time} ms=${each.sinceMs}/></small>` : ""}</span>
     </li>`,
   )}</ol>${children}</section>`;
 
@@ -92,30 +94,32 @@ export const MissingGroupsNote = ({ data }) =>
 export const DeniedPage = ({ title, error }) =>
   html`<div class="page-header"><div><h1>${title}</h1></div></div><${ErrorBanner} error=${error}/>`;
 
-// An error banner. The page keeps showing its last data, from the time `atMs`, below it.
-export const ErrorBanner = ({ error, atMs }) =>
-  !error
-    ? ""
-    : isDenied(error)
-      ? html`
-  <section class="panel" role="alert"><ol class="findings"><li data-status="idle">
-    <div><h2>${capitalize(error.message)}</h2><p>Ask an administrator for this permission, then reload the page.</p></div>
-  </li></ol></section>`
-      : html`
-  <section class="panel" role="alert"><ol class="findings"><li data-status="unknown">
-    <div><h2>${capitalize(error.message)}</h2><p>${atMs ? html`Showing data from <${Time} ms=${atMs} as=${exactTime}/>.` : "Retrying automatically."}</p></div>
+const Banner = ({ kind, title, children }) => html`
+  <section class="panel" role="alert"><ol class="findings"><li data-status=${kind}>
+    <div><h2>${title}</h2><p>${children}</p></div>
   </li></ol></section>`;
+
+// An error banner. The page keeps showing its last data, from the time `atMs`, below it.
+export function ErrorBanner({ error, atMs }) {
+  if (!error) return "";
+  const title = capitalize(error.message);
+  if (isDenied(error))
+    return html`<${Banner} kind="idle" title=${title}>
+      Ask an administrator for this permission, then reload the page.</>`;
+  return html`<${Banner} kind="unknown" title=${title}>
+    ${atMs ? html`Showing data from <${Time} ms=${atMs} as=${exactTime}/>.` : "Retrying automatically."}</>`;
+}
+
+// False while the node that serves this page reports that it cannot reach an active controller.
+export const HasController = createContext(true);
 
 // Whether the node that serves this page cannot confirm that its metadata is current.
 export const isStale = health =>
   !!health.data && (!health.data.quorum || health.data.status === "HEALTH_STATUS_UNKNOWN");
 export const StaleNotice = ({ health }) =>
-  !isStale(health)
-    ? ""
-    : html`
-  <section class="panel" role="alert"><ol class="findings"><li data-status="unknown">
-    <div><h2>This page may be out of date</h2><p>${health.data.title} See the <a href=${link("overview")}>overview</a>.</p></div>
-  </li></ol></section>`;
+  isStale(health) &&
+  html`<${Banner} kind="unknown" title="This page may be out of date">
+    ${health.data.title} See the <a href=${link("overview")}>overview</a>.</>`;
 
 // Skeleton table rows, shown if loading takes longer than 300 ms.
 export function SkeletonRows({ columns, rows = 3 }) {
@@ -128,21 +132,39 @@ export function SkeletonRows({ columns, rows = 3 }) {
     ? Array.from(
         { length: rows },
         (_, i) =>
-          html`<tr key=${i} aria-busy="true">${Array.from({ length: columns }, () => html`<td><i class="skeleton"></i></td>`)}</tr>`,
+          html`<tr key=${i} aria-busy="true">
+            ${Array.from({ length: columns }, () => html`<td><i class="skeleton"></i></td>`)}</tr>`,
       )
     : "";
 }
 
 export const SearchInput = ({ value, hint, label, onInput, mono }) => html`
-  <input type="search" class=${mono ? "mono" : ""} value=${value || ""} placeholder=${hint} aria-label=${label} onInput=${e => onInput(e.target.value)}/><kbd>/</kbd>`;
+  <input type="search" class=${mono ? "mono" : ""} value=${value || ""} placeholder=${hint} aria-label=${label}
+    onInput=${e => onInput(e.target.value)}/><kbd>/</kbd>`;
 export const FilterButtons = ({ options, selected, onChoose }) =>
   html`<span class="row">${options.map(
     ([value, name, n]) => html`
-  <button key=${value} aria-pressed=${String(value === selected)} onClick=${() => onChoose(value)}>${name} ${n === undefined ? "" : html`<small>${n}</small>`}</button>`,
+  <button key=${value} aria-pressed=${String(value === selected)} onClick=${() => onChoose(value)}>${name}${" "}
+    ${n === undefined ? "" : html`<small>${n}</small>`}</button>`,
   )}</span>`;
 // A column header that sorts the table when clicked.
 export const SortHeader = ({ order, currentOrder, isAscending, onSort, children, ...rest }) => html`
-  <th ...${rest} aria-sort=${order !== currentOrder ? undefined : isAscending ? "ascending" : "descending"}><button onClick=${() => onSort(order, order === currentOrder ? !isAscending : false)}>${children}</button></th>`;
+  <th ...${rest} aria-sort=${order !== currentOrder ? undefined : isAscending ? "ascending" : "descending"}>
+    <button onClick=${() => onSort(order, order === currentOrder ? !isAscending : false)}>${children}</button></th>`;
+
+const isOutcomeUnknown = error => ["UNREACHABLE", "DEADLINE_EXCEEDED"].includes(error?.code);
+
+const SCROLLED_COMMAND_CHARS = 400;
+const COLLAPSED_COMMAND_CHARS = 20000;
+
+// A shell command. A very long one is collapsed, because its layout would delay every keystroke in the dialog.
+function Command({ text }) {
+  const isScrolled = text.includes("\n") || text.length > SCROLLED_COMMAND_CHARS;
+  const code = html`<code class="cmd" tabindex=${isScrolled ? 0 : undefined}>${text}</code>`;
+  if (text.length <= COLLAPSED_COMMAND_CHARS) return code;
+  return html`<details><summary>Show the command</summary><div class="stack">${code}</div></details>
+    <div class="row"><${CopyButton} text=${() => text}>Copy the command</></div>`;
+}
 
 // Returned by a dialog's `run` to keep the dialog open, for example to show a result.
 export const KEEP_OPEN = Symbol("stays");
@@ -201,10 +223,15 @@ export function Dialog({
     ${children}
     ${denial && html`<p data-status="idle" role="alert">${capitalize(denial)}.</p>`}
     ${state.error && html`<p data-status="broken" role="alert">${state.error.message}</p>`}
-    ${command && html`<code class="cmd" tabindex=${command.includes("\n") ? 0 : undefined}>${command}</code>`}
+    ${command && isOutcomeUnknown(state.error) && html`<p>The change may still have taken effect.</p>`}
+    ${command && html`<${Command} text=${command}/>`}
     <div class="row">
       <button type="button" class="push" onClick=${stop || dismiss}>${stop ? "Stop" : close}</button>
-      ${action && html`<button class=${isDestructive ? "danger" : isDone ? "" : "primary"} disabled=${!isReady || !!denial || state.isBusy}>${state.isBusy ? "…" : action}</button>`}</div>
+      ${
+        action &&
+        html`<button class=${isDestructive ? "danger" : isDone ? "" : "primary"}
+          disabled=${!isReady || !!denial || state.isBusy}>${state.isBusy ? "…" : action}</button>`
+      }</div>
   </form></dialog>`;
 }
 
@@ -219,12 +246,17 @@ export function download(name, content) {
   setTimeout(() => URL.revokeObjectURL(href), 1000);
 }
 
-export const Pagination = ({ skip, max, shown, matches, onSkip }) =>
-  !matches && !skip
-    ? ""
-    : html`
-  <footer class="row note"><span>${matches === 0 ? "" : shown === matches ? `${matches.toLocaleString("en")} total` : `${(skip + 1).toLocaleString("en")} to ${(skip + shown).toLocaleString("en")} of ${matches.toLocaleString("en")}`}</span>
-    ${matches > max || skip > 0 ? html`<button class="push" disabled=${skip === 0} onClick=${() => onSkip(Math.max(0, skip - max))}>Previous</button> <button disabled=${skip + shown >= matches} onClick=${() => onSkip(skip + max)}>Next</button>` : ""}</footer>`;
+// With `isPartial`, `matches` is only a lower bound.
+export function Pagination({ skip, max, shown, matches, isPartial, onSkip }) {
+  if (!matches && !skip) return "";
+  const total = (isPartial ? "at least " : "") + count(matches);
+  const range = shown === matches ? `${total} total` : `${count(skip + 1)} to ${count(skip + shown)} of ${total}`;
+  const buttons = html`
+    <button class="push" disabled=${skip === 0} onClick=${() => onSkip(Math.max(0, skip - max))}>Previous</button>
+    <button disabled=${skip + shown >= matches} onClick=${() => onSkip(skip + max)}>Next</button>`;
+  return html`<footer class="row note">
+    <span>${shown > 0 && range}</span>${(matches > max || skip > 0) && buttons}</footer>`;
+}
 
 // Keeps rows in their previous order until `order` changes, so that a refresh does not move a row under the pointer.
 export function useStableOrder(rows, name, order) {
@@ -262,4 +294,3 @@ export const CopyButton = ({ text, children = "Copy" }) => {
     setTimeout(() => setFeedback(""), 1500);
   }}>${feedback || children}</button>`;
 };
-export { minute };

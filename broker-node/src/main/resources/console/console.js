@@ -1,7 +1,7 @@
 // The console's entry point: routing, navigation, keyboard shortcuts and preferences.
 import { html, render, useEffect, useState } from "./preact.js";
 import { checkSession, isDenied, live, session, signOut, useCall, useLive } from "./api.js";
-import { currentRoute, link, StaleNotice, Time } from "./components.js";
+import { currentRoute, HasController, link, StaleNotice, Time } from "./components.js";
 import { exactTime, plural, zone } from "./format.js";
 import { GoToDialog, ShortcutsDialog } from "./find.js";
 import { Overview } from "./overview.js";
@@ -29,7 +29,8 @@ function lazy(importModule, exportName) {
     // Browsers remember a failed import until the page is reloaded.
     return (
       state.hasFailed &&
-      html`<div class="panel empty stack" role="alert"><p>This page could not be loaded from the node.</p><button onClick=${() => location.reload()}>Reload</button></div>`
+      html`<div class="panel empty stack" role="alert"><p>This page could not be loaded from the node.</p>
+        <button onClick=${() => location.reload()}>Reload</button></div>`
     );
   };
 }
@@ -57,7 +58,8 @@ export const PAGES = {
     key: "n",
     component: lazy(() => import("./nodes.js"), "Nodes"),
     subject: "node",
-    icon: html`<rect x="2" y="2.5" width="12" height="4.5" rx="1"/><rect x="2" y="9" width="12" height="4.5" rx="1"/><path d="M4.5 4.75h.01M4.5 11.25h.01"/>`,
+    icon: html`<rect x="2" y="2.5" width="12" height="4.5" rx="1"/><rect x="2" y="9" width="12" height="4.5" rx="1"/>
+      <path d="M4.5 4.75h.01M4.5 11.25h.01"/>`,
   },
   reassignments: {
     title: "Reassignments",
@@ -96,7 +98,8 @@ function toggleTheme() {
   const root = document.documentElement,
     isDark =
       root.dataset.theme === "dark" || (!root.dataset.theme && matchMedia("(prefers-color-scheme: dark)").matches);
-  root.dataset.theme = store("theme", isDark ? "light" : "dark");
+  root.dataset.theme = isDark ? "light" : "dark";
+  store("theme", root.dataset.theme);
   dispatchEvent(new Event("redraw"));
 }
 
@@ -127,7 +130,7 @@ const shortcuts = open => [
         location.hash = link(name);
       },
     ]),
-  ["Ctrl K", "Go to a topic, group, node or page"],
+  ["Ctrl K", "Go to a topic, group or page"],
   ["Esc", "Leave the field or close the dialog"],
   ["?", "Show keyboard shortcuts", () => open("keys")],
 ];
@@ -165,8 +168,14 @@ function Menu({ current, findings }) {
     .map(([name, page]) => {
       const found = page.subject ? findingsFor(page.subject) : [],
         isBroken = found.some(each => each.severity === "SEVERITY_BROKEN");
-      return html`<a key=${name} href=${link(name)} aria-current=${name === current ? "page" : undefined}><svg class="i" viewBox="0 0 16 16" aria-hidden="true">${page.icon}</svg> ${page.title}
-      ${found.length ? html`<span data-status=${isBroken ? "broken" : "degraded"} title=${plural(found.length, "finding")}>${found.length}</span>` : ""}</a>`;
+      return html`<a key=${name} href=${link(name)} aria-current=${name === current ? "page" : undefined}>
+        <svg class="i" viewBox="0 0 16 16" aria-hidden="true">${page.icon}</svg> ${page.title}
+      ${
+        found.length
+          ? html`<span data-status=${isBroken ? "broken" : "degraded"} title=${plural(found.length, "finding")}>
+            ${found.length}</span>`
+          : ""
+      }</a>`;
     })}</nav>`;
 }
 
@@ -174,7 +183,8 @@ function Account() {
   const [error, setError] = useState();
   return (
     session.name !== undefined &&
-    html`<div class="account"><b title=${`Signed in as ${session.name}${session.isSuperUser ? ", a super user" : ""}`}>${session.name}</b>
+    html`<div class="account"><b title=${`Signed in as ${session.name}${session.isSuperUser ? ", a super user" : ""}`}>
+      ${session.name}</b>
       ${session.canSignOut && html`<button onClick=${() => signOut().catch(setError)}>Sign out</button>`}</div>
     ${error && html`<p data-status="broken" role="alert">Still signed in: ${error.message}</p>`}`
   );
@@ -182,9 +192,27 @@ function Account() {
 
 function Footer({ node, onOpen, onZone }) {
   return html`<div class="footer"><${Account}/>
-    <div role="status">${live.isOn ? html`<span data-status="healthy">Live</span><span class="wide-only">${node === undefined ? "" : `, from node ${node}`}</span>` : live.isWaiting ? html`<span data-status="idle">Polling every 5 s</span>: other windows use the live connections` : html`<span data-status="unknown">Not live</span> since <${Time} ms=${live.sinceMs} as=${exactTime}/>`}</div>
-    <div class="row"><button title="Switch between light and dark" onClick=${toggleTheme}>Theme</button> <button title=${zone.isLocal ? "Showing local time. Switch to UTC" : "Showing UTC. Switch to local time"} onClick=${onZone}>${zone.isLocal ? "Local" : "UTC"}</button> <button class="wide-only" aria-label="Keyboard shortcuts" onClick=${() => onOpen("keys")}>?</button></div>
+    <div role="status">${
+      live.isOn
+        ? html`<span data-status="healthy">Live</span>
+          <span class="wide-only">${node === undefined ? "" : `, from node ${node}`}</span>`
+        : live.isWaiting
+          ? html`<span data-status="idle">Polling every 5 s</span>: other windows use the live connections`
+          : html`<span data-status="unknown">Not live</span> since <${Time} ms=${live.sinceMs} as=${exactTime}/>`
+    }</div>
+    <div class="row"><button title="Switch between light and dark" onClick=${toggleTheme}>Theme</button>${" "}
+      <button title=${zone.isLocal ? "Showing local time. Switch to UTC" : "Showing UTC. Switch to local time"}
+      onClick=${onZone}>${zone.isLocal ? "Local" : "UTC"}</button>${" "}
+      <button class="wide-only" aria-label="Keyboard shortcuts" onClick=${() => onOpen("keys")}>?</button></div>
   </div>`;
+}
+
+function healthTitle({ data, error }, actionCount) {
+  if (error) return "No response";
+  if (actionCount) return `${plural(actionCount, "problem requires", "problems require")} action`;
+  if (!data || data.status === "HEALTH_STATUS_UNKNOWN") return "Health unknown";
+  if (data.findings?.length) return "Recovering";
+  return data.status === "HEALTH_STATUS_HEALTHY" ? "Healthy" : "Health unknown";
 }
 
 function Console() {
@@ -201,24 +229,15 @@ function Console() {
     if (name === "live" || name === "waiting" || name === "session") rerender(n => n + 1);
   });
   useShortcuts(open);
-  const page = PAGES[route.page] || PAGES.overview,
-    name = PAGES[route.page] ? route.page : "overview";
+  const name = Object.hasOwn(PAGES, route.page) ? route.page : "overview",
+    page = PAGES[name];
   const findings = health.data?.findings || [],
     actionCount = findings.filter(each => each.actionRequired).length;
   const subject =
-    name === "overview" && !isDenied(health.error)
-      ? health.error
-        ? "No response"
-        : actionCount
-          ? `${plural(actionCount, "problem requires", "problems require")} action`
-          : findings.length
-            ? "Recovering"
-            : health.data?.status === "HEALTH_STATUS_HEALTHY"
-              ? "Healthy"
-              : "Health unknown"
-      : route.values.name || page.title;
+    name === "overview" && !isDenied(health.error) ? healthTitle(health, actionCount) : route.values.name || page.title;
   useEffect(() => {
-    document.title = `${actionCount && name !== "overview" ? `(${actionCount}) ` : ""}${subject} · ${location.hostname} · Weir`;
+    const badge = actionCount && name !== "overview" ? `(${actionCount}) ` : "";
+    document.title = `${badge}${subject} · ${location.hostname} · Weir`;
   }, [subject, actionCount]);
   useEffect(() => {
     $("#main").focus({ preventScroll: true });
@@ -236,17 +255,26 @@ function Console() {
       $("#main").focus();
     }}>Skip to content</a>
     <header class="sidebar">
-      <a class="brand" href=${link("overview")}><svg viewBox="0 0 24 24" aria-hidden="true"><path d="M2 6h8c4.5 0 3 9 7.5 9H22M2 10h5.5c4.5 0 3 9 7.5 9h7"/></svg> <span>Weir <small>${location.hostname}</small></span></a>
+      <a class="brand" href=${link("overview")}><svg viewBox="0 0 24 24" aria-hidden="true">
+        <path d="M2 6h8c4.5 0 3 9 7.5 9H22M2 10h5.5c4.5 0 3 9 7.5 9h7"/></svg>${" "}
+        <span>Weir <small>${location.hostname}</small></span></a>
       <button class="wide-only" data-find onClick=${() => open("find")}>Go to <kbd>Ctrl K</kbd></button>
       <${Menu} current=${page.parent || name} findings=${findings}/>
       <${Footer} node=${health.data?.nodeId} onOpen=${open} onZone=${toggleZone}/>
     </header>
     <main id="main" tabindex="-1">${name === "overview" ? "" : html`<${StaleNotice} health=${health}/>`}
-      <${PagePermissions} topic=${name === "topic" ? route.values.name : ""} group=${name === "group" ? route.values.name : ""}>
-        <${page.component} key=${name + (route.values.name || "")} values=${route.values} health=${health}/>
+      <${PagePermissions} topic=${name === "topic" ? route.values.name : ""}
+        group=${name === "group" ? route.values.name : ""}>
+        <${HasController.Provider} value=${!health.current || !!health.current.quorum}>
+          <${page.component} key=${name + (route.values.name || "")} values=${route.values} health=${health}/>
+        </>
       </>
     </main>
-    ${dialog === "keys" && html`<${ShortcutsDialog} shortcuts=${shortcuts(open)} isOn=${store("keys") !== "off"} onToggle=${isOn => store("keys", isOn ? "on" : "off")} onClose=${() => open()}/>`}
+    ${
+      dialog === "keys" &&
+      html`<${ShortcutsDialog} shortcuts=${shortcuts(open)} isOn=${store("keys") !== "off"}
+        onToggle=${isOn => store("keys", isOn ? "on" : "off")} onClose=${() => open()}/>`
+    }
     ${dialog === "find" && html`<${GoToDialog} pages=${PAGES} onClose=${() => open()}/>`}`;
 }
 

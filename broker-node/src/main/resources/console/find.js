@@ -2,15 +2,22 @@
 import { html, useEffect, useRef, useState } from "./preact.js";
 import { useCall } from "./api.js";
 import { link, FailureNote, MissingGroupsNote } from "./components.js";
+import { isExact } from "./measurement.js";
 
 export function ShortcutsDialog({ shortcuts, isOn, onToggle, onClose }) {
   const dialogRef = useRef();
   useEffect(() => {
     dialogRef.current.showModal();
   }, []);
-  return html`<dialog ref=${dialogRef} aria-label="Keyboard shortcuts" onClose=${onClose}><form method="dialog" class="stack"><h2>Keyboard shortcuts</h2>
-    <table><tbody>${shortcuts.map(([key, description]) => html`<tr><td>${key.split(" ").map(each => html`<kbd>${each}</kbd> `)}</td><td>${description}</td></tr>`)}</tbody></table>
-    <div class="row"><label class="row"><input type="checkbox" checked=${isOn} onChange=${e => onToggle(e.target.checked)}/>Enable single-key shortcuts</label><button class="push">Close</button></div>
+  return html`<dialog ref=${dialogRef} aria-label="Keyboard shortcuts" onClose=${onClose}>
+    <form method="dialog" class="stack"><h2>Keyboard shortcuts</h2>
+    <table><tbody>${shortcuts.map(
+      ([key, description]) =>
+        html`<tr><td>${key.split(" ").map(each => html`<kbd>${each}</kbd> `)}</td><td>${description}</td></tr>`,
+    )}</tbody></table>
+    <div class="row">
+      <label class="row"><input type="checkbox" checked=${isOn} onChange=${e => onToggle(e.target.checked)}/>
+      Enable single-key shortcuts</label><button class="push">Close</button></div>
   </form></dialog>`;
 }
 
@@ -35,6 +42,7 @@ export function GoToDialog({ pages, onClose }) {
   const groupSearch = useCall("ClusterStatusService/SearchGroups", request, 0);
   const topics = topicSearch.data?.topics || [];
   const groups = groupSearch.data?.groups || [];
+  const isComplete = topicSearch.current && isExact(groupSearch.current?.measuredMatches);
   const matchesQuery = name => name.toLowerCase().includes(query.toLowerCase());
   const hits = [
     ...Object.entries(pages)
@@ -59,10 +67,20 @@ export function GoToDialog({ pages, onClose }) {
     e.preventDefault();
   };
   return html`<dialog ref=${dialogRef} aria-label="Go to" onClose=${onClose} onKeyDown=${onKeyDown}><div class="stack">
-    <input type="search" placeholder="Topic, group or page" aria-label="Go to" value=${text} onInput=${e => setText(e.target.value)}/>
-    <table><tbody>${hits.map(([name, kind, href]) => html`<tr key=${href}><th class="fill" scope="row"><a href=${href} onClick=${() => dialogRef.current.close()}>${name}</a></th><td class="n muted">${kind}</td></tr>`)}</tbody></table>
+    <input type="search" placeholder="Topic, group or page" aria-label="Go to" value=${text}
+      onInput=${e => setText(e.target.value)}/>
+    <table><tbody>${hits.map(
+      ([name, kind, href]) =>
+        html`<tr key=${href}><th class="fill" scope="row"><a href=${href} onClick=${() => dialogRef.current.close()}>
+          ${name}</a></th><td class="n muted">${kind}</td></tr>`,
+    )}</tbody></table>
     <${FailureNote} error=${topicSearch.error ?? groupSearch.error} subject="all names"/>
     <${MissingGroupsNote} data=${groupSearch.data}/>
-    ${query && !hits.length ? html`<p class="muted">No name contains “${query}”. <a href=${link("history", { q: query })} onClick=${() => dialogRef.current.close()}>Search the history</a></p>` : ""}
+    ${
+      query && !hits.length && isComplete
+        ? html`<p class="muted">No name contains “${query}”. <a href=${link("history", { q: query })}
+          onClick=${() => dialogRef.current.close()}>Search the history</a></p>`
+        : ""
+    }
   </div></dialog>`;
 }

@@ -30,14 +30,22 @@ function GroupCharts({ samples, lag, isLagging }) {
     shown = hovered === undefined ? lag : sample.measuredLag,
     formatRate = rate => measurementText(rate, n => `${count(n)}/s`);
   const rates = [valuesOf("measuredProducedPerSecond").slice(1), valuesOf("measuredConsumedPerSecond").slice(1)];
+  const produced = formatRate(sample.measuredProducedPerSecond);
+  const consumed = formatRate(sample.measuredConsumedPerSecond);
   const lagText = measurementText(shown, n => plural(n, "record"));
   const ceiling = rateCeiling(rates.map(values => values.map(lowerBound)));
   const peak = Math.max(0, ...rates.flat().map(lowerBound));
   return html`<div class="cols half">
     <section class="panel"><header><h2>Lag</h2> <b>${lagText}</b></header>
-      <${Chart} times=${times} onPoint=${setHovered} label="Lag: ${lagText}" series=${[{ label: "Lag", color: isLagging ? "degraded" : "accent", values: valuesOf("measuredLag") }]}/></section>
-    <section class="panel"><header><h2>Throughput</h2> <span><i class="legend"></i>Produced <b>${formatRate(sample.measuredProducedPerSecond)}</b> <i class="legend a"></i>Consumed <b>${formatRate(sample.measuredConsumedPerSecond)}</b></span></header>
-      <${Chart} times=${times.slice(1)} onPoint=${i => setHovered(i === undefined ? i : i + 1)} label="Records produced: ${formatRate(sample.measuredProducedPerSecond)}, consumed: ${formatRate(sample.measuredConsumedPerSecond)}"
+      <${Chart} times=${times} onPoint=${setHovered} label="Lag: ${lagText}"
+        series=${[{ label: "Lag", color: isLagging ? "degraded" : "accent", values: valuesOf("measuredLag") }]}/>
+        </section>
+    <section class="panel">
+      <header><h2>Throughput</h2> <span>
+      <i class="legend"></i>Produced <b>${produced}</b> <i class="legend a"></i>
+      Consumed <b>${consumed}</b></span></header>
+      <${Chart} times=${times.slice(1)} onPoint=${i => setHovered(i === undefined ? i : i + 1)}
+        label="Records produced: ${produced}, consumed: ${consumed}"
         ceiling=${ceiling} series=${[
           { label: "Produced", color: "border", values: rates[0] },
           { label: "Consumed", color: "accent", values: rates[1] },
@@ -93,7 +101,8 @@ function Members({ described, partitions, atMs, summary }) {
     owned = id => partitions.filter(each => each.owner === id),
     isSingleTopic = new Set(partitions.map(each => each.topic)).size < 2;
   return html`<section class="panel members" tabindex="0" aria-label="Members"><header><h2>Members</h2></header>
-    <table><thead><tr><th>Member</th><th class="wide-only">Host</th><th class="assignment">Partitions</th><th class="n">Rate</th><th class="n wide-only">Lag</th><th class="n">Time lag</th></tr></thead>
+    <table><thead><tr><th>Member</th><th class="wide-only">Host</th><th class="assignment">Partitions</th>
+      <th class="n">Rate</th><th class="n wide-only">Lag</th><th class="n">Time lag</th></tr></thead>
     <tbody>${(described.members || []).map(each => {
       const assigned = owned(each.memberId),
         lagMs = maxOf(assigned.map(p => p.lagMs));
@@ -109,8 +118,16 @@ function Members({ described, partitions, atMs, summary }) {
         <td class="n">${consumeRate(assigned)}</td><td class="n wide-only">${measurementText(totalLag(assigned))}</td>
         <td class="n">${measurementText(lagMs, duration)}</td></tr>`;
     })}</tbody></table>
-    ${(described.members || []).length ? "" : html`<p class="pad muted">The group has no members. Its committed offsets are retained.</p>`}
-    <dl class="note"><dt>Coordinator</dt><dd>node ${described.coordinator}</dd><dt>Assigned by</dt><dd>${described.kind === "GROUP_KIND_CLASSIC" ? `the members (${described.protocol || "no protocol yet"})` : "the coordinator"}</dd><dt>Last commit</dt><dd>${summary ? ago(summary.lastCommitMs) : "unknown"}</dd></dl>
+    ${
+      (described.members || []).length
+        ? ""
+        : html`<p class="pad muted">The group has no members. Its committed offsets are retained.</p>`
+    }
+    <dl class="note"><dt>Coordinator</dt><dd>node ${described.coordinator}</dd><dt>Assigned by</dt><dd>${
+      described.kind === "GROUP_KIND_CLASSIC"
+        ? `the members (${described.protocol || "no protocol yet"})`
+        : "the coordinator"
+    }</dd><dt>Last commit</dt><dd>${summary ? ago(summary.lastCommitMs) : "unknown"}</dd></dl>
   </section>`;
 }
 
@@ -120,28 +137,57 @@ function CommittedOffset({ topic, partition = 0, committedOffset: at }) {
   return html`<a class="inline" href=${link("topic", { name: topic, ...view })}>${at}</a>`;
 }
 
+// The group's filter. `expression` is empty if the user may not read it.
+function GroupFilter({ expression }) {
+  const shown = expression ? html`<code>${expression}</code>` : "Reading it requires DESCRIBE_CONFIGS on the group.";
+  return html`<section class="panel" aria-label="Filter"><header><h2>Filter</h2></header>
+    <p class="note">${shown}</p>
+    <p class="note">The group skips records that do not match. Lag and throughput include them.</p>
+  </section>`;
+}
+
 function TopicOffsets({ topic, partitions }) {
   const maxLag = Math.max(1, ...partitions.map(each => Number(each.lag || 0))),
     lacksHighWatermark = partitions.some(each => each.highWatermark === undefined),
     hasNoCommit = partitions.some(each => each.committedOffset === undefined);
-  return html`<section class="panel"><header><h2><a href=${link("topic", { name: topic })}>${topic}</a></h2> <small>lag ${measurementText(totalLag(partitions))}</small></header>
-    <table><thead><tr><th class="n">Partition</th><th class="n">Committed</th><th class="fill">Lag</th><td></td></tr></thead>
+  return html`<section class="panel"><header><h2><a href=${link("topic", { name: topic })}>${topic}</a></h2>${" "}
+    <small>lag ${measurementText(totalLag(partitions))}</small></header>
+    <table><thead><tr><th class="n">Partition</th><th class="n">Committed</th><th class="fill">Lag</th>
+      <td></td></tr></thead>
     <tbody>${partitions.map(
-      each => html`<tr key=${each.partition || 0}><th scope="row" class="n">${each.partition || 0}</th><td class="n">${each.committedOffset === undefined ? html`<span class="muted">no commit</span>` : html`<${CommittedOffset} ...${each}/>`}</td>
-      <td class="fill"><${Bar} share=${Number(each.lag || 0) / maxLag}/></td><td class="n">${each.lag === undefined ? html`<span data-status="unknown">unknown</span>` : count(each.lag)}</td></tr>`,
+      each => html`<tr key=${each.partition || 0}><th scope="row" class="n">${each.partition || 0}</th><td class="n">${
+        each.committedOffset === undefined
+          ? html`<span class="muted">no commit</span>`
+          : html`<${CommittedOffset} ...${each}/>`
+      }</td>
+      <td class="fill"><${Bar} share=${Number(each.lag || 0) / maxLag}/></td>
+        <td class="n">
+        ${each.lag === undefined ? html`<span data-status="unknown">unknown</span>` : count(each.lag)}</td></tr>`,
     )}</tbody></table>
-    ${hasNoCommit ? html`<p class="note">The lag of a partition is unknown until the group commits an offset for it.</p>` : ""}
+    ${
+      hasNoCommit
+        ? html`<p class="note">The lag of a partition is unknown until the group commits an offset for it.</p>`
+        : ""
+    }
     ${lacksHighWatermark ? html`<p class="note">The high watermark of some partitions is unavailable.</p>` : ""}
   </section>`;
 }
 
-function Delete({ name, onClose }) {
+function DeleteGroup({ name, onClose }) {
   const run = async () => {
     await call("GroupService/DeleteGroup", { group: name });
     location.hash = link("groups");
   };
-  return html`<${Dialog} title=${`Delete ${name}?`} action=${`Delete ${name}`} isDestructive command=${commandLine("weir group delete", name)} run=${run} onClose=${onClose}>
+  return html`<${Dialog} title=${`Delete ${name}?`} action=${`Delete ${name}`} isDestructive
+    command=${commandLine("weir group delete", name)} run=${run} onClose=${onClose}>
     <p>This deletes the group's committed offsets. Consumers that join later start as a new group.</p></>`;
+}
+
+function summaryText(members, topics, partitions) {
+  const names = topics.slice(0, 4).join(", ") || "no topics";
+  const more = topics.length > 4 ? ` and ${topics.length - 4} more` : "";
+  const subject = plural(members, "member consumes", "members consume");
+  return `${subject} ${names}${more}, ${plural(partitions.length, "partition")}`;
 }
 
 export function Group({ values, health }) {
@@ -178,19 +224,55 @@ export function Group({ values, health }) {
   if (isDenied(error)) return html`<${DeniedPage} title=${name} error=${error}/>`;
   const isMissing = error?.reason === "UNKNOWN_GROUP";
   return html`
-    <div class="page-header"><div><h1>${name}</h1><p>${described ? `${plural(members, "member")} ${members === 1 ? "consumes" : "consume"} ${topics.slice(0, 4).join(", ") || "no topics"}${topics.length > 4 ? ` and ${topics.length - 4} more` : ""}, ${plural(partitions.length, "partition")}` : " "}</p></div>
-      <span class="row"><${ActionButton} action="RESET_OFFSETS" onClick=${() => open("reset")}>Reset offsets…</>${described && !members ? html`<${ActionButton} action="DELETE_GROUP" onClick=${() => open("delete")}>Delete…</>` : ""}</span></div>
-    ${isMissing ? html`<section class="panel"><p class="empty">Group <b>${name}</b> does not exist. A group is created when its first member joins or its offsets are set.</p></section>` : html`<${ErrorBanner} error=${error ?? describeError} atMs=${atMs}/>`}
+    <div class="page-header">
+      <div><h1>${name}</h1><p>${described ? summaryText(members, topics, partitions) : " "}</p></div>
+      <span class="row"><${ActionButton} action="RESET_OFFSETS" onClick=${() => open("reset")}>Reset offsets…</>${
+        described && !members
+          ? html`<${ActionButton} action="DELETE_GROUP" onClick=${() => open("delete")}>Delete…</>`
+          : ""
+      }</span></div>
+    ${
+      isMissing
+        ? html`<section class="panel">
+          <p class="empty">
+          Group <b>${name}</b> does not exist. A group is created when its first member joins or its offsets are set.
+          </p></section>`
+        : html`<${ErrorBanner} error=${error ?? describeError} atMs=${atMs}/>`
+    }
     <${Findings} findings=${found}/>
+    ${described?.filter !== undefined && html`<${GroupFilter} expression=${described.filter}/>`}
     <${OpenTransactions} partitions=${partitions.filter(isBlocked)}/>
-    ${!found.length && diagnosis.length ? html`<section class="panel" aria-label="Diagnosis"><ol class="findings">${diagnosis.map(each => html`<li key=${each.cause} data-status="idle"><div><h2>${sentence(each.cause)}</h2><p>${sentence(each.advice)}</p></div></li>`)}</ol></section>` : ""}
+    ${
+      !found.length && diagnosis.length
+        ? html`<section class="panel" aria-label="Diagnosis"><ol class="findings">${diagnosis.map(
+            each =>
+              html`<li key=${each.cause} data-status="idle"><div><h2>${sentence(each.cause)}</h2>
+                <p>${sentence(each.advice)}</p></div></li>`,
+          )}</ol></section>`
+        : ""
+    }
     ${
       isMissing
         ? ""
-        : html`<${GroupCharts} samples=${data?.samples || []} lag=${described && !describeError ? totalLag(partitions) : undefined} isLagging=${data?.group?.fallingBehind || found.length > 0}/>
-    <div class="cols">${described ? html`<${Members} described=${described} partitions=${partitions} atMs=${atMs} summary=${progress?.group}/>` : html`<section class="panel"><table><tbody><${SkeletonRows} columns="5"/></tbody></table></section>`}
-      <div class="stack">${topics.map(topic => html`<${TopicOffsets} key=${topic} topic=${topic} partitions=${partitions.filter(each => each.topic === topic)}/>`)}</div></div>`
+        : html`
+          <${GroupCharts} samples=${data?.samples || []}
+          lag=${described && !describeError ? totalLag(partitions) : undefined}
+          isLagging=${data?.group?.fallingBehind || found.length > 0}/>
+    <div class="cols">${
+      described
+        ? html`<${Members} described=${described} partitions=${partitions} atMs=${atMs} summary=${progress?.group}/>`
+        : html`<section class="panel"><table><tbody><${SkeletonRows} columns="5"/></tbody></table></section>`
     }
-    ${dialog === "reset" && html`<${Reset} name=${name} topics=${topics} partitions=${partitions} areCommitsKnown=${isMissing || (!!described && !describeError)} onClose=${close}/>`}
-    ${dialog === "delete" && html`<${Delete} name=${name} onClose=${close}/>`}`;
+      <div class="stack">${topics.map(
+        topic =>
+          html`<${TopicOffsets} key=${topic} topic=${topic}
+            partitions=${partitions.filter(each => each.topic === topic)}/>`,
+      )}</div></div>`
+    }
+    ${
+      dialog === "reset" &&
+      html`<${Reset} name=${name} topics=${topics} partitions=${partitions}
+        areCommitsKnown=${isMissing || (!!described && !describeError)} onClose=${close}/>`
+    }
+    ${dialog === "delete" && html`<${DeleteGroup} name=${name} onClose=${close}/>`}`;
 }

@@ -19,9 +19,10 @@ import { ago, count, duration, plural } from "./format.js";
 import { bounded, isExact, lowerBound, measurementText } from "./measurement.js";
 
 const PAGE_SIZE = 100;
+const FALLING_BEHIND = "GROUP_FILTER_FALLING_BEHIND";
 const FILTERS = [
   ["", "All"],
-  ["GROUP_FILTER_FALLING_BEHIND", "Falling behind"],
+  [FALLING_BEHIND, "Falling behind"],
   ["GROUP_FILTER_EMPTY", "Empty"],
 ];
 const STATES = {
@@ -29,14 +30,21 @@ const STATES = {
   GROUP_STATE_RECONCILING: ["healthy", "rebalancing"],
   GROUP_STATE_STABLE: ["healthy", "stable"],
 };
+
+// Such a group may be falling behind without being reported as such.
+const hasUnknownProgress = group => group.members > 0 && !group.fallingBehind && !isExact(group.measuredLag);
+
 export const GroupState = ({ group }) => {
   const [kind, label] = group.fallingBehind
     ? ["degraded", "falling behind"]
     : STATES[group.state] || ["unknown", "unknown"];
-  return html`<${Status} kind=${kind}>${label}</>`;
+  return html`<${Status} kind=${hasUnknownProgress(group) ? "unknown" : kind}>${label}</>`;
 };
 
-const filterCount = (data, index) => bounded(data.countsByFilter?.[index] || 0, isExact(data.measuredMatches));
+function filterCount(data, index) {
+  const isUndecided = FILTERS[index][0] === FALLING_BEHIND && data.groups?.some(hasUnknownProgress);
+  return bounded(data.countsByFilter?.[index] || 0, isExact(data.measuredMatches) && !isUndecided);
+}
 const totalText = data => measurementText(filterCount(data, 0), n => plural(n, "group"), "An unknown number of groups");
 
 // A sparkline has no space for a note, so lower bounds are gaps too.
@@ -52,20 +60,29 @@ export function Groups({ values }) {
     skip: Number(skip) || 0,
     max: PAGE_SIZE,
   };
-  const { data, error, atMs } = useCall("ClusterStatusService/SearchGroups", request),
-    groups = useStableOrder(data && (data.groups || []), "group", JSON.stringify(request));
+  const { data, error, atMs, key } = useCall("ClusterStatusService/SearchGroups", request),
+    groups = useStableOrder(data && (data.groups || []), "group", key);
   const sortProps = {
     currentOrder: by,
     isAscending: !!up,
     onSort: (order, isAscending) => setParams({ by: order, up: isAscending ? 1 : "", skip: "" }),
   };
   return html`
-    <div class="page-header"><div><h1>Groups</h1><p>${data ? `${totalText(data)}${by ? "" : ", sorted by time lag, with empty groups last"}` : " "}</p></div></div>
+    <div class="page-header"><div><h1>Groups</h1>
+      <p>${data ? `${totalText(data)}${by ? "" : ", sorted by time lag, with empty groups last"}` : " "}</p></div></div>
     <${ErrorBanner} error=${error} atMs=${atMs}/>
     <section class="panel">
-      <search class="row"><${SearchInput} value=${q} hint="Filter by group or topic" label="Filter groups by group or topic" onInput=${text => setParams({ q: text, skip: "" })}/>
-        <${FilterButtons} selected=${kind} onChoose=${next => setParams({ kind: next, skip: "" })} options=${FILTERS.map(([value, name], i) => [value, name, data && measurementText(filterCount(data, i))])}/></search>
-      <table><thead><tr><${SortHeader} ...${sortProps} order="GROUP_ORDER_NAME">Group</><th>State</th><th class="n wide-only">Members</th><th class="fill wide-only">Topics</th><${SortHeader} ...${sortProps} order="" class="n">Time lag</><th class="wide-only">Last hour</th><${SortHeader} ...${sortProps} order="GROUP_ORDER_LAG" class="n wide-only">Lag</><th class="n wide-only">Last commit</th></tr></thead>
+      <search class="row">
+        <${SearchInput} value=${q} hint="Filter by group or topic" label="Filter groups by group or topic"
+        onInput=${text => setParams({ q: text, skip: "" })}/>
+        <${FilterButtons} selected=${kind} onChoose=${next => setParams({ kind: next, skip: "" })}
+          options=${FILTERS.map(([value, name], i) => [value, name, data && measurementText(filterCount(data, i))])}/>
+          </search>
+      <table><thead><tr><${SortHeader} ...${sortProps} order="GROUP_ORDER_NAME">Group</><th>State</th>
+        <th class="n wide-only">Members</th><th class="fill wide-only">Topics</th>
+        <${SortHeader} ...${sortProps} order="" class="n">Time lag</><th class="wide-only">Last hour</th>
+        <${SortHeader} ...${sortProps} order="GROUP_ORDER_LAG" class="n wide-only">Lag</>
+        <th class="n wide-only">Last commit</th></tr></thead>
       <tbody>${
         groups
           ? groups.map(
@@ -73,14 +90,29 @@ export function Groups({ values }) {
         <th scope="row"><a class="clip" title=${each.group}
           href=${link("group", { name: each.group })}>${each.group}</a></th>
         <td><${GroupState} group=${each}/></td>
-        <td class="n wide-only">${count(each.members)}</td><td class="fill wide-only">${(each.topics || []).join(", ")}</td>
+        <td class="n wide-only">${count(each.members)}</td>
+          <td class="fill wide-only">${(each.topics || []).join(", ")}</td>
         <td class="n">${measurementText(each.measuredLagMs, duration)}</td>
-        <td class="wide-only"><${Sparkline} values=${trendOf(each)} label="Lag, last hour"/></td><td class="n wide-only">${measurementText(each.measuredLag)}</td><td class="n wide-only">${ago(each.lastCommitMs)}</td></tr>`,
+        <td class="wide-only"><${Sparkline} values=${trendOf(each)} label="Lag, last hour"/></td>
+          <td class="n wide-only">${measurementText(each.measuredLag)}</td>
+          <td class="n wide-only">${ago(each.lastCommitMs)}</td></tr>`,
             )
           : html`<${SkeletonRows} columns="8"/>`
       }</tbody></table>
       <${MissingGroupsNote} data=${data}/>
-      ${groups && !groups.length && isExact(data.measuredMatches) ? html`<div class="empty stack">${q || kind ? html`<p>No groups match.</p>` : html`<p>${isSubjectToAcls() ? "There are no groups that you may describe." : "No groups yet."} A group is created when its first member joins.</p><code>weir consume orders --group billing</code>`}</div>` : ""}
-      <${Pagination} skip=${request.skip} max=${PAGE_SIZE} shown=${groups?.length || 0} matches=${data?.matches || 0} onSkip=${n => setParams({ skip: n || "" }, true)}/>
+      ${
+        groups && !groups.length && isExact(data.measuredMatches)
+          ? html`<div class="empty stack">${
+              q || kind
+                ? html`<p>No groups ${kind === FALLING_BEHIND && "are known to "}match.</p>`
+                : html`
+                  <p>
+                  ${isSubjectToAcls() ? "There are no groups that you may describe." : "No groups yet."}${" "}
+                  A group is created when its first member joins.</p><code>weir consume orders --group billing</code>`
+            }</div>`
+          : ""
+      }
+      <${Pagination} skip=${request.skip} max=${PAGE_SIZE} shown=${groups?.length || 0} matches=${data?.matches || 0}
+        isPartial=${!isExact(data?.measuredMatches)} onSkip=${n => setParams({ skip: n || "" }, true)}/>
     </section>`;
 }

@@ -15,7 +15,7 @@ import {
   MissingGroupsNote,
 } from "./components.js";
 import { Chart } from "./charts.js";
-import { mergePartitionChanges } from "./history.js";
+import { mergePartitionChanges } from "./changes.js";
 import { count, rate, plural, size } from "./format.js";
 import { bounded, isExact, measurementText } from "./measurement.js";
 
@@ -55,7 +55,8 @@ function Traffic({ nodes }) {
       <span><i class="legend a"></i>Bytes in <b>${formatRate(written[i])}</b></span>
       <span><i class="legend"></i>Bytes out <b>${formatRate(read[i])}</b></span>
       <small class="wide-only">MB/s, last hour</small></header>
-    <${Chart} minScale="0.1" times=${times} onPoint=${setHovered} label="Current traffic: ${formatRate(written.at(-1))} in and ${formatRate(read.at(-1))} out"
+    <${Chart} minScale="0.1" times=${times} onPoint=${setHovered}
+      label="Current traffic: ${formatRate(written.at(-1))} in and ${formatRate(read.at(-1))} out"
       series=${[
         { label: "Bytes out", color: "border", values: read },
         { label: "Bytes in", color: "accent", values: written },
@@ -70,8 +71,10 @@ export const NodeState = ({ node }) =>
   isDecommissioned(node)
     ? html`<${Status} kind="idle">decommissioned</>`
     : node.serving
-      ? html`<${Status} kind=${node.version ? "healthy" : "unknown"}>${node.version ? servingState(node) : "unresponsive"}</>`
-      : html`<${Status} kind="broken">fenced${Number(node.fencedSinceMs) > 0 ? html`, <${Time} ms=${node.fencedSinceMs}/>` : ""}</>`;
+      ? html`<${Status} kind=${node.version ? "healthy" : "unknown"}>
+        ${node.version ? servingState(node) : "unresponsive"}</>`
+      : html`<${Status} kind="broken">
+        fenced${Number(node.fencedSinceMs) > 0 ? html`, <${Time} ms=${node.fencedSinceMs}/>` : ""}</>`;
 // Returns the total and free bytes of a node. The total is 0 if that of any directory is unknown.
 export const disk = node =>
   (node.directories?.every(each => each.totalBytes) ? node.directories : []).reduce(
@@ -98,7 +101,9 @@ const Notices = ({ notices }) =>
   notices &&
   html`<section class="panel" aria-label="Notices"><ol class="findings">${notices.map(
     each => html`<li key=${each.title} data-status="idle"><div>
-      <h2>${/REASSIGN|DECOMMISSION/.test(each.code) ? html`<a href=${link("reassignments")}>${each.title}</a>` : each.title}</h2>
+      <h2>${
+        /REASSIGN|DECOMMISSION/.test(each.code) ? html`<a href=${link("reassignments")}>${each.title}</a>` : each.title
+      }</h2>
       <p>${each.detail} ${each.command && html`<code>${each.command}</code>`}</p></div></li>`,
   )}</ol></section>`;
 
@@ -109,10 +114,17 @@ function NameList({ title, method, page, namesOf }) {
   const { data, error } = useCall(method, { max: NAMES_SHOWN }, 0),
     names = data && namesOf(data),
     isComplete = data && (page === "topic" || isExact(data.measuredMatches));
-  return html`<section class="panel"><header><h2>Your ${title}</h2> <a href=${link(title)}>All ${isComplete && count(data.matches)}</a></header>
-    <table><tbody>${names?.map(name => html`<tr key=${name}><th scope="row" class="fill"><a href=${link(page, { name })}>${name}</a></th></tr>`)}</tbody></table>
+  return html`<section class="panel">
+    <header><h2>Your ${title}</h2> <a href=${link(title)}>All ${isComplete && count(data.matches)}</a></header>
+    <table><tbody>${names?.map(
+      name => html`<tr key=${name}><th scope="row" class="fill"><a href=${link(page, { name })}>${name}</a></th></tr>`,
+    )}</tbody></table>
     ${page === "group" && html`<${MissingGroupsNote} data=${data}/>`}
-    ${error ? html`<p class="note">${error.message}</p>` : isComplete && names?.length === 0 && html`<p class="note">There are no ${title} that you may describe.</p>`}
+    ${
+      error
+        ? html`<p class="note">${error.message}</p>`
+        : isComplete && names?.length === 0 && html`<p class="note">There are no ${title} that you may describe.</p>`
+    }
   </section>`;
 }
 
@@ -120,10 +132,13 @@ function NameList({ title, method, page, namesOf }) {
 const UserOverview = ({ error }) => html`
   <div class="page-header"><div><h1>Overview</h1><p>The topics and groups that you may describe</p></div></div>
   <div class="cols half">
-    <${NameList} title="topics" page="topic" method="ClusterStatusService/SearchTopics" namesOf=${data => (data.topics || []).map(each => each.name)}/>
-    <${NameList} title="groups" page="group" method="ClusterStatusService/SearchGroups" namesOf=${data => (data.groups || []).map(each => each.group)}/>
+    <${NameList} title="topics" page="topic" method="ClusterStatusService/SearchTopics"
+      namesOf=${data => (data.topics || []).map(each => each.name)}/>
+    <${NameList} title="groups" page="group" method="ClusterStatusService/SearchGroups"
+      namesOf=${data => (data.groups || []).map(each => each.group)}/>
   </div>
-  <section class="panel"><header><h2>Cluster</h2></header><${DeniedNote} error=${error} subject="its health, traffic and nodes"/></section>`;
+  <section class="panel"><header><h2>Cluster</h2></header>
+    <${DeniedNote} error=${error} subject="its health, traffic and nodes"/></section>`;
 
 export const Overview = ({ health }) =>
   isDenied(health.error)
@@ -136,7 +151,8 @@ function ClusterOverview({ health }) {
   const { data, error, atMs } = health,
     nodeList = nodes.data?.nodes;
   return html`
-    <div class="page-header"><div><h1>${error ? "The cluster's health is unknown" : data ? data.title : " "}</h1><p>${(!error && data?.detail) || " "}</p></div></div>
+    <div class="page-header"><div><h1>${error ? "The cluster's health is unknown" : data ? data.title : " "}</h1>
+      <p>${(!error && data?.detail) || " "}</p></div></div>
     <${ErrorBanner} error=${error ?? nodes.error} atMs=${error ? atMs : nodes.atMs}/>
     <${ClusterFindings} findings=${data?.findings}/>
     <${Notices} notices=${data?.notices}/>
@@ -147,22 +163,29 @@ function ClusterOverview({ health }) {
           .slice(0, 6)
           .map(
             each =>
-              html`<li key=${each.metadataOffset}><${Time} ms=${each.timeMs}/> <span>${each.text.replace(/, \d+ partitions?, \d+ replicas?$/, "")}</span></li>`,
+              html`<li key=${each.metadataOffset}><${Time} ms=${each.timeMs}/>${" "}
+                <span>${each.text.replace(/, \d+ partitions?, \d+ replicas?$/, "")}</span></li>`,
           )}</ol>
         <${FailureNote} error=${changes.error} subject="the latest changes"/>
       </section>
     </div>
     <section class="panel"><header><h2>Nodes</h2> <a href=${link("nodes")}>Nodes and disks</a></header>
-      <table><thead><tr><th>Node</th><th>State</th><th class="wide-only">Role</th><th class="n wide-only">Leaders</th><th class="n wide-only" title="Produced by the clients that are connected to this node">Bytes in</th><th class="wide-only">Last hour</th><th class="fill wide-only">Disk</th><th class="n">Used</th></tr></thead>
+      <table><thead><tr><th>Node</th><th>State</th><th class="wide-only">Role</th><th class="n wide-only">Leaders</th>
+        <th class="n wide-only" title="Produced by the clients that are connected to this node">Bytes in</th>
+        <th class="wide-only">Last hour</th><th class="fill wide-only">Disk</th><th class="n">Used</th></tr></thead>
       <tbody>${
         nodeList
           ? nodeList.map(node => {
               const [total, free] = disk(node),
                 written = (node.traffic || []).map(each => Number(each.writtenBytes || 0));
-              return html`<tr key=${node.nodeId}><th scope="row"><a href=${link("nodes")}>${node.nodeId}</a></th><td><${NodeState} node=${node}/></td>
-          <td class="wide-only">${node.controller ? "controller" : node.voter ? "voter" : "observer"}</td><td class="n wide-only">${leaderCount(node)}</td>
-          <td class="n wide-only">${nodeRate(node, "writtenBytes")}</td><td class="wide-only"><${Sparkline} values=${written} label="Bytes in, last hour"/></td>
-          <td class="fill wide-only">${total ? html`<${Bar} share=${1 - free / total}/>` : ""}</td><td class="n"><${DiskUsage} total=${total} free=${free}/></td></tr>`;
+              return html`<tr key=${node.nodeId}><th scope="row"><a href=${link("nodes")}>${node.nodeId}</a></th>
+                <td><${NodeState} node=${node}/></td>
+          <td class="wide-only">${node.controller ? "controller" : node.voter ? "voter" : "observer"}</td>
+            <td class="n wide-only">${leaderCount(node)}</td>
+          <td class="n wide-only">${nodeRate(node, "writtenBytes")}</td>
+            <td class="wide-only"><${Sparkline} values=${written} label="Bytes in, last hour"/></td>
+          <td class="fill wide-only">${total ? html`<${Bar} share=${1 - free / total}/>` : ""}</td>
+            <td class="n"><${DiskUsage} total=${total} free=${free}/></td></tr>`;
             })
           : html`<${SkeletonRows} columns="8"/>`
       }</tbody></table>

@@ -1,7 +1,7 @@
 // Dialogs that start reassignments. Each shows the node's plan first, by making the same call with `validateOnly`.
-import { html, useState } from "./preact.js";
+import { html, useContext, useState } from "./preact.js";
 import { call, useCall } from "./api.js";
-import { Dialog, link, Scroller, KEEP_OPEN } from "./components.js";
+import { Dialog, HasController, link, Scroller, KEEP_OPEN } from "./components.js";
 import { commandLine, commandOption, count, duration, plural, size } from "./format.js";
 import { bounded, isExact, lowerBound, measurementText } from "./measurement.js";
 
@@ -35,7 +35,8 @@ const plannedNodeRows = (node, sizeText) =>
       <td class="n wide-only">${i ? "" : beforeAfter(node.leadersBefore, node.leadersAfter)}</td>
       <td class="n wide-only">${i ? "" : sizeText(node.incomingBytes)}</td>
       <td class="n wide-only">${disk.totalBytes ? sizeText(disk.usedBytesAfter) : "unknown"}</td>
-      <td class="n">${disk.totalBytes ? `${sizeText(disk.usedBytesPeak)} of ${size(disk.totalBytes)}` : "unknown"}</td></tr>`,
+      <td class="n">
+        ${disk.totalBytes ? `${sizeText(disk.usedBytesPeak)} of ${size(disk.totalBytes)}` : "unknown"}</td></tr>`,
   );
 
 function Plan({ plan }) {
@@ -44,23 +45,31 @@ function Plan({ plan }) {
   return html`<p><b>${planSummary(plan)}</b></p>
     <${Scroller} label="Effect on the nodes"><table>
       <thead><tr><th>Node</th><th class="n">Replicas</th><th class="n wide-only">Preferred leaders</th>
-        <th class="n wide-only">Receives</th><th class="n wide-only">Disk after</th><th class="n">Disk peak</th></tr></thead>
+        <th class="n wide-only">Receives</th><th class="n wide-only">Disk after</th>
+          <th class="n">Disk peak</th></tr></thead>
       <tbody>${(plan.nodes || []).flatMap(node => plannedNodeRows(node, sizeText))}</tbody></table></>
     <details><summary>Partitions</summary><${Scroller} label="Partitions to reassign"><table>
       <thead><tr><th class="fill">Partition</th><th>Replicas</th><th class="n">To copy</th></tr></thead>
       <tbody>${shown.map(
         each => html`<tr><th scope="row" class="fill">${each.topic}-${each.partition || 0}</th>
-          <td>${replicaChange(each.replicas, each.targetReplicas)}</td><td class="n">${measurementText(each.measuredCopyBytes, size)}</td></tr>`,
+          <td>${replicaChange(each.replicas, each.targetReplicas)}</td>
+            <td class="n">${measurementText(each.measuredCopyBytes, size)}</td></tr>`,
       )}</tbody></table>
-      ${plan.totalPartitions > shown.length && html`<p class="note">and ${count(plan.totalPartitions - shown.length)} more</p>`}</></details>`;
+      ${
+        plan.totalPartitions > shown.length &&
+        html`<p class="note">and ${count(plan.totalPartitions - shown.length)} more</p>`
+      }</></details>`;
 }
 
 // `request` is undefined while the input is incomplete. A plan without partitions shows `emptyText`, and can be
 // confirmed only with `allowEmpty`. `describe` adds content for the response.
 function PlanDialog({ method, request, emptyText, allowEmpty, describe, children, ...dialog }) {
+  // Without a controller, each keystroke would occupy one of the node's few call slots until the call times out.
+  const hasController = useContext(HasController),
+    canPlan = hasController && !!request;
   const rpc = "ReassignmentService/" + method,
-    preview = useCall(request && rpc, { ...request, validateOnly: true }, 0);
-  const { data, error } = request && !preview.isOld ? preview : {},
+    preview = useCall(canPlan && rpc, { ...request, validateOnly: true }, 0);
+  const { data, error } = canPlan && !preview.isOld ? preview : {},
     plan = data && !error ? data.plan || {} : undefined;
   const run = async () => {
     const { stage, waitingFor } = await call(rpc, request);
@@ -71,7 +80,8 @@ function PlanDialog({ method, request, emptyText, allowEmpty, describe, children
   return html`<${Dialog} ...${dialog} isReady=${!!plan && (allowEmpty || plan.totalPartitions > 0)} run=${run}>
     ${children}
     ${error && html`<p data-status="broken" role="alert">${error.message}</p>`}
-    ${request && !data && !error && html`<p class="muted">Planning…</p>`}
+    ${!hasController && html`<p data-status="unknown">No plan can be made until a controller is active.</p>`}
+    ${canPlan && !data && !error && html`<p class="muted">Planning…</p>`}
     ${plan && (plan.totalPartitions ? html`<${Plan} plan=${plan}/>` : html`<p>${emptyText}</p>`)}
     ${plan?.warnings?.map(warning => html`<p data-status="degraded">${warning}</p>`)}
     ${plan && describe?.(data)}
@@ -92,14 +102,17 @@ const targetVoters = ({ targetVoters }) =>
 export function Decommission({ nodes = [], nodeId, onClose }) {
   const [chosen, choose] = useState(nodeId ?? ""),
     verb = nodeId ? "Continue to decommission" : "Decommission";
-  return html`<${PlanDialog} title=${nodeId ? `${verb} node ${nodeId}?` : "Decommission a node"} action=${chosen ? `${verb} node ${chosen}` : verb}
+  return html`<${PlanDialog} title=${nodeId ? `${verb} node ${nodeId}?` : "Decommission a node"}
+    action=${chosen ? `${verb} node ${chosen}` : verb}
       isDestructive method="DecommissionNode" request=${chosen ? { nodeId: Number(chosen) } : undefined} allowEmpty
       emptyText="No further partition needs to be reassigned." describe=${targetVoters}
       command=${`weir cluster decommission ${chosen || "ID"} --no-wait`} onClose=${onClose}>
     ${
       !nodeId &&
-      html`<label class="row">Node <select value=${chosen} onChange=${e => choose(e.target.value)}><option value="">Choose…</option>
-        ${nodes.map(each => html`<option value=${each.nodeId}>${each.nodeId} at ${each.address}</option>`)}</select></label>`
+      html`<label class="row">Node <select value=${chosen} onChange=${e => choose(e.target.value)}>
+        <option value="">Choose…</option>
+        ${nodes.map(each => html`<option value=${each.nodeId}>${each.nodeId} at ${each.address}</option>`)}</select>
+          </label>`
     }
     <p>Reassigns the node's replicas to other nodes and takes it out of the metadata quorum. Once it is decommissioned
       and has stopped, it cannot rejoin with its old data.</p>
@@ -112,12 +125,20 @@ export const replicationFactor = (partition = {}) =>
 export function ChangeReplicationFactor({ name, current, onClose }) {
   const [factor, setFactor] = useState(String(current)),
     isValid = /^[1-9]\d{0,3}$/.test(factor);
-  return html`<${PlanDialog} title=${`Change the replication factor of ${name}`} action=${isValid ? `Change to ${factor}` : "Change"}
-      method="ChangeReplicationFactor" request=${isValid ? { topic: { name }, replicationFactor: Number(factor) } : undefined}
+  return html`<${PlanDialog} title=${`Change the replication factor of ${name}`}
+    action=${isValid ? `Change to ${factor}` : "Change"}
+      method="ChangeReplicationFactor"
+        request=${isValid ? { topic: { name }, replicationFactor: Number(factor) } : undefined}
       emptyText="The topic already has this replication factor, or is being reassigned to it."
-      command=${commandLine("weir topic alter", name, "--replication-factor", isValid ? factor : "N")} onClose=${onClose}>
-    <label>Replication factor <input inputmode="numeric" value=${factor} onInput=${e => setFactor(e.target.value.trim())}/></label>
-    ${isValid && factor < current && html`<p data-status="degraded">The removed replicas are deleted, and the topic tolerates fewer failures.</p>`}
+      command=${commandLine("weir topic alter", name, "--replication-factor", isValid ? factor : "N")}
+        onClose=${onClose}>
+    <label>Replication factor <input inputmode="numeric" value=${factor}
+      onInput=${e => setFactor(e.target.value.trim())}/></label>
+    ${
+      isValid &&
+      factor < current &&
+      html`<p data-status="degraded">The removed replicas are deleted, and the topic tolerates fewer failures.</p>`
+    }
   </>`;
 }
 
@@ -132,10 +153,16 @@ export function ReassignPartition({ name, partitions, onClose }) {
     setText(finalReplicas(Number(e.target.value)));
   };
   return html`<${PlanDialog} title=${`Reassign a partition of ${name}`} action=${`Reassign partition ${partition}`}
-      method="ReassignPartitions" request=${isValid ? { partitions: [{ topic: { name }, partition, targetReplicas }] } : undefined}
+      method="ReassignPartitions"
+        request=${isValid ? { partitions: [{ topic: { name }, partition, targetReplicas }] } : undefined}
       emptyText="The partition already has these replicas, or is being reassigned to them."
-      command=${commandLine("weir cluster reassign", name, `--partition ${partition} --to ${targetReplicas.join(",") || "NODES"}`)} onClose=${onClose}>
-    <label class="row">Partition <select value=${partition} onChange=${choose}>${partitions.map((_, i) => html`<option value=${i}>${i}</option>`)}</select></label>
+      command=${commandLine(
+        "weir cluster reassign",
+        name,
+        `--partition ${partition} --to ${targetReplicas.join(",") || "NODES"}`,
+      )} onClose=${onClose}>
+    <label class="row">Partition <select value=${partition} onChange=${choose}>
+      ${partitions.map((_, i) => html`<option value=${i}>${i}</option>`)}</select></label>
     <label>Target replicas <small>node ids, with the preferred leader first</small>
       <input value=${text} autocomplete="off" onInput=${e => setText(e.target.value)}/></label>
   </>`;
@@ -153,10 +180,16 @@ export function ElectLeaders({ name, partitions = [], onClose }) {
     setElected((response.elected || []).length);
     return KEEP_OPEN;
   };
-  return html`<${Dialog} title=${`Elect the preferred leaders of ${name ?? "all topics"}?`} action=${isDone ? "" : "Elect leaders"}
-      close=${isDone ? "Close" : "Cancel"} command=${"weir cluster elect-leaders" + (name ? " " + commandOption("--topic", name) : "")}
+  return html`<${Dialog} title=${`Elect the preferred leaders of ${name ?? "all topics"}?`}
+    action=${isDone ? "" : "Elect leaders"}
+      close=${isDone ? "Close" : "Cancel"}
+        command=${"weir cluster elect-leaders" + (name ? " " + commandOption("--topic", name) : "")}
       run=${run} onClose=${onClose}>
     <p>Each partition's first replica becomes its leader, if it is live and in sync. No data moves.</p>
-    ${isDone && html`<p role="status"><b>${elected ? `Changed the leader of ${plural(elected, "partition")}.` : "No leader was changed."}</b></p>`}
+    ${
+      isDone &&
+      html`<p role="status">
+        <b>${elected ? `Changed the leader of ${plural(elected, "partition")}.` : "No leader was changed."}</b></p>`
+    }
   </>`;
 }

@@ -64,19 +64,31 @@ function DiskRow({ node, reassignments }) {
     forecast = bytes => (isForecastKnown ? text(bytes) : "unknown"),
     bar = (kind, from, bytes) =>
       html`<rect class=${kind} x=${(100 * from) / total + "%"} width=${(100 * bytes) / total + "%"} height="100%"/>`;
-  return html`<tr><th scope="row">${node.nodeId}</th><td><${NodeState} node=${node}/></td><td class="n wide-only">${count(node.replicas)}</td>
-    <td class="fill wide-only">${total > 0 && html`<svg class="bar" aria-hidden="true">${bar("", 0, kept)}${bar("off", kept, used - kept)}${bar("next", used, incoming)}</svg>`}</td>
-    <td class="n wide-only">${text(used)}</td><td class="n">${forecast(kept + incoming)}</td><td class="n wide-only">${forecast(used + incoming)}</td></tr>`;
+  return html`<tr><th scope="row">${node.nodeId}</th><td><${NodeState} node=${node}/></td>
+    <td class="n wide-only">${count(node.replicas)}</td>
+    <td class="fill wide-only">${
+      total > 0 &&
+      html`<svg class="bar" aria-hidden="true">${bar("", 0, kept)}${bar("off", kept, used - kept)}
+        ${bar("next", used, incoming)}</svg>`
+    }</td>
+    <td class="n wide-only">${text(used)}</td><td class="n">${forecast(kept + incoming)}</td>
+      <td class="n wide-only">${forecast(used + incoming)}</td></tr>`;
 }
 
 const Disks = ({ nodes, error, reassignments, isPartial }) => html`
   <section class="panel"><header><h2>Disks</h2>
-      <small class="row wide-only"><span><i class="legend a"></i>stays</span> <span><i class="legend b"></i>leaves</span> <span><i class="legend"></i>arrives</span></small></header>
-    <table><thead><tr><th>Node</th><th>State</th><th class="n wide-only">Replicas</th><th class="fill wide-only">Used</th>
+      <small class="row wide-only"><span><i class="legend a"></i>stays</span> <span>
+        <i class="legend b"></i>leaves</span> <span><i class="legend"></i>arrives</span></small></header>
+    <table><thead><tr><th>Node</th><th>State</th><th class="n wide-only">Replicas</th>
+      <th class="fill wide-only">Used</th>
       <th class="n wide-only">Now</th><th class="n">After</th><th class="n wide-only">Peak</th></tr></thead>
-      <tbody>${nodes.map(node => html`<${DiskRow} key=${node.nodeId} node=${node} reassignments=${reassignments}/>`)}</tbody></table>
+      <tbody>${nodes.map(node => html`<${DiskRow} key=${node.nodeId} node=${node} reassignments=${reassignments}/>`)}
+        </tbody></table>
     <${FailureNote} error=${error} subject="the disks"/>
-    ${isPartial && html`<p class="note">The forecast covers only the first ${plural(reassignments.length, "reassignment")}.</p>`}
+    ${
+      isPartial &&
+      html`<p class="note">The forecast covers only the first ${plural(reassignments.length, "reassignment")}.</p>`
+    }
   </section>`;
 
 function ChangeThrottle({ current, onClose }) {
@@ -89,8 +101,12 @@ function ChangeThrottle({ current, onClose }) {
       "AdminService/AlterConfigs",
       text ? { scope, set: { [THROTTLE_KEY]: value } } : { scope, remove: [THROTTLE_KEY] },
     );
-  return html`<${Dialog} title="Change the throttle" action=${text ? "Apply" : "Reset to default"} isReady=${!text || (!!value && value !== current)}
-      command=${"weir cluster config " + (text ? `--config ${THROTTLE_KEY}=${bytes ?? shellQuote(text)}` : `--remove-config ${THROTTLE_KEY}`)}
+  return html`<${Dialog} title="Change the throttle" action=${text ? "Apply" : "Reset to default"}
+    isReady=${!text || (!!value && value !== current)}
+      command=${
+        "weir cluster config " +
+        (text ? `--config ${THROTTLE_KEY}=${bytes ?? shellQuote(text)}` : `--remove-config ${THROTTLE_KEY}`)
+      }
       run=${run} onClose=${onClose}>
     <label>MB/s per node <small>or “unlimited”; clear the field for the default</small>
       <input value=${text} autocomplete="off" onInput=${e => setText(e.target.value.trim())}/></label>
@@ -101,15 +117,23 @@ function ChangeThrottle({ current, onClose }) {
 
 const Throttle = ({ data, atMs, onChange }) => html`
   <section class="panel"><header><h2>Throttle</h2>
-      <b>${data.throttleBytesPerSecond === UNLIMITED ? "unlimited" : `${size(data.throttleBytesPerSecond)}/s per node`}</b></header>
+      <b>${
+        data.throttleBytesPerSecond === UNLIMITED ? "unlimited" : `${size(data.throttleBytesPerSecond)}/s per node`
+      }</b></header>
     <div class="pad stack">
-      <p class="muted">Limits how fast each node sends and receives existing records. In-sync replicas are never throttled.</p>
-      ${isExact(data.progress?.measuredTotalBytes) && Number(data.progress.remainingMs) > 0 && html`<p>Expected to finish at <${Time} ms=${atMs + Number(data.progress.remainingMs)}/>.</p>`}
+      <p class="muted">
+        Limits how fast each node sends and receives existing records. In-sync replicas are never throttled.</p>
+      ${
+        isExact(data.progress?.measuredTotalBytes) &&
+        Number(data.progress.remainingMs) > 0 &&
+        html`<p>Expected to finish at <${Time} ms=${atMs + Number(data.progress.remainingMs)}/>.</p>`
+      }
       <div><${ActionButton} action="ALTER_OPERATIONAL_CONFIGS" onClick=${onChange}>Change throttle…</></div></div>
   </section>`;
 
 // Cancels the reassignment `only`, or all of them.
-function CancelReassignments({ only, progress, onClose }) {
+function CancelReassignments({ only, progress, reassignments, onClose }) {
+  const current = only ? reassignments.find(each => partitionName(each) === partitionName(only)) : progress;
   const [result, setResult] = useState();
   const run = async () => {
     const request = only ? { partitions: [{ topic: { name: only.topic }, partition: only.partition }] } : { all: true },
@@ -118,22 +142,29 @@ function CancelReassignments({ only, progress, onClose }) {
     setResult(response);
     return KEEP_OPEN;
   };
-  return html`<${Dialog} title=${only ? `Cancel the reassignment of ${partitionName(only)}?` : "Cancel all reassignments?"}
-      action=${result ? "" : only ? "Cancel reassignment" : "Cancel all"} close=${result ? "Close" : "Keep running"} isDestructive
-      command=${"weir cluster reassignments " + (only ? `${commandOption("--cancel", only.topic)} --partition ${only.partition || 0}` : "--cancel-all")}
+  return html`
+    <${Dialog} title=${only ? `Cancel the reassignment of ${partitionName(only)}?` : "Cancel all reassignments?"}
+      action=${result ? "" : only ? "Cancel reassignment" : "Cancel all"} close=${result ? "Close" : "Keep running"}
+        isDestructive
+      command=${
+        "weir cluster reassignments " +
+        (only ? `${commandOption("--cancel", only.topic)} --partition ${only.partition || 0}` : "--cancel-all")
+      }
       run=${run} onClose=${onClose}>
     ${
       result
         ? html`<p role="status">Cancelled ${plural(result.cancelledPartitions, "reassignment")}.</p>
           ${result.warnings.map(warning => html`<p data-status="degraded">${warning}</p>`)}`
-        : html`<p>The original replicas stay, and the data copied so far (${amount((only || progress).measuredCopiedBytes)}) is deleted.
+        : html`<p>
+          The original replicas stay, and the data copied so far (${amount(current?.measuredCopiedBytes)}) is deleted.
             Finished reassignments are not undone.</p>`
     }
   </>`;
 }
 
 const CancelDecommission = ({ nodeId, onClose }) => html`
-  <${Dialog} title=${`Cancel the decommission of node ${nodeId}?`} action="Cancel decommission" close="Keep running" focusCancel
+  <${Dialog} title=${`Cancel the decommission of node ${nodeId}?`} action="Cancel decommission" close="Keep running"
+    focusCancel
       command=${`weir cluster decommission ${nodeId} --cancel`}
       run=${() => call("ReassignmentService/CancelDecommission", { nodeId })} onClose=${onClose}>
     <p>The node becomes a normal node again. Replicas that have already been reassigned stay on their new nodes.</p>
@@ -148,23 +179,35 @@ function DecommissioningNode({ nodeId, replicas, open }) {
       ((replicas || data?.blocked) && data?.waitingFor ? `It is waiting for ${data.waitingFor}.` : "");
   return html`<li data-status=${error || data?.blocked ? "degraded" : "idle"}>
     <div><h2>Node ${nodeId} is being decommissioned</h2>
-      <p>${replicas ? `It still has ${plural(replicas, "replica")}.` : "It has no replicas left, but do not switch it off before you finish the decommission."} ${waiting}</p></div>
+      <p>${
+        replicas
+          ? `It still has ${plural(replicas, "replica")}.`
+          : "It has no replicas left, but do not switch it off before you finish the decommission."
+      } ${waiting}</p></div>
     <span class="push row">
-      ${needsCall && html`<${ActionButton} action="OPERATE_CLUSTER" class="primary" onClick=${() => open(Decommission, { nodeId })}>${replicas ? "Continue…" : "Finish…"}</>`}
-      <${ActionButton} action="OPERATE_CLUSTER" onClick=${() => open(CancelDecommission, { nodeId })}>Cancel decommission…</></span></li>`;
+      ${
+        needsCall &&
+        html`<${ActionButton} action="OPERATE_CLUSTER" class="primary" onClick=${() => open(Decommission, { nodeId })}>
+          ${replicas ? "Continue…" : "Finish…"}</>`
+      }
+      <${ActionButton} action="OPERATE_CLUSTER" onClick=${() => open(CancelDecommission, { nodeId })}>
+        Cancel decommission…</></span></li>`;
 }
 
 function Membership({ node: { nodeId, membership, replicas }, open }) {
   if (membership === "MEMBERSHIP_DECOMMISSIONING")
     return html`<${DecommissioningNode} nodeId=${nodeId} replicas=${replicas} open=${open}/>`;
   return membership === "MEMBERSHIP_JOINING"
-    ? html`<li data-status="idle"><div><h2>Node ${nodeId} is joining</h2><p>It has not been assigned its share of the replicas yet.</p></div></li>`
-    : html`<li data-status="healthy"><div><h2>Node ${nodeId} can be switched off</h2><p>It is decommissioned, and is removed as soon as it stops.</p></div></li>`;
+    ? html`<li data-status="idle"><div><h2>Node ${nodeId} is joining</h2>
+      <p>It has not been assigned its share of the replicas yet.</p></div></li>`
+    : html`<li data-status="healthy"><div><h2>Node ${nodeId} can be switched off</h2>
+      <p>It is decommissioned, and is removed as soon as it stops.</p></div></li>`;
 }
 
 const Progress = ({ each }) =>
   each.state === "REASSIGNMENT_STATE_COPYING"
-    ? html`<td class="assignment" title=${each.waitingFor && `Waiting for ${each.waitingFor}`}><${Bar} share=${share(each)}/></td>`
+    ? html`<td class="assignment" title=${each.waitingFor && `Waiting for ${each.waitingFor}`}>
+      <${Bar} share=${share(each)}/></td>`
     : each.state === "REASSIGNMENT_STATE_BLOCKED"
       ? html`<td class="assignment"><span data-status="degraded">blocked</span>, waiting for ${each.waitingFor}</td>`
       : html`<td class="assignment muted">queued, waiting for ${each.waitingFor}</td>`;
@@ -172,16 +215,23 @@ const Progress = ({ each }) =>
 function Partitions({ reassignments, total, skip, onCancel }) {
   const shown = reassignments.slice(skip, skip + PAGE_SIZE);
   return html`<section class="panel"><header><h2>Running and queued</h2>
-      <small>${total > reassignments.length ? `the first ${count(reassignments.length)} of ${count(total)}` : ""}</small></header>
-    <table><thead><tr><th>Partition</th><th class="wide-only">Replicas</th><th>Progress</th><th class="n wide-only">Copied</th><td></td></tr></thead>
+      <small>${total > reassignments.length ? `the first ${count(reassignments.length)} of ${count(total)}` : ""}
+        </small></header>
+    <table><thead><tr><th>Partition</th><th class="wide-only">Replicas</th><th>Progress</th>
+      <th class="n wide-only">Copied</th><td></td></tr></thead>
       <tbody>${shown.map(
         each => html`<tr key=${partitionName(each)}>
           <th scope="row"><a class="clip" href=${link("topic", { name: each.topic })}>${partitionName(each)}</a></th>
-          <td class="wide-only">${replicaChange(each.originalReplicas, each.targetReplicas)}</td><${Progress} each=${each}/>
+          <td class="wide-only">${replicaChange(each.originalReplicas, each.targetReplicas)}</td>
+            <${Progress} each=${each}/>
           <td class="n wide-only">${each.measuredTotalBytes?.exact === "0" ? "–" : copied(each)}</td>
-          <td class="n"><${ActionButton} action="OPERATE_CLUSTER" class="link" aria-label="Cancel the reassignment of ${partitionName(each)}" onClick=${() => onCancel(each)}>Cancel…</></td></tr>`,
+          <td class="n">
+            <${ActionButton} action="OPERATE_CLUSTER" class="link"
+            aria-label="Cancel the reassignment of ${partitionName(each)}" onClick=${() => onCancel(each)}>
+            Cancel…</></td></tr>`,
       )}</tbody></table>
-    <${Pagination} skip=${skip} max=${PAGE_SIZE} shown=${shown.length} matches=${reassignments.length} onSkip=${next => setParams({ skip: next || "" })}/>
+    <${Pagination} skip=${skip} max=${PAGE_SIZE} shown=${shown.length} matches=${reassignments.length}
+      onSkip=${next => setParams({ skip: next || "" })}/>
   </section>`;
 }
 
@@ -201,8 +251,16 @@ export function Reassignments({ values, health }) {
     };
   return html`
     <div class="page-header"><div><h1>${data ? title(progress) : "Reassignments"}</h1>
-        <p>${total ? `${copied(progress)} copied for the unfinished partitions.` : html`To add partitions, change a replication factor or reassign one partition, open the <a class="inline" href=${link("topics")}>topic</a>.`}</p></div>
-      ${total > 0 && html`<${ActionButton} action="OPERATE_CLUSTER" onClick=${() => open(CancelReassignments, { progress })}>Cancel all…</>`}</div>
+        <p>${
+          total
+            ? `${copied(progress)} copied for the unfinished partitions.`
+            : html`To add partitions, change a replication factor or reassign one partition, open the <a class="inline"
+              href=${link("topics")}>topic</a>.`
+        }</p></div>
+      ${
+        total > 0 &&
+        html`<${ActionButton} action="OPERATE_CLUSTER" onClick=${() => open(CancelReassignments)}>Cancel all…</>`
+      }</div>
     ${total > 0 && html`<${Bar} share=${share(progress)}/>`}
     <div class="row"><${ActionButton} action="OPERATE_CLUSTER" onClick=${() => open(Balance)}>Balance…</>
       <${ActionButton} action="OPERATE_CLUSTER" onClick=${() => open(Decommission)}>Decommission a node…</>
@@ -216,9 +274,20 @@ export function Reassignments({ values, health }) {
     }
     ${
       data &&
-      html`<div class="cols"><${Disks} nodes=${nodes} error=${described.error} reassignments=${reassignments} isPartial=${total > reassignments.length}/>
-        <${Throttle} data=${data} atMs=${atMs} onChange=${() => open(ChangeThrottle, { current: data.throttleBytesPerSecond })}/></div>`
+      html`<div class="cols">
+        <${Disks} nodes=${nodes} error=${described.error} reassignments=${reassignments}
+        isPartial=${total > reassignments.length}/>
+        <${Throttle} data=${data} atMs=${atMs}
+          onChange=${() => open(ChangeThrottle, { current: data.throttleBytesPerSecond })}/></div>`
     }
-    ${total > 0 && html`<${Partitions} reassignments=${reassignments} total=${total} skip=${skip} onCancel=${only => open(CancelReassignments, { only })}/>`}
-    ${dialog && html`<${dialog.component} nodes=${nodes} ...${dialog.props} onClose=${close}/>`}`;
+    ${
+      total > 0 &&
+      html`<${Partitions} reassignments=${reassignments} total=${total} skip=${skip}
+        onCancel=${only => open(CancelReassignments, { only })}/>`
+    }
+    ${
+      dialog &&
+      html`<${dialog.component} nodes=${nodes} progress=${progress} reassignments=${reassignments} ...${dialog.props}
+        onClose=${close}/>`
+    }`;
 }

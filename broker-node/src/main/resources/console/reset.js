@@ -25,6 +25,8 @@ const TARGETS = [
   ["offset", "an offset"],
 ];
 
+const replayText = records => (records < 0n ? `${count(-records)} skipped` : count(records));
+
 function position(to, text) {
   if (to === "earliest" || to === "latest") return { [to]: true };
   const value = to === "time" ? parseTime(text) : parseOffset(text);
@@ -44,7 +46,7 @@ export function Reset({ name, topics, partitions, areCommitsKnown, onClose }) {
   const [onlyPartition, setOnlyPartition] = useState(""),
     targetPosition = position(to, text);
   const described = useCall(topic ? "MetadataService/DescribeTopic" : "", { topic: { name: topic } }, 0),
-    all = (described.data?.topic?.partitions || []).map((_, i) => i);
+    all = (described.current?.topic?.partitions || []).map((_, i) => i);
   const numbers = onlyPartition === "" ? all : [Number(onlyPartition)];
   const offsets = useOffsets(topic, numbers, targetPosition && to === "offset" ? { latest: true } : targetPosition);
   const groupPartitions = new Map(
@@ -78,6 +80,7 @@ export function Reset({ name, topics, partitions, areCommitsKnown, onClose }) {
   const run = () =>
     call("GroupService/CommitOffsets", {
       group: name,
+      isReset: true,
       offsets: rows.map(row => ({ topic: { name: topic }, partition: row.partition, offset: String(row.after) })),
     });
   const action = replayed
@@ -93,7 +96,13 @@ export function Reset({ name, topics, partitions, areCommitsKnown, onClose }) {
         setTo(e.target.value);
         if (e.target.value === "offset") setText("0");
       }}>${TARGETS.map(([value, label]) => html`<option value=${value}>${label}</option>`)}</select></label>
-      ${to === "time" || to === "offset" ? html`<input value=${text} size="16" aria-label=${to === "time" ? "Time, in the selected time zone" : "Offset"} aria-invalid=${!targetPosition} onInput=${e => setText(e.target.value)}/>` : ""}
+      ${
+        to === "time" || to === "offset"
+          ? html`
+            <input value=${text} size="16" aria-label=${to === "time" ? "Time, in the selected time zone" : "Offset"}
+            aria-invalid=${!targetPosition} onInput=${e => setText(e.target.value)}/>`
+          : ""
+      }
       ${
         topics.length === 1
           ? ""
@@ -102,18 +111,49 @@ export function Reset({ name, topics, partitions, areCommitsKnown, onClose }) {
               setOnlyPartition("");
             }}/><datalist id="topics">${topics.map(each => html`<option value=${each}/>`)}</datalist>`
       }
-      <select aria-label="Partitions" value=${onlyPartition} onChange=${e => setOnlyPartition(e.target.value)}><option value="">all ${plural(all.length, "partition")}</option>${all.map(i => html`<option value=${i}>partition ${i}</option>`)}</select>
+      <select aria-label="Partitions" value=${onlyPartition} onChange=${e => setOnlyPartition(e.target.value)}>
+        <option value="">all ${plural(all.length, "partition")}</option>
+        ${all.map(i => html`<option value=${i}>partition ${i}</option>`)}</select>
     </div>
-    ${targetPosition ? "" : html`<p data-status="degraded">${to === "time" ? timeProblem(text) : OFFSET_FORMAT_HINT}</p>`}
+    ${
+      targetPosition
+        ? ""
+        : html`<p data-status="degraded">${to === "time" ? timeProblem(text) : OFFSET_FORMAT_HINT}</p>`
+    }
     ${described.error && html`<p data-status="broken">${described.error.message}</p>`}
-    ${!areCommitsKnown && html`<p data-status="unknown">The committed offsets are unknown until the coordinator responds.</p>`}
+    ${
+      !areCommitsKnown &&
+      html`<p data-status="unknown">The committed offsets are unknown until the coordinator responds.</p>`
+    }
+    ${targetPosition && all.length > 0 && !offsets.rows && html`<p class="muted">Looking up the offsets…</p>`}
     <${Unavailable} failures=${offsets.failures} effect="excluded"/>
     ${
       rows
-        ? html`<${Scroller} label="Offsets after the reset"><table><thead><tr><th class="n">Partition</th><th class="n wide-only">Current</th><th class="n">New</th><th class="n">Replayed</th></tr></thead><tbody>${rows.map(row => html`<tr key=${row.partition}><td class="n">${row.partition}</td><td class="n wide-only">${committedOffset(row) === undefined ? "no commit" : String(committedOffset(row))}</td><td class="n">${String(row.after)}</td><td class="n">${replayCount(row) < 0n ? `${count(String(-replayCount(row)))} skipped` : count(String(replayCount(row)))}</td></tr>`)}</tbody></table></>
-      <p>${name} will replay <b>${plural(String(replayed), "record")}</b> and skip ${skipped ? html`<b>${count(String(skipped))}</b>` : "none"}.</p>`
+        ? html`<${Scroller} label="Offsets after the reset">
+          <table><thead><tr><th class="n">Partition</th><th class="n wide-only">Current</th><th class="n">New</th>
+          <th class="n">Replayed</th></tr></thead><tbody>${rows.map(
+            row =>
+              html`<tr key=${row.partition}><td class="n">${row.partition}</td>
+                <td class="n wide-only">
+                ${committedOffset(row) === undefined ? "no commit" : String(committedOffset(row))}</td>
+                <td class="n">${String(row.after)}</td>
+                <td class="n">
+                ${replayText(replayCount(row))}</td></tr>`,
+          )}</tbody></table></>
+      <p>${name} will replay <b>${plural(String(replayed), "record")}</b> and skip ${
+        skipped
+          ? html`
+        <b>${count(String(skipped))}</b>`
+          : "none"
+      }.</p>`
         : ""
     }
-    ${owners ? html`<p data-status="degraded">${plural(owners, "member")} ${owners === 1 ? "is still consuming. Stop it" : "are still consuming. Stop them"} first: offsets cannot be reset while a member owns the partition.</p>` : ""}
+    ${
+      owners
+        ? html`<p data-status="degraded">${plural(owners, "member")}${" "}
+          ${owners === 1 ? "is still consuming. Stop it" : "are still consuming. Stop them"} first:
+          offsets cannot be reset while a member owns the partition.</p>`
+        : ""
+    }
   </>`;
 }

@@ -2,18 +2,33 @@
 import { html, useState } from "./preact.js";
 import { call, useCall } from "./api.js";
 import { Dialog, link, Scroller, KEEP_OPEN } from "./components.js";
-import { commandLine, commandOption, count, duration, plural, shellQuote, size } from "./format.js";
+import { commandLine, commandOption, count, plural, shellQuote, size } from "./format.js";
 import { isExact, lowerBound, measurementText } from "./measurement.js";
 
 const UNLIMITED = new Set(["-1", "9223372036854775807"]);
 const isTime = name => /(^|[._])ms$/.test(name),
   isSize = name => /(^|[._])bytes$/.test(name);
+
+const TIME_UNITS = [
+  ["days", 86400000n],
+  ["h", 3600000n],
+  ["min", 60000n],
+  ["s", 1000n],
+];
+
+// Does not round, because a retention of 60 hours must not read as 3 days.
+function exactDuration(text) {
+  const ms = BigInt(text);
+  const [unit, unitMs] = TIME_UNITS.find(([, each]) => ms > each && ms % each === 0n) ?? ["ms", 1n];
+  return `${count(ms / unitMs)} ${unit}`;
+}
+
 // Formats a config value for display, with a unit. Input fields always show the exact value.
 export function configText({ name, value }) {
   if (!/^-?\d+$/.test(value)) return value || "none";
   if (name.endsWith("reassignment.min.free.bytes") && value === "-1") return "automatic";
   if ((isTime(name) || isSize(name)) && UNLIMITED.has(value)) return "no limit";
-  return isTime(name) ? `${Number(value) ? duration(value) : 0}` : isSize(name) ? size(value) : value;
+  return isTime(name) ? exactDuration(value) : isSize(name) ? size(value) : value;
 }
 
 const SOURCES = {
@@ -24,6 +39,11 @@ const SOURCES = {
 };
 export const configSource = config => SOURCES[config.source] || "default";
 
+function defaultText({ name, defaultValue: value }) {
+  const text = configText({ name, value });
+  return value && `The default is ${value}${text === value ? "" : `, ${text}`}.`;
+}
+
 const cell = (estimate, field, text = count) =>
   html`<td class="n">${estimate ? text(estimate[field] || 0) : "unknown"}</td>`;
 
@@ -31,17 +51,24 @@ const DeletionPlan = ({ plan }) => html`
   <p data-status="broken" role="alert">This change deletes stored records. It cannot be undone.</p>
   <${Scroller} label="Records to delete"><table>
     <thead><tr>
-      <th class="n">Partition</th><th class="n">Deleted now</th><th class="n">Size</th><th class="n">Expired</th><th class="n">Compactable</th>
+      <th class="n">Partition</th><th class="n">Deleted now</th><th class="n">Size</th><th class="n">Expired</th>
+        <th class="n">Compactable</th>
     </tr></thead>
     <tbody>${plan.partitions.map(
       ({ partition = 0, estimate }) => html`<tr key=${partition}>
       <td class="n">${partition}</td>
-      ${cell(estimate, "records")}${cell(estimate, "bytes", size)}${cell(estimate, "expiredRecords")}${cell(estimate, "compactableRecords")}
+      ${cell(estimate, "records")}${cell(estimate, "bytes", size)}${cell(estimate, "expiredRecords")}
+        ${cell(estimate, "compactableRecords")}
     </tr>`,
     )}</tbody>
   </table></>
-  ${plan.totalPartitions > plan.partitions.length && html`<p>${count(plan.totalPartitions - plan.partitions.length)} more partitions are affected.</p>`}
-  <p class="muted">Expired records are deleted once the rest of their segment has expired too. Compaction keeps only the last record of each key.</p>`;
+  ${
+    plan.totalPartitions > plan.partitions.length &&
+    html`<p>${count(plan.totalPartitions - plan.partitions.length)} more partitions are affected.</p>`
+  }
+  <p class="muted">
+    Expired records are deleted once the rest of their segment has expired too.
+    Compaction keeps only the last record of each key.</p>`;
 
 // A change that deletes records takes two steps: the first shows the node's deletion plan, and the second confirms it.
 export function ChangeConfig({ name, configs, onClose }) {
@@ -69,13 +96,19 @@ export function ChangeConfig({ name, configs, onClose }) {
     return KEEP_OPEN;
   };
   const shown = configText({ name: key, value: value.trim() });
-  // The key remounts the dialog when a plan appears, which moves the focus to "Cancel": pressing Enter twice deletes nothing.
-  return html`<${Dialog} key=${preview?.command} title=${`Change a config of ${name}`} action=${plan ? "Apply and delete records" : isReset ? "Reset to default" : "Apply"} isDestructive=${!!plan}
-      isReady=${isReset || (value.trim() !== config.value && value.trim() !== "")} command=${plan ? commandLine("weir topic alter", name, option, "--yes") : command} run=${run} onClose=${onClose}>
-    <label>Config <select value=${key} onChange=${e => choose(e.target.value)}>${configs.map(each => html`<option value=${each.name}>${each.name}</option>`)}</select></label>
+  // The key remounts the dialog when a plan appears, which moves the focus to "Cancel": pressing Enter twice
+  // deletes nothing.
+  return html`<${Dialog} key=${preview?.command} title=${`Change a config of ${name}`}
+    action=${plan ? "Apply and delete records" : isReset ? "Reset to default" : "Apply"} isDestructive=${!!plan}
+      isReady=${isReset || (value.trim() !== config.value && value.trim() !== "")}
+        command=${plan ? commandLine("weir topic alter", name, option, "--yes") : command} run=${run}
+        onClose=${onClose}>
+    <label>Config <select value=${key} onChange=${e => choose(e.target.value)}>
+      ${configs.map(each => html`<option value=${each.name}>${each.name}</option>`)}</select></label>
     <p>${config.description}</p>
-    <label>Value ${shown && shown !== value.trim() ? html`<small>= ${shown}</small>` : ""}<input value=${value} autocomplete="off" spellcheck="false" onInput=${e => setValue(e.target.value)}/></label>
-    <p class="muted">${config.defaultValue ? `The default is ${config.defaultValue}${configText({ name: key, value: config.defaultValue }) === config.defaultValue ? "" : `, ${configText({ name: key, value: config.defaultValue })}`}.` : ""}${isOverride ? " Clear the field to use the cluster's value." : ""}</p>
+    <label>Value ${shown && shown !== value.trim() ? html`<small>= ${shown}</small>` : ""}
+      <input value=${value} autocomplete="off" spellcheck="false" onInput=${e => setValue(e.target.value)}/></label>
+    <p class="muted">${defaultText(config)}${isOverride ? " Clear the field to use the cluster's value." : ""}</p>
     ${plan && html`<${DeletionPlan} plan=${plan}/>`}
   </>`;
 }
@@ -83,15 +116,18 @@ export function ChangeConfig({ name, configs, onClose }) {
 export function AddPartitions({ name, current, onClose }) {
   const [total, setTotal] = useState(String(current * 2)),
     isIncrease = /^\d{1,6}$/.test(total) && Number(total) > current;
-  return html`<${Dialog} title=${`Add partitions to ${name}`} action=${isIncrease ? `Increase to ${total}` : "Increase"} isReady=${isIncrease} command=${commandLine("weir topic alter", name, commandOption("--partitions", total))}
+  return html`<${Dialog} title=${`Add partitions to ${name}`} action=${isIncrease ? `Increase to ${total}` : "Increase"}
+    isReady=${isIncrease} command=${commandLine("weir topic alter", name, commandOption("--partitions", total))}
     run=${() => call("AdminService/AlterTopic", { topic: { name }, partitions: Number(total) })} onClose=${onClose}>
-    <label>Total partitions <input inputmode="numeric" value=${total} onInput=${e => setTotal(e.target.value.trim())}/></label>
-    <p>The topic has ${plural(current, "partition")}. Adding partitions changes which partition a key maps to, and cannot be undone.</p>
+    <label>Total partitions <input inputmode="numeric" value=${total} onInput=${e => setTotal(e.target.value.trim())}/>
+      </label>
+    <p>The topic has ${plural(current, "partition")}. Adding partitions changes which partition a key maps to,
+      and cannot be undone.</p>
   </>`;
 }
 
 // `sizeBytes` and `written`, the write rate, are measurements.
-export function Delete({ name, sizeBytes, written, onClose }) {
+export function DeleteTopic({ name, sizeBytes, written, onClose }) {
   const [typed, setTyped] = useState(""),
     search = useCall("ClusterStatusService/SearchGroups", { topic: name, max: 200 }),
     groups = search.current?.groups || [];
@@ -115,10 +151,18 @@ export function Delete({ name, sizeBytes, written, onClose }) {
     await call("AdminService/DeleteTopic", { topic: { name } });
     location.hash = link("topics");
   };
-  return html`<${Dialog} title=${`Delete ${name}?`} action=${`Delete ${name}`} isDestructive isReady=${typed === name} command=${commandLine("weir topic delete", name)} run=${run} onClose=${onClose}>
-    <p>This immediately deletes ${measurementText(sizeBytes, size, "an unknown amount")} of records and cannot be undone.</p>
+  return html`<${Dialog} title=${`Delete ${name}?`} action=${`Delete ${name}`} isDestructive isReady=${typed === name}
+    command=${commandLine("weir topic delete", name)} run=${run} onClose=${onClose}>
+    <p>
+      This immediately deletes ${measurementText(sizeBytes, size, "an unknown amount")} of records and cannot be undone.
+      </p>
     ${isUseUnknown && html`<p data-status="unknown">It is unknown whether the topic is in use.</p>`}
-    ${isUsed && html`<ol class="findings panel"><li data-status="broken"><div><h2>The topic is in use</h2><p>${usageText}</p></div></li></ol>`}
-    <label>Type <b>${name}</b> to confirm <input value=${typed} autocomplete="off" spellcheck="false" onInput=${e => setTyped(e.target.value)}/></label>
+    ${
+      isUsed &&
+      html`<ol class="findings panel"><li data-status="broken"><div><h2>The topic is in use</h2>
+        <p>${usageText}</p></div></li></ol>`
+    }
+    <label>Type <b>${name}</b> to confirm <input value=${typed} autocomplete="off" spellcheck="false"
+      onInput=${e => setTyped(e.target.value)}/></label>
   </>`;
 }

@@ -13,7 +13,7 @@ import {
   FailureNote,
   MissingGroupsNote,
 } from "./components.js";
-import { ChangeConfig, configSource, configText, Delete, AddPartitions } from "./settings.js";
+import { ChangeConfig, configSource, configText, DeleteTopic, AddPartitions } from "./settings.js";
 import { ChangeReplicationFactor, ElectLeaders, ReassignPartition, replicationFactor } from "./plans.js";
 import { Records } from "./records.js";
 import { duration, rate, plural, size } from "./format.js";
@@ -56,7 +56,8 @@ function Availability({ partitions, usage }) {
   return [
     offline.length > 0 &&
       html`<p class="note" data-status="broken" role="alert">
-        ${subject("Partition", offline)} ${offline.length > 1 ? "have" : "has"} no leader, so reads and writes fail.</p>`,
+        ${subject("Partition", offline)}${" "}
+          ${offline.length > 1 ? "have" : "has"} no leader, so reads and writes fail.</p>`,
     unresponsive.length > 0 &&
       html`<p class="note" data-status="unknown">${subject("Node", unresponsive)} did not respond.</p>`,
   ];
@@ -94,20 +95,32 @@ function Partitions({ name, values, partitions, usage, onOpen }) {
   const largest = sizes.indexOf(maxSize),
     isMap = nodes.length <= NODES_SHOWN;
   return html`<section class="panel"><header><h2>Partitions</h2>
-      <small class="row"><span><i data-replica="leader" aria-hidden="true"></i> leader</span> <span><i data-replica="in-sync" aria-hidden="true"></i> in sync</span> <span><i data-replica="out-of-sync" aria-hidden="true"></i> out of sync</span>
+      <small class="row"><span><i data-replica="leader" aria-hidden="true"></i> leader</span> <span>
+        <i data-replica="in-sync" aria-hidden="true"></i> in sync</span> <span>
+        <i data-replica="out-of-sync" aria-hidden="true"></i> out of sync</span>
         <span data-preferred>preferred leader</span>
-        ${reassigning > 0 && html`<span><i data-replica="adding" aria-hidden="true"></i> being added</span>`}</small></header>
+        ${reassigning > 0 && html`<span><i data-replica="adding" aria-hidden="true"></i> being added</span>`}</small>
+          </header>
     <${Availability} partitions=${partitions} usage=${usage}/>
-    <table><thead><tr><th class="n">ID</th>${isMap ? nodes.map((node, i) => html`<th class="c">${i ? node : `Node ${node}`}</th>`) : html`<th>Leader</th><th>Preferred</th><th>ISR</th>`}<th class="fill wide-only">Share</th><th class="n">Size</th><th class="n wide-only">Bytes in</th><${RangeHeaders}/></tr></thead>
+    <table><thead><tr><th class="n">ID</th>${
+      isMap
+        ? nodes.map((node, i) => html`<th class="c">${i ? node : `Node ${node}`}</th>`)
+        : html`<th>Leader</th><th>Preferred</th><th>ISR</th>`
+    }<th class="fill wide-only">Share</th><th class="n">Size</th><th class="n wide-only">Bytes in</th>
+      <${RangeHeaders}/></tr></thead>
     <tbody>${shown
       .map(i => [partitions[i], i])
       .map(
-        ([
-          each,
-          i,
-        ]) => html`<tr key=${i}><th scope="row" class="n"><a href=${link("topic", { name, tab: "records", partition: i })}>${i}</a></th>
-      ${isMap ? nodes.map(node => html`<${Replica} partition=${each} node=${node} usage=${usage}/>`) : html`<td>${each.leader ?? "no leader"}</td><td>${preferredLeader(each)}</td><td>${each.leader === undefined ? "none" : (each.isr || []).join(", ")}</td>`}
-      <td class="fill wide-only"><${Bar} share=${sizes[i] / maxSize}/></td><td class="n">${measurementText(measuredSizes[i], size)}</td>
+        ([each, i]) => html`<tr key=${i}><th scope="row" class="n">
+          <a href=${link("topic", { name, tab: "records", partition: i })}>${i}</a></th>
+      ${
+        isMap
+          ? nodes.map(node => html`<${Replica} partition=${each} node=${node} usage=${usage}/>`)
+          : html`<td>${each.leader ?? "no leader"}</td><td>${preferredLeader(each)}</td>
+            <td>${each.leader === undefined ? "none" : (each.isr || []).join(", ")}</td>`
+      }
+      <td class="fill wide-only"><${Bar} share=${sizes[i] / maxSize}/></td>
+        <td class="n">${measurementText(measuredSizes[i], size)}</td>
       <td class="n wide-only">${measurementText(rates[i], rate)}</td>
       <${RangeCells} range=${isAvailable(each) ? ranges[i] : null}/></tr>`,
       )}</tbody></table>
@@ -121,8 +134,19 @@ function Partitions({ name, values, partitions, usage, onOpen }) {
       html`<p class="note">
       ${plural(notPreferred, "partition is not led by its", "partitions are not led by their")} preferred leader.</p>`
     }
-    ${measuredSizes.every(isExact) && medianSize > 1e6 && maxSize > 2 * medianSize ? html`<p class="note">Partition ${largest} is ${(maxSize / medianSize).toFixed(1)} times the median size, which suggests skewed keys.</p>` : ""}
-    ${reassigning > 0 && html`<p class="note"><a class="inline" href=${link("reassignments")}>${plural(reassigning, "partition is", "partitions are")} being reassigned</a></p>`}
+    ${
+      measuredSizes.every(isExact) && medianSize > 1e6 && maxSize > 2 * medianSize
+        ? html`
+          <p class="note">
+          Partition ${largest} is ${(maxSize / medianSize).toFixed(1)} times the median size,
+          which suggests skewed keys.</p>`
+        : ""
+    }
+    ${
+      reassigning > 0 &&
+      html`<p class="note"><a class="inline" href=${link("reassignments")}>
+        ${plural(reassigning, "partition is", "partitions are")} being reassigned</a></p>`
+    }
     <p class="note row"><${ActionButton} action="ADD_PARTITIONS" onClick=${() => onOpen("grow")}>Add partitions…</>
       <${ActionButton} action="CHANGE_REPLICATION_FACTOR" onClick=${() => onOpen("factor")}>Replication factor…</>
       <${ActionButton} action="OPERATE_CLUSTER" onClick=${() => onOpen("reassign")}>Reassign…</>
@@ -161,13 +185,28 @@ function Settings({ configs, onOpen }) {
   const sorted = [...configs].sort((a, b) => isOverride(b) - isOverride(a) || rank(a) - rank(b));
   const shown =
     isAll || !isComplete ? sorted : sorted.filter(each => isOverride(each) || COMMON_CONFIGS.includes(each.name));
-  return html`<section class="panel"><header><h2>Configs</h2> ${isComplete && html`<${ActionButton} action="ALTER_TOPIC_CONFIGS" onClick=${() => onOpen("change")}>Change</>`}</header>
+  return html`<section class="panel"><header><h2>Configs</h2> ${
+    isComplete && html`<${ActionButton} action="ALTER_TOPIC_CONFIGS" onClick=${() => onOpen("change")}>Change</>`
+  }</header>
     <table><tbody>${shown.map(
-      each => html`<tr key=${each.name}><th scope="row" class="fill" title=${each.name + ": " + each.description}>${each.name}</th>
-      <td class="n">${isOverride(each) ? html`<b>${configText(each)}</b>` : configText(each)}</td><td class=${isOverride(each) ? "" : "muted"}>${configSource(each)}</td></tr>`,
+      each => html`<tr key=${each.name}>
+        <th scope="row" class="fill" title=${each.name + ": " + each.description}>${each.name}</th>
+      <td class="n">${isOverride(each) ? html`<b>${configText(each)}</b>` : configText(each)}</td>
+        <td class=${isOverride(each) ? "" : "muted"}>${configSource(each)}</td></tr>`,
     )}</tbody></table>
-    ${!isComplete && html`<p class="note" data-status="idle">The other configs require DESCRIBE_CONFIGS on this topic.</p>`}
-    <p class="note row">${isAll || shown.length === configs.length ? "" : html`<button class="link" onClick=${() => setAll(true)}>${configs.length - shown.length} more${sorted.slice(shown.length).every(each => each.source === "CONFIG_SOURCE_DEFAULT") ? ", all default" : ""}</button>`}
+    ${
+      !isComplete &&
+      html`<p class="note" data-status="idle">The other configs require DESCRIBE_CONFIGS on this topic.</p>`
+    }
+    <p class="note row">${
+      isAll || shown.length === configs.length
+        ? ""
+        : html`<button class="link" onClick=${() => setAll(true)}>
+          ${configs.length - shown.length}${" "}
+          more
+          ${sorted.slice(shown.length).every(each => each.source === "CONFIG_SOURCE_DEFAULT") ? ", all default" : ""}
+          </button>`
+    }
       <${ActionButton} action="DELETE_TOPIC" class="push" onClick=${() => onOpen("delete")}>Delete topic…</></p>
   </section>`;
 }
@@ -203,24 +242,54 @@ export function Topic({ values, health }) {
     },
     isMissing = error?.reason === "UNKNOWN_TOPIC_OR_PARTITION";
   return html`
-    <div class="page-header"><div><h1>${name}</h1><p>${topic ? `${plural(partitions.length, "partition")}, ${replicasText(partitions)} each, ${usageText(sizeBytes, written)}` : " "}</p></div>
-      <nav class="tabs row" aria-label=${name}><a class="btn" href=${link("topic", { name })} aria-current=${isRecords ? undefined : "page"}>Partitions</a><a class="btn" href=${link("topic", { name, tab: "records" })} aria-current=${isRecords ? "page" : undefined}>Records</a></nav></div>
-    ${isMissing ? html`<section class="panel"><p class="empty">${data ? "This topic has been deleted." : html`Topic <b>${name}</b> does not exist.`} <a href=${link("history", { q: name })}>Search the history</a></p></section>` : html`<${ErrorBanner} error=${error} atMs=${atMs}/>`}
-    ${id && id !== first.id ? html`<section class="panel"><p class="note">This topic was deleted and recreated while the page was open.</p></section>` : ""}
+    <div class="page-header"><div><h1>${name}</h1><p>${
+      topic
+        ? `${plural(partitions.length, "partition")}, ${replicasText(partitions)} each, ${usageText(sizeBytes, written)}`
+        : " "
+    }</p></div>
+      <nav class="tabs row" aria-label=${name}>
+        <a class="btn" href=${link("topic", { name })} aria-current=${isRecords ? undefined : "page"}>Partitions</a>
+        <a class="btn" href=${link("topic", { name, tab: "records" })} aria-current=${isRecords ? "page" : undefined}>
+        Records</a></nav></div>
+    ${
+      isMissing
+        ? html`<section class="panel">
+          <p class="empty">${data ? "This topic has been deleted." : html`Topic <b>${name}</b> does not exist.`}${" "}
+          <a href=${link("history", { q: name })}>Search the history</a></p></section>`
+        : html`<${ErrorBanner} error=${error} atMs=${atMs}/>`
+    }
+    ${
+      id && id !== first.id
+        ? html`<section class="panel">
+          <p class="note">This topic was deleted and recreated while the page was open.</p></section>`
+        : ""
+    }
     ${
       isMissing
         ? ""
         : isRecords
-          ? html`<${Records} key=${id === first.id ? "" : id} name=${name} partitions=${partitions.length} values=${values}/>`
+          ? html`<${Records} key=${id === first.id ? "" : id} name=${name} partitions=${partitions.length}
+            values=${values}/>`
           : html`
       <${Findings} findings=${(health.data?.findings || []).filter(each => each.topic === name)}/>
-      <div class="cols">${topic ? html`<${Partitions} name=${name} values=${values} partitions=${partitions} usage=${usage} onOpen=${open}/>` : html`<section class="panel"><table><tbody><${SkeletonRows} columns="6"/></tbody></table></section>`}
-        <div class="stack"><${ConsumerGroups} name=${name}/>${topic && html`<${Settings} configs=${topic.configs || []} onOpen=${open}/>`}</div></div>`
+      <div class="cols">${
+        topic
+          ? html`<${Partitions} name=${name} values=${values} partitions=${partitions} usage=${usage} onOpen=${open}/>`
+          : html`<section class="panel"><table><tbody><${SkeletonRows} columns="6"/></tbody></table></section>`
+      }
+        <div class="stack"><${ConsumerGroups} name=${name}/>
+          ${topic && html`<${Settings} configs=${topic.configs || []} onOpen=${open}/>`}</div></div>`
     }
     ${dialog === "change" && html`<${ChangeConfig} name=${name} configs=${topic.configs} onClose=${close}/>`}
     ${dialog === "grow" && html`<${AddPartitions} name=${name} current=${partitions.length} onClose=${close}/>`}
-    ${dialog === "factor" && html`<${ChangeReplicationFactor} name=${name} current=${replicationFactor(partitions[0])} onClose=${close}/>`}
+    ${
+      dialog === "factor" &&
+      html`<${ChangeReplicationFactor} name=${name} current=${replicationFactor(partitions[0])} onClose=${close}/>`
+    }
     ${dialog === "reassign" && html`<${ReassignPartition} name=${name} partitions=${partitions} onClose=${close}/>`}
     ${dialog === "elect" && html`<${ElectLeaders} name=${name} partitions=${partitions} onClose=${close}/>`}
-    ${dialog === "delete" && html`<${Delete} name=${name} sizeBytes=${sizeBytes} written=${written} onClose=${close}/>`}`;
+    ${
+      dialog === "delete" &&
+      html`<${DeleteTopic} name=${name} sizeBytes=${sizeBytes} written=${written} onClose=${close}/>`
+    }`;
 }

@@ -27,14 +27,14 @@ const FILTERS = [
   ["TOPIC_FILTER_INTERNAL", "Internal"],
 ];
 
-export const Health = ({ topic }) =>
-  topic.offlinePartitions
-    ? html`<${Status} kind="broken">${topic.offlinePartitions} of ${topic.partitions} offline</>`
-    : topic.underReplicatedPartitions
-      ? html`<${Status} kind="degraded">${topic.underReplicatedPartitions} of ${topic.partitions} under-replicated</>`
-      : topic.unconfirmedPartitions
-        ? html`<${Status} kind="unknown">${topic.unconfirmedPartitions} of ${topic.partitions} unknown</>`
-        : html`<span class="muted">${topic.reassigningPartitions ? `reassigning ${topic.reassigningPartitions} of ${topic.partitions}` : "healthy"}</span>`;
+export function Health({ topic }) {
+  const status = (kind, n, label) => html`<${Status} kind=${kind}>${n} of ${topic.partitions} ${label}</>`;
+  if (topic.offlinePartitions) return status("broken", topic.offlinePartitions, "offline");
+  if (topic.underReplicatedPartitions) return status("degraded", topic.underReplicatedPartitions, "under-replicated");
+  if (topic.unconfirmedPartitions) return status("unknown", topic.unconfirmedPartitions, "unknown");
+  const moving = topic.reassigningPartitions;
+  return html`<span class="muted">${moving ? `reassigning ${moving} of ${topic.partitions}` : "healthy"}</span>`;
+}
 
 // If the write rate is exact, all leaders have responded, and the size can lack only logs that are not open.
 const Size = ({ topic }) =>
@@ -54,6 +54,10 @@ function filterCount(data, filter, index) {
   return measurementText(bounded(data.countsByFilter?.[index] || 0, isComplete));
 }
 
+const summaryText = data =>
+  `${plural(data.totalTopics, "topic")}, ${plural(data.totalPartitions, "partition")}, ` +
+  measurementText(data.measuredTotalBytes, n => `${size(n)} before replication`, "size unknown");
+
 export function Topics({ values }) {
   const [isCreating, setCreating] = useState(false);
   const { q = "", kind = "", by = "", up, skip = "0" } = values;
@@ -65,26 +69,33 @@ export function Topics({ values }) {
     skip: Number(skip) || 0,
     max: PAGE_SIZE,
   };
-  const { data, error, atMs, refresh } = useCall("ClusterStatusService/SearchTopics", request);
-  const topics = useStableOrder(data && (data.topics || []), "name", JSON.stringify(request));
+  const { data, error, atMs, key, refresh } = useCall("ClusterStatusService/SearchTopics", request);
+  const topics = useStableOrder(data && (data.topics || []), "name", key);
   const sort = (order, isAscending) => setParams({ by: order, up: isAscending ? 1 : "", skip: "" }),
     sortProps = { currentOrder: by, isAscending: !!up, onSort: sort };
   return html`
-    <div class="page-header"><div><h1>Topics</h1><p>${data ? `${plural(data.totalTopics, "topic")}, ${plural(data.totalPartitions, "partition")}, ${measurementText(data.measuredTotalBytes, n => `${size(n)} before replication`, "size unknown")}` : " "}</p></div>
+    <div class="page-header"><div><h1>Topics</h1><p>${data ? summaryText(data) : " "}</p></div>
       <${ActionButton} action="CREATE_TOPIC" class="primary" onClick=${() => setCreating(true)}>New topic</></div>
     <${ErrorBanner} error=${error} atMs=${atMs}/>
     <section class="panel">
-      <search class="row"><${SearchInput} value=${q} hint="Filter by name" label="Filter topics by name" onInput=${text => setParams({ q: text, skip: "" })}/>
-        <${FilterButtons} selected=${kind} onChoose=${next => setParams({ kind: next, skip: "" })} options=${FILTERS.map(([value, name], i) => [value, name, data && filterCount(data, value, i)])}/></search>
+      <search class="row">
+        <${SearchInput} value=${q} hint="Filter by name" label="Filter topics by name"
+        onInput=${text => setParams({ q: text, skip: "" })}/>
+        <${FilterButtons} selected=${kind} onChoose=${next => setParams({ kind: next, skip: "" })}
+          options=${FILTERS.map(([value, name], i) => [value, name, data && filterCount(data, value, i)])}/></search>
       <table id="topics"><thead><tr>
-        <${SortHeader} ...${sortProps} order="TOPIC_ORDER_NAME" class="fill">Topic</><${SortHeader} ...${sortProps} order="TOPIC_ORDER_PARTITIONS" class="n wide-only">Partitions</><th>Health</th>
-        <${SortHeader} ...${sortProps} order="" class="n">Size</><${SortHeader} ...${sortProps} order="TOPIC_ORDER_WRITTEN" class="n wide-only">Bytes in</>
-        <${SortHeader} ...${sortProps} order="TOPIC_ORDER_GROUPS" class="n wide-only">Groups</><${SortHeader} ...${sortProps} order="TOPIC_ORDER_LAST_WRITE" class="n wide-only">Last write</>
+        <${SortHeader} ...${sortProps} order="TOPIC_ORDER_NAME" class="fill">Topic</>
+          <${SortHeader} ...${sortProps} order="TOPIC_ORDER_PARTITIONS" class="n wide-only">Partitions</><th>Health</th>
+        <${SortHeader} ...${sortProps} order="" class="n">Size</>
+          <${SortHeader} ...${sortProps} order="TOPIC_ORDER_WRITTEN" class="n wide-only">Bytes in</>
+        <${SortHeader} ...${sortProps} order="TOPIC_ORDER_GROUPS" class="n wide-only">Groups</>
+          <${SortHeader} ...${sortProps} order="TOPIC_ORDER_LAST_WRITE" class="n wide-only">Last write</>
       </tr></thead><tbody>${
         topics
           ? topics.map(
               each => html`<tr key=${each.name}>
-        <th scope="row" class="fill"><a href=${link("topic", { name: each.name })}>${each.name}</a></th><td class="n wide-only">${count(each.partitions)}</td><td><${Health} topic=${each}/></td>
+        <th scope="row" class="fill"><a href=${link("topic", { name: each.name })}>${each.name}</a></th>
+          <td class="n wide-only">${count(each.partitions)}</td><td><${Health} topic=${each}/></td>
         <td class="n"><${Size} topic=${each}/></td>
         <td class="n wide-only">${measurementText(each.measuredBytesPerSecond, rate)}</td>
         <td class="n wide-only">${measurementText(each.measuredGroups)}</td>
@@ -95,11 +106,22 @@ export function Topics({ values }) {
       ${
         topics && !topics.length
           ? q || kind
-            ? html`<p class="empty">No topics ${data.incompleteFilters?.includes(kind) ? "are known to " : ""}match${q ? html` “<b>${q}</b>”` : ""}${kind ? `${q ? " and" : ""} this filter` : ""}.</p>`
-            : html`<div class="empty stack"><p>${isSubjectToAcls() ? "There are no topics that you may describe." : "No topics yet."}</p><${ActionButton} action="CREATE_TOPIC" class="primary" onClick=${() => setCreating(true)}>New topic</><code>weir topic create orders --partitions 6</code></div>`
+            ? html`
+              <p class="empty">
+              No topics ${data.incompleteFilters?.includes(kind) ? "are known to " : ""}match${
+                q
+                  ? html` “<b>${q}</b>
+              ”`
+                  : ""
+              }${kind ? `${q ? " and" : ""} this filter` : ""}.</p>`
+            : html`<div class="empty stack">
+              <p>${isSubjectToAcls() ? "There are no topics that you may describe." : "No topics yet."}</p>
+              <${ActionButton} action="CREATE_TOPIC" class="primary" onClick=${() => setCreating(true)}>New topic</>
+              <code>weir topic create orders --partitions 6</code></div>`
           : ""
       }
-      <${Pagination} skip=${request.skip} max=${PAGE_SIZE} shown=${topics?.length || 0} matches=${data?.matches || 0} onSkip=${n => setParams({ skip: n || "" }, true)}/>
+      <${Pagination} skip=${request.skip} max=${PAGE_SIZE} shown=${topics?.length || 0} matches=${data?.matches || 0}
+        isPartial=${data?.incompleteFilters?.includes(kind)} onSkip=${n => setParams({ skip: n || "" }, true)}/>
     </section>
     ${
       isCreating &&
@@ -146,13 +168,36 @@ function NewTopic({ onClose }) {
     location.hash = link("topic", { name });
   };
   const numberField = (value, set, label, hint, advice) =>
-    html`<label>${label} <small>${advice}</small><input inputmode="numeric" pattern="[0-9]*" value=${value} placeholder=${hint} onInput=${e => set(e.target.value.trim())}/></label>`;
+    html`<label>${label} <small>${advice}</small>
+      <input inputmode="numeric" pattern="[0-9]*" value=${value} placeholder=${hint}
+      onInput=${e => set(e.target.value.trim())}/></label>`;
   return html`<${Dialog} title="New topic" denial=${denial}
-      action=${name ? `Create ${name}` : "Create"} isReady=${isValidName && /^[1-9]\d*$/.test(partitions) && /^([1-9]\d*)?$/.test(replicas)} command=${command} run=${create} onClose=${onClose}>
-    <label>Name <input value=${name} autocomplete="off" spellcheck="false" onInput=${e => setName(e.target.value)}/></label>
-    ${name && !isValidName ? html`<p data-status="degraded">A name can contain only letters, digits, dots, hyphens and underscores, up to 249 characters.</p>` : ""}
-    ${numberField(partitions, setPartitions, "Partitions", "", "limits the parallel consumers in a group; can be increased later")}
-    ${numberField(replicas, setReplicas, "Replication factor", "3, or the number of nodes if fewer", "each replica is on a different node")}
-    <label class="row">Retention <select value=${retention} onChange=${e => setRetention(e.target.value)}>${RETENTION_OPTIONS.map(([value, text]) => html`<option value=${value}>${text}</option>`)}</select></label>
+      action=${name ? `Create ${name}` : "Create"}
+        isReady=${isValidName && /^[1-9]\d*$/.test(partitions) && /^([1-9]\d*)?$/.test(replicas)} command=${command}
+        run=${create} onClose=${onClose}>
+    <label>
+      Name <input value=${name} autocomplete="off" spellcheck="false" onInput=${e => setName(e.target.value)}/></label>
+    ${
+      name && !isValidName
+        ? html`<p data-status="degraded">
+          A name can contain only letters, digits, dots, hyphens and underscores, up to 249 characters.</p>`
+        : ""
+    }
+    ${numberField(
+      partitions,
+      setPartitions,
+      "Partitions",
+      "",
+      "limits the parallel consumers in a group; can be increased later",
+    )}
+    ${numberField(
+      replicas,
+      setReplicas,
+      "Replication factor",
+      "3, or the number of nodes if fewer",
+      "each replica is on a different node",
+    )}
+    <label class="row">Retention <select value=${retention} onChange=${e => setRetention(e.target.value)}>
+      ${RETENTION_OPTIONS.map(([value, text]) => html`<option value=${value}>${text}</option>`)}</select></label>
   </>`;
 }

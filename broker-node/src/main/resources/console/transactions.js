@@ -7,8 +7,8 @@ const MIN_OPEN_MS = 1000;
 const MAX_PARTITIONS = 3;
 
 function OpenTransaction({ topic, partition }) {
-  const { data } = useCall("ExplainService/ExplainPartition", { topic: { name: topic }, partition });
-  const finding = data?.findings?.find(each => each.code === "FINDING_CODE_TRANSACTION_OPEN");
+  const { current } = useCall("ExplainService/ExplainPartition", { topic: { name: topic }, partition });
+  const finding = current?.findings?.find(each => each.code === "FINDING_CODE_TRANSACTION_OPEN");
   if (!(Number(finding?.durationMs) >= MIN_OPEN_MS)) return "";
   return html`<p class="note" data-status="degraded" role="status">
     ${topic}-${partition}: ${finding.cause}. See <code>${finding.command}</code></p>`;
