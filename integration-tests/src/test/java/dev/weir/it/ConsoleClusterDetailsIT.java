@@ -5,7 +5,9 @@ import static dev.weir.it.ClusterAwait.awaitCluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.weir.client.ConfigResource;
 import dev.weir.client.ProducerRecord;
+import dev.weir.client.TopicPartition;
 
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -19,6 +21,8 @@ import org.junit.jupiter.api.parallel.ResourceLock;
 
 import java.nio.file.Path;
 import java.util.Collections;
+import java.util.List;
+import java.util.Map;
 
 /// Tests in a real browser that the console shows the offsets and preferred leaders of partitions,
 /// and the configuration of each node. The last test kills a node.
@@ -42,16 +46,6 @@ class ConsoleClusterDetailsIT {
         console.close();
     }
 
-    /// Calls the JSON API from the open page.
-    private static void call(String method, String request) {
-        var script =
-                """
-                import("./api.js").then(api => api.call("%s", %s)).then(() => "", String).then(arguments[0]);
-                """
-                        .formatted(method, request);
-        assertThat(page.browser().runAsync(script)).isEmpty();
-    }
-
     @Test
     void topicShowsStartAndEndOffsetsAndThePreferredLeader() {
         console.cluster().createTopic(console.client(), "orders", 1);
@@ -59,7 +53,7 @@ class ConsoleClusterDetailsIT {
         int preferred =
                 ProcessCluster.partitions(console.client(), "orders").getFirst().getReplicas(0);
         console.load("topics");
-        call(
+        page.call(
                 "AdminService/DeleteRecords",
                 "{partitions: [{topic: {name: 'orders'}, before: {offset: 3}}]}");
 
@@ -68,7 +62,7 @@ class ConsoleClusterDetailsIT {
         assertThat(page.text("main thead")).contains("Start\tEnd\tRecords");
         assertThat(page.text("main")).doesNotContain("not led by");
 
-        call(
+        page.call(
                 "AdminService/AlterConfigs",
                 "{scope: {broker: %d}, set: {'leader.drain': 'true'}}".formatted(preferred));
         page.awaitText("1 partition is not led by its preferred leader");
@@ -76,6 +70,19 @@ class ConsoleClusterDetailsIT {
         awaitCluster("the preferred leader is a follower")
                 .until(() -> page.text(cell).contains("in sync"));
         page.assertAccessible("topic-preferred-leader");
+    }
+
+    @Test
+    void groupShowsItsFilter() {
+        console.createTopic("selected", 1);
+        var admin = console.client().admin();
+        admin.alterGroupOffsets("selective", Map.of(new TopicPartition("selected", 0), 0L));
+        admin.alterConfigs(
+                new ConfigResource.Group("selective"), Map.of("filter", "offset > 1"), List.of());
+
+        console.load("group?name=selective");
+
+        page.awaitText("offset > 1");
     }
 
     @Test

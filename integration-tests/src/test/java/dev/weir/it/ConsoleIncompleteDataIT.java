@@ -11,49 +11,79 @@ import dev.weir.client.TopicPartition;
 
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.common.serialization.StringSerializer;
-import org.awaitility.core.ConditionTimeoutException;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.ResourceLock;
 
+import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.TimeUnit;
 
-/// Opens the console's pages and dialogs in a real browser while the cluster loses nodes, and
-/// checks that each figure is true or marked as incomplete.
+/// Opens every page and dialog of the console in a real browser while the cluster loses one node
+/// after another, and checks that each figure is true or marked as incomplete.
 ///
-/// Every partition has ten records, which the group `readers` has not read. The topic `safe` has
-/// replicas on all nodes, `split` has one partition on node 1 and one on node 3, and `lost` is only
-/// on node 3.
+/// Nodes 1 to 3 are the voters. The topic `safe` has a replica on each of them, `split` has one
+/// partition on node 1 and one on node 4, and `lost` is only on node 4. Every partition has ten
+/// records, 1.0 MB in total, which the group `readers` has not read.
 @Tag("console")
 @ResourceLock("browser")
 class ConsoleIncompleteDataIT {
 
-    private static final Duration TIMEOUT = Duration.ofSeconds(40);
+    /// The failures in the order in which they occur. Each adds to the previous ones.
+    private enum Outage {
+        OFFLINE_PARTITIONS,
+        KILLED_VOTER,
+        NO_QUORUM
+    }
+
+    private static final String NO_PLAN = "No plan can be made";
 
     private static ConsoleFixture console;
     private static ConsolePage page;
 
-    private final List<String> failures = new ArrayList<>();
+    /// A group without lag, whose coordinator is node 3.
+    private static String finishedGroup;
+
+    private final ConsoleTour tour = new ConsoleTour(page);
+    private Outage outage = Outage.OFFLINE_PARTITIONS;
 
     @BeforeAll
     static void start(@TempDir Path directory) {
         console = ConsoleFixture.start(directory, 3);
         page = console.page();
         console.cluster().awaitServing(console.client());
+        console.load("overview");
         createTopic("safe", 3, List.of(List.of(3, 1, 2)));
-        createTopic("split", 5, List.of(List.of(1), List.of(3)));
-        createTopic("lost", 7, List.of(List.of(3)));
-        console.client()
-                .admin()
-                .alterGroupOffsets("finished", Map.of(new TopicPartition("safe", 0), 10L));
+        finishedGroup = createFinishedGroup();
+        page.call(
+                "AdminService/AlterConfigs",
+                "{scope: {cluster: true}, set: {'replica.balance.on.join.enable': 'false'}}");
+        page.call("SecurityService/CreateUser", "{name: 'alice', password: 'a long password'}");
+        page.call(
+                "SecurityService/AlterQuotas",
+                "{changes: [{entity: {userName: 'alice'}, set: {producer_byte_rate: 5000}}]}");
+        console.cluster().run("acl", "grant", "alice", "--read", "safe").assertSucceeded();
+    }
+
+    private static String createFinishedGroup() {
+        var admin = console.client().admin();
+        for (int i = 0; i < 100; i++) {
+            var name = "finished-" + i;
+            admin.alterGroupOffsets(name, Map.of(new TopicPartition("safe", 0), 10L));
+            if (admin.describeGroup(name).getCoordinator() == 3) {
+                return name;
+            }
+            admin.deleteGroup(name);
+        }
+        throw new AssertionError("node 3 coordinates none of 100 groups");
     }
 
     @AfterAll
@@ -76,34 +106,64 @@ class ConsoleIncompleteDataIT {
     }
 
     @Test
-    void everyFigureIsTrueOrMarkedAsIncomplete() {
-        console.load("overview");
-        checkHealthyCluster();
+    @Timeout(value = 15, unit = TimeUnit.MINUTES)
+    void everyFigureIsTrueOrMarkedAsIncomplete() throws IOException {
         checkAbortedRecords();
-        checkDrain();
         checkLiveViewFollowsNewPartitions();
+        addNodeWithSoleReplicas();
+        checkHealthyCluster();
+        var chartStart = lagChartStart("3");
+        checkDrain(chartStart);
 
-        open("topic?name=lost", "1.0 MB before replication");
+        tour.open("topic?name=lost", "1.0 MB before replication");
+        console.cluster().node(4).kill();
+        tour.expect("main", "Partition 0 has no leader", "0 offline unknown unknown unknown");
+        startBlockedDecommission();
+        tour.open("topic?name=lost&tab=records", "missing from this list", "0 found");
+        tour.open("group?name=readers", "Delete…");
+        checkAllViews(Outage.OFFLINE_PARTITIONS);
+
+        returnCoordinatorToNode3();
         console.cluster().node(3).kill();
-        expect("main", "Partition 0 has no leader", "0 offline\\D* unknown unknown unknown");
-        checkKilledNode();
-        checkUnavailablePartitions();
-        checkPlans();
-        openRemainingDialogs();
+        console.cluster().awaitServing(console.client());
+        assertThat(lagChartStart("[12]")).isEqualTo(chartStart);
+        tour.open("group?name=readers", "Delete…");
+        page.assertAccessible("incomplete-group");
+        checkAllViews(Outage.KILLED_VOTER);
 
+        // Only a page that has loaded the group offers to delete it.
+        tour.open("group?name=readers", "Delete…");
         console.cluster().node(2).kill();
-        checkLostQuorum();
-        checkUnavailablePartitions();
-        openRemainingDialogs();
+        tour.expect("main", "may be out of date");
+        checkAllViews(Outage.NO_QUORUM);
 
-        assertThat(failures).isEmpty();
+        tour.open("nodes", "1 node serving");
+        console.cluster().node(1).kill();
+        tour.expect("main", "The state of the nodes is unknown", "Showing data from");
+        tour.assertNoFailures();
+    }
+
+    /// The internal topics exist by now, so they have no replica on the new node.
+    private static void addNodeWithSoleReplicas() {
+        awaitCluster("the offset resets have created the audit topic")
+                .ignoreExceptions()
+                .until(() -> !console.client().admin().partitionsFor("__weir_audit").isEmpty());
+        console.cluster().addBroker(4);
+        console.cluster().awaitServing(console.client());
+        createTopic("split", 5, List.of(List.of(1), List.of(4)));
+        createTopic("lost", 7, List.of(List.of(4)));
     }
 
     private void checkHealthyCluster() {
-        open("topics", "partitions, 4.0 MB before", "split 2 healthy 2.0 MB");
-        open("groups", "Groups 2 groups", "split 7 h 40 ", "safe now 0 ");
+        tour.open("topics", "partitions, 4.0 MB before", "split 2 healthy 2.0 MB");
+        tour.open("topics?by=TOPIC_ORDER_NAME", "split 2 .* safe 1 .* lost 1");
+        tour.open("topics?by=TOPIC_ORDER_NAME&up=1", "lost 1 .* safe 1 .* split 2");
+        tour.open("groups", "Groups 2 groups", "split 7 h 40 ", "safe now 0 ");
+        tour.open("groups?by=GROUP_ORDER_NAME", "readers.* finished");
+        tour.open("groups?by=GROUP_ORDER_NAME&up=1", "finished.* readers");
         // The lag in this topic, not the group's largest.
-        open("topic?name=safe", "readers 3 h");
+        tour.open("topic?name=safe", "readers 3 h");
+        tour.dialog("Change", typing("216000000"), "= 60 h");
     }
 
     private void checkAbortedRecords() {
@@ -128,7 +188,7 @@ class ConsoleIncompleteDataIT {
             producer.flush();
             producer.abortTransaction();
         }
-        open("groups", "aborted now 2 ");
+        tour.open("groups", "aborted now 2 ");
         admin.deleteGroup("current");
         admin.deleteTopic("aborted");
     }
@@ -140,169 +200,283 @@ class ConsoleIncompleteDataIT {
         page.assertAccessible(name);
     }
 
-    private void checkDrain() {
-        open(
+    private void checkDrain(String chartStart) {
+        tour.open(
                 "nodes",
-                "Node 2 can be stopped safely",
-                "Node 3 can be stopped, but 2 partitions have their only replica");
+                "Nodes 2 and 3 can be stopped safely",
+                "Node 4 can be stopped, but 2 partitions have their only replica");
         checkLayout("stop-caveat");
-        page.click("Drain…");
-        page.click("Drain node 1");
-        expect("main", "1 drained");
+        page.browser().run("document.querySelector('[aria-label=\"Drain node 3\"]').click()");
+        page.click("Drain node 3");
+        tour.expect("main", "3 drained");
+        assertThat(lagChartStart("[12]")).isEqualTo(chartStart);
+        tour.open("nodes", "3 drained");
         page.click("Undo drain…");
-        expect("dialog[open]", "The node is drained");
+        tour.expect("dialog[open]", "The node is drained");
         page.click("Undo drain");
-        expect("main", "1 serving");
+        tour.expect("main", "3 serving");
+    }
+
+    private static void returnCoordinatorToNode3() {
+        var admin = console.client().admin();
+        awaitCluster("node 3 is the coordinator again")
+                .untilAsserted(
+                        () -> {
+                            page.call(
+                                    "AdminService/ElectLeaders",
+                                    "{type: 'ELECTION_TYPE_PREFERRED'}");
+                            assertThat(admin.describeGroup(finishedGroup).getCoordinator())
+                                    .isEqualTo(3);
+                        });
+    }
+
+    /// Returns the time of the first sample in the lag chart of [#finishedGroup].
+    private String lagChartStart(String coordinatorPattern) {
+        tour.open(
+                "group?name=" + finishedGroup,
+                "Coordinator node " + coordinatorPattern,
+                "Lag 0 records");
+        var start =
+                ConsoleTour.RENDERED_NODES + ".find(n => n.type?.name == 'Chart').props.times[0]";
+        awaitCluster("the lag chart has a sample").until(() -> page.isTrue(start));
+        return page.browser().run("return String(" + start + ")");
     }
 
     private void checkLiveViewFollowsNewPartitions() {
         console.createTopic("growing", 1);
-        open("topic?name=growing&tab=records", "1 partition,");
+        tour.open("topic?name=growing&tab=records", "1 partition,");
         console.cluster().run("topic", "alter", "growing", "--partitions", "2");
-        expect("main", "2 partitions,");
-        expect("main", "No records");
+        tour.expect("main", "2 partitions,");
+        tour.expect("main", "No records");
         var record = ProducerRecord.ofUtf8("growing", "just arrived").withPartition(1);
         // The page does not show when its event stream has reconnected.
         awaitCluster("the live view shows the new partition")
-                .atMost(TIMEOUT)
                 .until(
                         () -> {
                             console.produce(List.of(record));
                             return page.text("main").contains("just arrived");
                         });
         console.client().admin().deleteTopic("growing");
-        expect("main", "has been deleted");
+        tour.expect("main", "has been deleted");
     }
 
-    private void checkKilledNode() {
-        open("topics", "at least 2.0 MB before", "safe 1 1 of 1 under-replicated 1.0 MB");
-        open("topic?name=safe", "each, 1.0 MB before", "unresponsive\\D* 1.0 MB", "readers 3 h");
-        open("groups", "Groups 2 groups", "at least 5 h at least 20 ", "safe now 0 ");
-        open(
-                "group?name=readers",
-                "Lag at least 20 records",
-                "lost lag unknown",
-                "safe lag 10 ",
-                "split lag at least 10 ");
-        page.assertAccessible("incomplete-group");
-        dialog("Reset offsets", "Reset readers");
-        dialog("Delete…", "committed offsets");
-        open("topic?name=split", "at least 1.0 MB before", "readers at least 5 h");
+    /// Some dialogs exist only during a reassignment or a decommission. These cannot finish,
+    /// because there is no leader to copy from.
+    private void startBlockedDecommission() {
         page.assertAccessible("incomplete-topic");
-        dialog("Delete topic", "deletes at least 1.0 MB");
-    }
-
-    private void checkUnavailablePartitions() {
-        open("overview", "Bytes in (at least|unknown)", "3 fenced.* 0 unknown unknown");
-        open(
-                "topics",
-                "lost 1 1 of 1 offline unknown unknown",
-                "split 2 1 of 2 offline (at least 1.0 MB|unknown)");
-        open(
-                "nodes",
-                "3 fenced.* unknown unknown unknown",
-                "Disks.* 3 unknown",
-                "Versions.* unknown (2 and )?3");
-        open("node?id=3", "The configuration is unknown");
-        open("reassignments", "3 fenced.* unknown unknown unknown");
-        open(
-                "topic?name=lost",
-                "size unknown, write rate unknown",
-                "0 (being added )?offline\\D* unknown unknown unknown");
-        dialog("Delete topic", "an unknown amount", "unknown whether the topic is in use");
-        open("topic?name=lost&tab=records", "missing from this list");
-        dialog("Delete…", "Partition 0 is excluded");
-        dialog("Re-send", "Partition 0 is excluded");
-    }
-
-    private void checkPlans() {
-        open("topic?name=lost", "has no leader");
         page.click("Reassign…");
         page.enter("dialog input", "1");
-        expect("dialog[open]", "copies an unknown amount of data");
+        tour.expect("dialog[open]", "copies an unknown amount of data");
         page.click("Reassign partition 0");
-        expect("main", "an unknown amount of data copied", "blocked");
-        dialog("Cancel all", "an unknown amount");
+        tour.expect("main", "an unknown amount of data copied", "blocked");
+        page.call(
+                "ReassignmentService/ReassignPartitions",
+                "{partitions: [{topic: {name: 'split'}, partition: 1, targetReplicas: [1]}]}");
+        page.call("ReassignmentService/DecommissionNode", "{nodeId: 4}");
     }
 
-    private void checkLostQuorum() {
-        open(
+    /// Must start on the page of the group `readers`.
+    private void checkAllViews(Outage current) throws IOException {
+        outage = current;
+        tour.coverAllViews(
+                "with " + outage,
+                () -> {
+                    checkGroups();
+                    checkOverviewAndHistory();
+                    checkTopics();
+                    checkTopicDialogs();
+                    checkRecords();
+                    checkNodes();
+                    checkReassignments();
+                    checkAccess();
+                });
+    }
+
+    private String byOutage(String offlinePartitions, String killedVoter, String noQuorum) {
+        return switch (outage) {
+            case OFFLINE_PARTITIONS -> offlinePartitions;
+            case KILLED_VOTER -> killedVoter;
+            case NO_QUORUM -> noQuorum;
+        };
+    }
+
+    /// Without a quorum, some figures depend on which partitions node 1 happens to lead. Their
+    /// patterns list every true result.
+    private String byQuorum(String withQuorum, String withoutQuorum) {
+        return byOutage(withQuorum, withQuorum, withoutQuorum);
+    }
+
+    private static Runnable typing(String value) {
+        return () -> page.enter("dialog input", value);
+    }
+
+    private static Runnable choosing(String value) {
+        return () -> page.enter("dialog select", value);
+    }
+
+    private void checkGroups() {
+        tour.expect(
+                "main",
+                byQuorum("Lag at least 20 records", "Lag (at least [12]0 records|unknown)"),
+                "lost lag unknown",
+                byQuorum("safe lag 10 ", "safe lag (10|unknown) "),
+                byQuorum("split lag at least 10 ", "split lag (at least 10|unknown) "));
+        tour.dialog("Delete…", "deletes the group's committed offsets");
+        tour.dialog(
+                "Reset offsets",
+                () -> page.enter("dialog [aria-label=Topic]", "split"),
+                "Partition 1 is excluded",
+                byQuorum("and skip 10\\.", "and skip 10\\.|committed offsets are unknown"));
+        tour.open(
+                "groups",
+                byQuorum("Groups 2 groups", "Groups (at least [12] |An unknown number)"),
+                byQuorum("at least 5 h at least 20 ", "Groups may be missing"),
+                byQuorum("safe now 0 ", "Falling behind unknown"));
+        tour.sidebarDialog(
+                "[data-find]", "lost topic", byQuorum("readers group", "Groups may be missing"));
+        tour.sidebarDialog("button[aria-label='Keyboard shortcuts']", "Next row");
+    }
+
+    private void checkOverviewAndHistory() {
+        tour.open(
+                "overview",
+                byQuorum("2 partitions have no leader", "cannot reach an active controller"),
+                "Bytes in (at least|unknown).* Bytes out (at least|unknown)",
+                "4 fenced.* observer 0 unknown unknown",
+                byOutage(
+                        "3 serving",
+                        "3 fenced.* voter 0 unknown unknown",
+                        "2 unresponsive \\w+ unknown unknown unknown"));
+        tour.open("history?q=created", "created topic lost");
+    }
+
+    private void checkTopics() {
+        tour.open(
                 "topics",
-                "may be out of date",
-                "No consumers unknown",
-                "lost 1 1 of 1 offline unknown unknown (at least 1|unknown)");
-        open("topic?name=safe", "Nodes 2 and 3 did not respond", "Groups may be missing");
-        open("groups", "Groups (at least|An unknown number)", "Groups may be missing");
-        open("group?name=readers", "Lag (at least|unknown)");
-        dialog("Reset offsets", "Reset readers");
-        open("nodes", "1 node serving, 2 unavailable", "No node can be stopped safely");
-        page.browser().run("document.querySelector('[data-find]').click()");
-        expect("dialog[open]", "Groups may be missing");
-        page.browser().run("document.querySelector('dialog[open]').close()");
+                byQuorum(
+                        "4 partitions, at least 2.0 MB",
+                        "4 partitions, (at least [12].0 MB|size unknown)"),
+                byOutage(
+                        "Unhealthy 2 No consumers 0",
+                        "Unhealthy 3 No consumers 0",
+                        "Unhealthy 3 No consumers (0|unknown)"),
+                byOutage(
+                        "safe 1 healthy 1.0 MB",
+                        "1 of 1 under-replicated 1.0 MB",
+                        "1 of 1 under-replicated (1.0 MB|unknown)"),
+                "lost 1 1 of 1 offline unknown unknown "
+                        + byQuorum("1 unknown", "(at least 1|unknown) unknown"),
+                "split 2 1 of 2 offline "
+                        + byQuorum("at least 1.0 MB", "(at least 1.0 MB|unknown)"));
+        tour.dialog("New topic", "weir topic create");
+        tour.open(
+                "topic?name=safe",
+                byQuorum("each, 1.0 MB before", "each, (1.0 MB before|size unknown)"),
+                byOutage(
+                        "0 (leader |in sync ){3}1.0 MB",
+                        "0 (leader |in sync ){2}unresponsive 1.0 MB",
+                        "Nodes 2 and 3 did not respond.* unresponsive unresponsive"),
+                byQuorum(" 0 10 10 .*readers 3 h", "Groups may be missing"));
+        tour.open(
+                "topic?name=lost",
+                "size unknown, write rate unknown",
+                "0 being added offline unknown unknown unknown");
+        tour.dialog("Delete topic", "an unknown amount", "unknown whether the topic is in use");
+        tour.dialog("Reassign…", typing("2"), byQuorum("copies an unknown amount", NO_PLAN));
     }
 
-    /// These show no figures from other nodes, or only after further input.
-    private void openRemainingDialogs() {
-        openDialogs("topics", "New topic");
-        openDialogs(
+    private void checkTopicDialogs() {
+        tour.open(
                 "topic?name=split",
+                "at least 1.0 MB before",
+                "Partition 1 has no leader",
+                byQuorum("readers at least 5 h", "Groups may be missing"));
+        tour.dialog("Delete topic", "deletes at least 1.0 MB");
+        tour.dialog("Add partitions", "The topic has 2 partitions");
+        tour.dialog("Elect preferred", "if it is live and in sync");
+        tour.dialog("Replication factor", typing("2"), byQuorum("copies at least 1.0 MB", NO_PLAN));
+        tour.dialog(
                 "Change",
-                "Add partitions",
-                "Replication factor",
-                "Reassign…",
-                "Elect preferred");
-        openDialogs("topic?name=split&tab=records", "Export", "Produce");
-        openDialogs("nodes", "Drain…", "Decommission a node");
-        openDialogs("reassignments", "Balance", "Elect preferred", "Change throttle", "Cancel…");
-        open("history", "created topic lost");
-        openDialogs("access", "New ACL");
-        openDialogs("access?tab=users", "New user");
-        openDialogs("access?tab=quotas", "New quota");
-        open("access?tab=audit", "Access");
+                () -> {
+                    page.enter("dialog input", "60000");
+                    page.click("Apply");
+                },
+                byQuorum(
+                        "0 10 1.0 MB .*1 unknown unknown unknown unknown",
+                        "Cancel …|1 unknown unknown unknown unknown"));
     }
 
-    private void openDialogs(String address, String... buttons) {
-        open(address);
-        for (var button : buttons) {
-            dialog(button, "Cancel|Close");
-        }
+    private void checkRecords() {
+        tour.open("topic?name=split&tab=records&open=0:9", "2 partitions");
+        tour.dialog("Delete…", choosing("all"), "Partition 1 is excluded", "Delete 10 records");
+        tour.expect("main", "Partition 1 is missing from this list", "10 found");
+        tour.dialog("Send again", "the record at offset 9");
+        tour.dialog("Re-send", "Partition 1 is excluded", "Found at least 10 records");
+        page.captureDownloads();
+        tour.dialog(
+                "Export",
+                () -> page.click("Download"),
+                "Saved 10 records",
+                "Partition 1 is incomplete");
+        tour.dialog("Produce", "Produce to split");
     }
 
-    private void open(String address, String... patterns) {
-        page.browser()
-                .runAsync("location.hash = '" + address + "'; setTimeout(arguments[0], 0, '')");
-        expect("main", patterns);
+    private void checkNodes() {
+        var down = byOutage("4", "3 and 4", "2, 3 and 4");
+        tour.open(
+                "nodes",
+                byOutage(
+                        "3 nodes serving, 1 unavailable",
+                        "2 nodes serving, 2 unavailable No node can be stopped safely",
+                        "1 node serving, 3 unavailable No node can be stopped safely"),
+                "rack-4 0 2 unknown unknown unknown",
+                "Disks.* 4 unknown Metadata quorum",
+                byOutage(
+                        "1 more can fail",
+                        "0 more can fail.* 3 not in contact",
+                        "2 unknown \\S+ (unknown )?3 unknown|Cannot load the quorum"),
+                "unknown " + down + " Limits unknown on nodes? " + down,
+                "memory users unknown on nodes? " + down);
+        tour.dialog(
+                "Drain…",
+                "Leadership of up to",
+                byOutage("only replica", "not be safe", "not be safe"));
+        tour.dialog(
+                "Decommission a node", choosing("4"), byQuorum("No further partition", NO_PLAN));
+        tour.open("node?id=4", "The configuration is unknown");
+        tour.open("node?id=1&q=node.id", "node.id 1 file");
     }
 
-    private void dialog(String button, String... patterns) {
-        if (expect("main", button)) {
-            page.click(button);
-            expect("dialog[open]", patterns);
-            page.browser()
-                    .run("document.querySelector('dialog[open] .push[type=button]')?.click()");
-        }
+    private void checkReassignments() {
+        tour.open(
+                "reassignments",
+                "2 partitions are being reassigned an unknown amount of data copied",
+                "It still has 2 replicas",
+                "1 serving \\d+ \\S+ .B unknown unknown",
+                "4 fenced.* 2 unknown unknown unknown",
+                "lost-0 4 → 1 blocked");
+        tour.dialog("Cancel all", "an unknown amount");
+        tour.dialog("Cancel…", "an unknown amount");
+        tour.dialog("Cancel decommission", "becomes a normal node");
+        tour.dialog("Balance", byQuorum("No partition needs|Reassigns.* unknown unknown", NO_PLAN));
+        tour.dialog("Elect preferred", "all topics");
+        tour.dialog("Change throttle", "MB/s per node");
     }
 
-    /// Waits until an element's text, with single spaces, contains all regular expressions. Records
-    /// a failure and returns false otherwise.
-    private boolean expect(String selector, String... patterns) {
-        try {
-            awaitCluster(selector)
-                    .atMost(TIMEOUT)
-                    .untilAsserted(
-                            () -> {
-                                var text = page.text(selector).replaceAll("\\s+", " ");
-                                assertThat(text).doesNotContain("NaN", "undefined", "[object");
-                                for (var pattern : patterns) {
-                                    assertThat(text).containsPattern(pattern);
-                                }
-                            });
-            return true;
-        } catch (ConditionTimeoutException e) {
-            var failure = List.of(patterns) + " in: " + page.text(selector).replaceAll("\\s+", " ");
-            System.err.println("Missing " + failure);
-            failures.add(failure);
-            return false;
-        }
+    private void checkAccess() {
+        tour.open("access", "User:alice allow READ topic safe");
+        tour.dialog("New ACL", "weir acl grant");
+        tour.dialog("Delete…", "allows User:alice");
+        tour.open("access?tab=users", "alice SCRAM", "1 total");
+        tour.dialog("New user", "weir user create");
+        tour.dialog("Password…", "Set the password of alice");
+        tour.dialog("Delete…", "Delete user alice");
+        tour.open("access?tab=quotas", "alice – 5.0 kB/s", "1 total");
+        tour.dialog("New quota", "Applies to");
+        tour.dialog("Edit…", "Quota of user alice");
+        tour.dialog("Delete…", "Delete the quota of user alice");
+        tour.open(
+                "access?tab=audit",
+                byQuorum("offsets reset", "offsets reset|Retrying automatically"));
     }
 }

@@ -97,6 +97,16 @@ record ConsolePage(HeadlessBrowser browser) {
                 value);
     }
 
+    /// Calls the JSON API from the open page, and asserts that the call succeeds.
+    void call(String method, String request) {
+        var script =
+                """
+                import("./api.js").then(api => api.call("%s", %s)).then(() => "", String).then(arguments[0]);
+                """
+                        .formatted(method, request);
+        assertThat(browser.runAsync(script)).isEmpty();
+    }
+
     /// Delays the page's requests whose body matches `regex` until `releaseRequests()` is called in
     /// the page, as a slow network would.
     void holdRequests(String regex) {
