@@ -12,6 +12,7 @@ import org.jspecify.annotations.Nullable;
 
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
+import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -69,9 +70,55 @@ final class Codecs {
             case NONE -> input(block);
             case GZIP -> new GzipMembersInputStream(input(block));
             case SNAPPY -> SnappyFraming.decompressing(block);
-            case LZ4 -> new LZ4FrameInputStream(input(block));
+            case LZ4 -> new Lz4InputStream(new Lz4Source(input(block)));
             case ZSTD -> new PooledZstdInputStream(input(block));
         };
+    }
+
+    /// A decompressor whose memory depends on its input.
+    interface BufferingDecompressor {
+
+        /// Returns the approximate size of its buffers, in bytes.
+        long bufferBytes();
+    }
+
+    /// Has two buffers, which can grow to the block size that a frame declares: at most 4 MiB.
+    private static final class Lz4InputStream extends LZ4FrameInputStream
+            implements BufferingDecompressor {
+
+        private final Lz4Source source;
+
+        Lz4InputStream(Lz4Source source) throws IOException {
+            super(source);
+            this.source = source;
+        }
+
+        @Override
+        public long bufferBytes() {
+            return 2L * source.blockBytes;
+        }
+    }
+
+    /// Records the largest block size of the frames, which the LZ4 library does not expose. The
+    /// library reads three single bytes per frame: the flags, the block descriptor and a checksum.
+    private static final class Lz4Source extends FilterInputStream {
+
+        private int singleReads;
+        private int blockBytes;
+
+        Lz4Source(InputStream block) {
+            super(block);
+        }
+
+        @Override
+        public int read() throws IOException {
+            int value = super.read();
+            if (singleReads++ % 3 == 1) {
+                int sizeCode = (value >> 4) & 7;
+                blockBytes = Math.max(blockBytes, 256 << (2 * sizeCode));
+            }
+            return value;
+        }
     }
 
     /// Decompresses one zstd block with a pooled decompressor, which is returned to the pool on

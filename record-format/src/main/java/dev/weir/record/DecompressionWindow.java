@@ -84,6 +84,16 @@ final class DecompressionWindow implements AutoCloseable {
         return end;
     }
 
+    /// Returns the approximate memory of this window and its decompressor, in bytes.
+    long memoryBytes() {
+        if (compression == Compression.ZSTD) {
+            // The native decompressor may keep all its output. Rounding up keeps the result stable.
+            return memory.length + 2L * Integer.highestOneBit(decompressedBytes);
+        }
+        return memory.length
+                + (in instanceof Codecs.BufferingDecompressor codec ? codec.bufferBytes() : 0);
+    }
+
     /// Decompresses until `wantedBytes` bytes are available or the input ends. May change [#bytes]
     /// and [#end].
     ///

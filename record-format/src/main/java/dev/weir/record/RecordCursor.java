@@ -100,6 +100,11 @@ final class RecordCursor implements AutoCloseable {
         return buffer.slice(recordPosition, next - recordPosition);
     }
 
+    /// See [RecordReader#memoryBytes].
+    long memoryBytes() {
+        return window == null ? 0 : window.memoryBytes();
+    }
+
     /// Releases the decompressor, if any. Idempotent.
     @Override
     public void close() {

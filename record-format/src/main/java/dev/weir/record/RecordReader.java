@@ -106,6 +106,12 @@ public final class RecordReader implements Iterator<Record>, AutoCloseable {
         }
     }
 
+    /// Returns the approximate memory that decompression currently takes, in bytes, or 0 for an
+    /// uncompressed batch. It includes the last record, and can far exceed the size of the batch.
+    public long memoryBytes() {
+        return cursor.memoryBytes();
+    }
+
     /// Releases the decompressor. Records that were already returned remain valid. Idempotent.
     @Override
     public void close() {

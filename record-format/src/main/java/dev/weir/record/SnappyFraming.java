@@ -83,7 +83,8 @@ final class SnappyFraming {
                 && Arrays.equals(in, from, from + MAGIC.length, MAGIC, 0, MAGIC.length);
     }
 
-    private static final class ChunkInputStream extends InputStream {
+    private static final class ChunkInputStream extends InputStream
+            implements Codecs.BufferingDecompressor {
 
         private final byte[] in;
         private final int end;
@@ -98,6 +99,11 @@ final class SnappyFraming {
             this.end = end;
             this.isFramed = isFramed(in, from, end);
             this.next = isFramed ? from + HEADER_BYTES : from;
+        }
+
+        @Override
+        public long bufferBytes() {
+            return pending.capacity();
         }
 
         @Override
