@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.foundation.limits.request;
 
+import org.jspecify.annotations.Nullable;
+
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.SequencedMap;
@@ -49,10 +51,17 @@ final class DeficitRoundRobin<K, Q> {
     /// Returns the queue whose turn it is, which is not empty. At least one queue must have an
     /// item.
     Map.Entry<K, Q> next() {
+        return nextExcept(null);
+    }
+
+    /// Like [#next], but passes over one queue without crediting it. Another must have an item.
+    Map.Entry<K, Q> nextExcept(@Nullable K excluded) {
         while (true) {
             var first = rotation.firstEntry();
             var account = first.getValue();
-            if (account.creditNs <= 0) {
+            if (first.getKey().equals(excluded)) {
+                rotation.putLast(first.getKey(), account);
+            } else if (account.creditNs <= 0) {
                 account.creditNs += quantumNs;
                 rotation.putLast(first.getKey(), account);
             } else if (isEmpty.test(account.queue)) {

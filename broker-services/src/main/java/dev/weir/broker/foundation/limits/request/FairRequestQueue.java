@@ -3,8 +3,11 @@ package dev.weir.broker.foundation.limits.request;
 
 import dev.weir.common.limits.ResourceOwner;
 
+import org.jspecify.annotations.Nullable;
+
 import java.util.ArrayDeque;
 import java.util.List;
+import java.util.Map;
 import java.util.Queue;
 
 /// Queues the requests that wait for a thread, so that clients share its CPU time fairly.
@@ -49,7 +52,16 @@ final class FairRequestQueue {
 
     /// Removes the request whose turn it is. The queue must not be empty.
     Request removeNext() {
-        var party = parties.next();
+        return removeFrom(parties.next());
+    }
+
+    /// Like [#removeNext], but passes over one user or address, given without a client id. Returns
+    /// null if no other has a request.
+    @Nullable Request removeNextExcept(ResourceOwner party) {
+        return parties.queueOf(party).size == size ? null : removeFrom(parties.nextExcept(party));
+    }
+
+    private Request removeFrom(Map.Entry<ResourceOwner, ClientQueues> party) {
         var client = party.getValue().clients.next();
         party.getValue().size--;
         size--;

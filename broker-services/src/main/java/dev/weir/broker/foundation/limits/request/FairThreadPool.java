@@ -6,7 +6,12 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.weir.common.limits.ResourceOwner;
 import dev.weir.mailbox.NamedThreadFactory;
 
+import org.jspecify.annotations.Nullable;
+
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Executor;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -16,6 +21,9 @@ import java.util.concurrent.TimeUnit;
 
 /// Runs CPU-intensive tasks of clients on a fixed number of threads. Users with waiting tasks get
 /// equal time, however many tasks each has submitted. A running task is not interrupted.
+///
+/// If there are several threads, no user or address gets all of them. A user that submits short
+/// tasks one at a time would otherwise wait for another user's long task before each of them.
 ///
 /// Threads start on demand and end when they are idle, so an unused pool has none and need not be
 /// closed.
@@ -32,6 +40,15 @@ public final class FairThreadPool {
 
     @GuardedBy("this")
     private final Map<ResourceOwner, Integer> waitingCounts = new HashMap<>();
+
+    /// The user or address of each running task.
+    @GuardedBy("this")
+    private final List<ResourceOwner> running = new ArrayList<>();
+
+    /// The number of waiting tasks that were refused the last thread. Each finished task retries
+    /// one.
+    @GuardedBy("this")
+    private int deferredTasks;
 
     /// @param name the purpose of the threads, used in their names
     /// @param threadCount at least 1
@@ -69,12 +86,29 @@ public final class FairThreadPool {
         };
     }
 
+    /// Returns the task whose turn it is, or null if the thread must stay free for other users.
+    private synchronized FairRequestQueue.@Nullable Request takeNext() {
+        boolean hasOneUserAllOtherThreads =
+                !running.isEmpty()
+                        && Collections.frequency(running, running.getFirst())
+                                == threads.getMaximumPoolSize() - 1;
+        var next =
+                hasOneUserAllOtherThreads
+                        ? waiting.removeNextExcept(running.getFirst())
+                        : waiting.removeNext();
+        if (next == null) {
+            deferredTasks++;
+            return null;
+        }
+        running.add(next.owner().withoutClientId());
+        waitingCounts.computeIfPresent(next.owner(), (_, count) -> count == 1 ? null : count - 1);
+        return next;
+    }
+
     private void runNext() {
-        FairRequestQueue.Request next;
-        synchronized (this) {
-            next = waiting.removeNext();
-            waitingCounts.computeIfPresent(
-                    next.owner(), (_, count) -> count == 1 ? null : count - 1);
+        var next = takeNext();
+        if (next == null) {
+            return;
         }
         long startNs = System.nanoTime();
         try {
@@ -83,6 +117,11 @@ public final class FairThreadPool {
             synchronized (this) {
                 waiting.charge(next.owner(), System.nanoTime() - startNs);
                 waiting.resetIfEmpty();
+                running.remove(next.owner().withoutClientId());
+                if (deferredTasks > 0) {
+                    deferredTasks--;
+                    threads.execute(this::runNext);
+                }
             }
         }
     }

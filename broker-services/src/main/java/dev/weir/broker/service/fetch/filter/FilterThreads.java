@@ -9,7 +9,7 @@ import java.util.concurrent.Executor;
 /// Provides the threads on which a node evaluates record filters.
 ///
 /// A filter can take seconds for one record, so it must not occupy a thread that other requests
-/// need. The filters of a process share half of its processors, and users get equal time on them.
+/// need. One user can occupy half of the processors, and one more thread serves the other users.
 ///
 /// Thread-safe.
 public final class FilterThreads {
@@ -18,7 +18,7 @@ public final class FilterThreads {
 
     private static final FairThreadPool POOL =
             new FairThreadPool(
-                    "filter", Math.max(1, Runtime.getRuntime().availableProcessors() / 2));
+                    "filter", Math.max(1, Runtime.getRuntime().availableProcessors() / 2) + 1);
 
     private FilterThreads() {}
 

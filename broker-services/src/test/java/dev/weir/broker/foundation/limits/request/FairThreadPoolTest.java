@@ -8,12 +8,37 @@ import dev.weir.common.limits.ResourceOwner;
 
 import org.junit.jupiter.api.Test;
 
+import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Stream;
 
 /// Tests how [FairThreadPool] orders the tasks of different users.
 class FairThreadPoolTest {
+
+    @Test
+    void lastThreadStaysFreeForOtherUsers() {
+        var pool = new FairThreadPool("test", 2);
+        var heavy = pool.forOwner(ResourceOwner.user("heavy"));
+        var light = pool.forOwner(ResourceOwner.user("light"));
+        var release = new CompletableFuture<Void>();
+        var backlog =
+                Stream.generate(() -> CompletableFuture.runAsync(release::join, heavy))
+                        .limit(5)
+                        .toList();
+        var timeout = Duration.ofSeconds(5);
+
+        try {
+            for (int i = 0; i < 10; i++) {
+                assertThat(CompletableFuture.runAsync(() -> {}, light)).succeedsWithin(timeout);
+            }
+        } finally {
+            release.complete(null);
+        }
+
+        backlog.forEach(task -> assertThat(task).succeedsWithin(timeout));
+    }
 
     @Test
     void rejectsOnlyTheUserWithTooManyWaitingTasks() {
