@@ -383,7 +383,7 @@ public interface Admin {
     DeleteGroupResponse deleteGroup(String group);
 
     /// Atomically sets a consumer group's committed offsets. Creates the group if it does not
-    /// exist.
+    /// exist. The audit log records this as a reset; to store progress, use [#commitGroupOffsets].
     ///
     /// @param offsets the offset of the next record to read in each partition
     /// @throws ClientException.Rejected with `GROUP_NOT_EMPTY` if a member owns one of the
@@ -391,7 +391,7 @@ public interface Admin {
     CommitOffsetsResponse alterGroupOffsets(String group, Map<TopicPartition, Long> offsets);
 
     /// Atomically sets a consumer group's committed offsets, with application-defined metadata.
-    /// Creates the group if it does not exist.
+    /// Creates the group if it does not exist. The audit log records this as a reset.
     ///
     /// @param offsets the offset of the next record to read in each partition
     /// @param metadata at most 4096 characters per partition; partitions without an entry get an
@@ -399,6 +399,18 @@ public interface Admin {
     /// @throws ClientException.Rejected with `GROUP_NOT_EMPTY` if a member owns one of the
     ///   partitions
     CommitOffsetsResponse alterGroupOffsets(
+            String group, Map<TopicPartition, Long> offsets, Map<TopicPartition, String> metadata);
+
+    /// Atomically stores the progress of an application that assigns its own partitions with a
+    /// [Reader]. Creates the group if it does not exist. The audit log records the call only if it
+    /// moves an offset backwards.
+    ///
+    /// @param offsets the offset of the next record to read in each partition
+    /// @param metadata at most 4096 characters per partition; partitions without an entry get an
+    ///   empty string
+    /// @throws ClientException.Rejected with `GROUP_NOT_EMPTY` if a member owns one of the
+    ///   partitions
+    CommitOffsetsResponse commitGroupOffsets(
             String group, Map<TopicPartition, Long> offsets, Map<TopicPartition, String> metadata);
 
     /// Deletes a consumer group's committed offsets for these partitions. Its consumers then start

@@ -7,6 +7,7 @@ import dev.weir.api.v1.CommitOffsetsRequest;
 import dev.weir.api.v1.GroupServiceGrpc;
 import dev.weir.broker.TestCluster;
 import dev.weir.broker.foundation.security.Authorizer.Resource;
+import dev.weir.client.WeirClient;
 
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
@@ -18,8 +19,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.LongStream;
 
 /// Tests `weir cluster audit` against three nodes.
 @Tag("long")
@@ -87,7 +91,7 @@ class AuditCommandTest {
 
             var line =
                     "%s  anonymous from 127.0.0.1 (%s)  group \"billing\", topic \"orders\","
-                        + " partition 0: %s";
+                            + " partition 0: %s";
             assertThat(
                             log.lines()
                                     .map(each -> each.replaceFirst(".*node \\d  ", ""))
@@ -101,6 +105,54 @@ class AuditCommandTest {
                             line.formatted("offsets_reset", "kafka", "4 -> none"),
                             line.formatted("group_deleted", "kafka", "50 -> none"),
                             line.formatted("group_deleted", "grpc", "99 -> none"));
+        }
+    }
+
+    @Test
+    void tellsResetsFromCommitsAndLimitsPeriodicOnes() throws Exception {
+        try (var cluster = TestCluster.builder(directory).nodes(1).start();
+                var client = WeirClient.connect(cluster.bootstrap())) {
+            weir(cluster, 1, "topic create orders --partitions 1").succeeded();
+            var partition = client.admin().partitionsFor("orders").getFirst();
+
+            for (long offset : List.of(5L, 6L, 6L, 2L)) {
+                client.admin().commitGroupOffsets("billing", Map.of(partition, offset), Map.of());
+            }
+            alter(cluster, "rdkafka", false, LongStream.of(10, 7));
+            alter(cluster, "adminclient-1", false, LongStream.of(20));
+            alter(cluster, "a->b|mirror-0|checkpoint-target-admin", true, LongStream.of(30));
+            alter(cluster, "ui", true, LongStream.rangeClosed(31, 60));
+            alter(cluster, "ui", true, LongStream.of(70));
+            client.admin().alterGroupOffsets("billing", Map.of(partition, 99L));
+
+            var log =
+                    CliRunResult.await(
+                            () -> weir(cluster, 1, "cluster audit billing"),
+                            out -> out.contains("-> 99"));
+            var expected = new ArrayList<>(List.of("6 -> 2", "10 -> 7", "7 -> 20"));
+            LongStream.range(30, 50).forEach(old -> expected.add(old + " -> " + (old + 1)));
+            expected.addAll(List.of("60 -> 70", "70 -> 99"));
+            assertThat(log.lines().map(line -> line.replaceFirst(".* (\\w+ -> \\w+).*", "$1")))
+                    .containsExactlyElementsOf(expected.reversed());
+            assertThat(log).containsOnlyOnce("further resets");
+        }
+    }
+
+    /// Sets each offset in turn, on a new connection of Kafka's admin client.
+    private static void alter(
+            TestCluster cluster, String clientId, boolean describesFirst, LongStream offsets)
+            throws Exception {
+        var partition = new TopicPartition("orders", 0);
+        try (var admin =
+                Admin.create(
+                        Map.of("bootstrap.servers", cluster.bootstrap(), "client.id", clientId))) {
+            if (describesFirst) {
+                admin.describeConsumerGroups(Set.of("billing")).all().get();
+            }
+            for (long offset : offsets.toArray()) {
+                var change = Map.of(partition, new OffsetAndMetadata(offset));
+                admin.alterConsumerGroupOffsets("billing", change).all().get();
+            }
         }
     }
 
@@ -122,8 +174,7 @@ class AuditCommandTest {
     }
 
     private static void commit(TestCluster cluster, int id, long offset, boolean isConsumer) {
-        var request =
-                CommitOffsetsRequest.newBuilder().setGroup("billing").setConsumerCommit(isConsumer);
+        var request = CommitOffsetsRequest.newBuilder().setGroup("billing").setIsReset(!isConsumer);
         request.addOffsetsBuilder().setOffset(offset).getTopicBuilder().setName("orders");
         var _ =
                 GroupServiceGrpc.newBlockingStub(cluster.channel(id))

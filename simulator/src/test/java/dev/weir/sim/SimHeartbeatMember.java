@@ -202,7 +202,7 @@ final class SimHeartbeatMember extends SimGroupClient {
                 simulation.counters().reportsRequested++;
                 onRequestFailed();
             }
-            case GroupEffect.OffsetCommitResponse(_, var reason, var rejected) -> {
+            case GroupEffect.OffsetCommitResponse(_, var reason, var rejected, _) -> {
                 rejected.forEach(committing::remove);
                 if (reason.isEmpty()) {
                     committing.values().forEach(simulation.checker()::onCommitAcknowledged);

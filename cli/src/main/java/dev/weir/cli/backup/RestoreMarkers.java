@@ -58,7 +58,7 @@ final class RestoreMarkers {
     /// Sets the markers of all topics atomically.
     void write(List<TopicBackup> topics, Stage stage) {
         if (!topics.isEmpty()) {
-            admin.alterGroupOffsets(
+            admin.commitGroupOffsets(
                     GROUP,
                     topics.stream().collect(Collectors.toMap(RestoreMarkers::partition, _ -> 0L)),
                     topics.stream()

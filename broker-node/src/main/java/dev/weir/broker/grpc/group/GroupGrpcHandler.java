@@ -86,7 +86,7 @@ public final class GroupGrpcHandler extends GroupServiceGrpc.GroupServiceImplBas
         var offsets = GroupMembershipMessages.offsets(request.getOffsetsList());
         var removed = request.getRemovedList().stream().map(GroupGrpcHandler::partition).toList();
         return groups.offsets()
-                .alter(request.getGroup(), offsets, removed, !request.getConsumerCommit(), caller)
+                .alter(request.getGroup(), offsets, removed, request.getIsReset(), caller)
                 .thenApply(_ -> CommitOffsetsResponse.getDefaultInstance());
     }
 

@@ -64,7 +64,10 @@ public final class GroupHandlerRegistrar {
                         KafkaApi.OFFSET_DELETE,
                         OffsetDeleteRequestData::new,
                         new OffsetDeleteHandler(groups))
-                .register(KafkaApi.DESCRIBE_GROUPS, DescribeGroupsRequestData::new, admin::describe)
+                .register(
+                        KafkaApi.DESCRIBE_GROUPS,
+                        DescribeGroupsRequestData::new,
+                        AdminToolDetector.observing(admin::describe))
                 .register(KafkaApi.LIST_GROUPS, ListGroupsRequestData::new, admin::list)
                 .register(KafkaApi.DELETE_GROUPS, DeleteGroupsRequestData::new, admin::delete)
                 .register(
@@ -74,6 +77,6 @@ public final class GroupHandlerRegistrar {
                 .register(
                         KafkaApi.CONSUMER_GROUP_DESCRIBE,
                         ConsumerGroupDescribeRequestData::new,
-                        new ConsumerGroupDescribeHandler(groups));
+                        AdminToolDetector.observing(new ConsumerGroupDescribeHandler(groups)));
     }
 }

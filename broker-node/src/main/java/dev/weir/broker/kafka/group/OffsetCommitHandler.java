@@ -38,11 +38,6 @@ record OffsetCommitHandler(GroupService groups)
     private static final int FIRST_WITH_MEMBER_EPOCH = 9;
     private static final int FIRST_WITH_IDS = 10;
 
-    /// An admin tool's reset and the commit of a consumer that uses `assign()` are the same
-    /// request. Only the client id tells them apart. This prefix is the default of Kafka's admin
-    /// client.
-    private static final String ADMIN_CLIENT_ID_PREFIX = "adminclient-";
-
     @Override
     public void handle(OffsetCommitRequestData request, KafkaCall call) {
         boolean isById = call.version() >= FIRST_WITH_IDS;
@@ -64,9 +59,7 @@ record OffsetCommitHandler(GroupService groups)
                         request.memberId(),
                         request.groupInstanceId(),
                         request.generationIdOrMemberEpoch());
-        boolean isReset =
-                identity.generation() < 0
-                        && call.caller().clientId().startsWith(ADMIN_CLIENT_ID_PREFIX);
+        boolean isFromAdminTool = identity.generation() < 0 && AdminToolDetector.isAdminTool(call);
         var _ =
                 groups.offsets()
                         .commit(
@@ -74,7 +67,7 @@ record OffsetCommitHandler(GroupService groups)
                                 identity,
                                 call.version() >= FIRST_WITH_MEMBER_EPOCH,
                                 offsets,
-                                isReset,
+                                isFromAdminTool,
                                 call.caller())
                         .thenApply(result -> response(request, call.version(), result))
                         .exceptionally(

@@ -375,7 +375,7 @@ class ForwardedMessagesTest {
                                         it.getGroup(),
                                         Map.of(ID, offset),
                                         Set.of(ID),
-                                        !it.getConsumerCommit())));
+                                        it.getIsReset())));
     }
 
     @Test

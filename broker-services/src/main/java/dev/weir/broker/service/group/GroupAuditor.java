@@ -15,6 +15,7 @@ import dev.weir.broker.service.group.core.GroupEffect;
 import dev.weir.broker.service.group.core.GroupSnapshot;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.image.TopicImage;
+import dev.weir.time.Clock;
 
 import org.jspecify.annotations.Nullable;
 
@@ -27,21 +28,33 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Function;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.Gatherers;
 
 /// Records offset resets and group deletions in the [AuditLog], so that an operator can find out
 /// who made such a change and can restore the previous offsets.
 ///
-/// It runs on the group's coordinator, so a forwarded request is recorded once. It reads the
-/// group's offsets, applies the change, and records the event unless the change was rejected. The
-/// read and the change are separate steps, so the event misses a commit that arrives between them.
+/// A reset is the same request as the commit of a consumer that assigns its own partitions, and
+/// such commits must not fill the log. A gRPC client can declare a reset, which is always recorded.
+/// Otherwise a reset is *inferred*, if the request comes from an admin tool or moves an offset
+/// backwards. Some applications send such requests periodically, so only the first
+/// [#MAX_INFERRED_RESETS] of a series are recorded; see [ResetCounter].
+///
+/// It runs on the group's coordinator, so a forwarded request is recorded once. Except for an
+/// ordinary commit, it reads the group's offsets before the change, so that it can record them even
+/// if the outcome is unknown. The event then misses a commit that arrives between the two steps.
 ///
 /// Thread-safe; never blocks. The request must already be authorized.
-record GroupAuditor(GroupRouter router, AuditLog log) {
+record GroupAuditor(GroupRouter router, AuditLog log, ResetCounter inferred) {
+    private static final int MAX_INFERRED_RESETS = 20;
     private static final String OUTCOME_UNKNOWN =
             "the coordinator changed, so the outcome is unknown";
+    private static final String LIMIT_REACHED =
+            "further resets of this group on this connection are not recorded until it pauses for "
+                    + ResetCounter.PAUSE.toMinutes()
+                    + " minutes";
 
     /// Runs `change`, which sets `offsets` and deletes the offsets of `removed`, and records it.
     CompletableFuture<GroupEffect> reset(
@@ -51,11 +64,56 @@ record GroupAuditor(GroupRouter router, AuditLog log) {
             Set<TopicIdPartition> removed,
             Supplier<CompletableFuture<GroupEffect>> change) {
         return apply(
-                AuditEvent.Type.OFFSETS_RESET,
                 group,
                 caller,
                 change,
-                old -> describe(group, old, offsets, removed));
+                (old, cause) ->
+                        record(
+                                AuditEvent.Type.OFFSETS_RESET,
+                                caller,
+                                describe(group, old, offsets, removed),
+                                cause));
+    }
+
+    /// Runs `change`, with which an admin tool sets `offsets`, and records it as an inferred reset.
+    CompletableFuture<GroupEffect> probableReset(
+            String group,
+            RequestContext caller,
+            Map<TopicIdPartition, CommittedOffset> offsets,
+            Supplier<CompletableFuture<GroupEffect>> change) {
+        return apply(
+                group,
+                caller,
+                change,
+                (old, cause) -> recordInferred(group, caller, old, offsets, cause));
+    }
+
+    /// Records a commit of `offsets` as an inferred reset if it came from outside the group and has
+    /// moved an offset backwards.
+    CompletableFuture<GroupEffect> commit(
+            String group,
+            RequestContext caller,
+            Map<TopicIdPartition, CommittedOffset> offsets,
+            CompletableFuture<GroupEffect> outcome) {
+        return outcome.whenComplete(
+                (effect, _) -> {
+                    if (effect instanceof GroupEffect.OffsetCommitResponse response
+                            && movesBackwards(response.replaced(), offsets)) {
+                        recordInferred(group, caller, response.replaced(), offsets, "");
+                    }
+                });
+    }
+
+    private static boolean movesBackwards(
+            Map<TopicIdPartition, CommittedOffset> old,
+            Map<TopicIdPartition, CommittedOffset> offsets) {
+        for (var previous : old.entrySet()) {
+            var next = offsets.get(previous.getKey());
+            if (next != null && next.offset() < previous.getValue().offset()) {
+                return true;
+            }
+        }
+        return false;
     }
 
     /// Runs `deletion`, which deletes the group, and records it.
@@ -64,25 +122,28 @@ record GroupAuditor(GroupRouter router, AuditLog log) {
             RequestContext caller,
             Supplier<CompletableFuture<GroupEffect>> deletion) {
         return apply(
-                AuditEvent.Type.GROUP_DELETED,
                 group,
                 caller,
                 deletion,
-                old ->
-                        old.isEmpty()
-                                ? List.of(new GroupChange(group, "", List.of()))
-                                : describe(group, old, Map.of(), old.keySet()));
+                (old, cause) -> {
+                    var parts =
+                            old.isEmpty()
+                                    ? List.of(new GroupChange(group, "", List.of()))
+                                    : describe(group, old, Map.of(), old.keySet());
+                    record(AuditEvent.Type.GROUP_DELETED, caller, parts, cause);
+                });
     }
 
+    /// @param recorder receives the previous offsets and the event's cause, unless the change is
+    ///   rejected
     private CompletableFuture<GroupEffect> apply(
-            AuditEvent.Type type,
             String group,
             RequestContext caller,
             Supplier<CompletableFuture<GroupEffect>> change,
-            Function<Map<TopicIdPartition, CommittedOffset>, List<GroupChange>> describe) {
+            BiConsumer<Map<TopicIdPartition, CommittedOffset>, String> recorder) {
         return currentOffsets(group, caller)
-                .thenApply(describe)
-                .thenCompose(parts -> recordOutcome(type, caller, parts, change.get()));
+                .thenCompose(
+                        old -> unlessRejected(change.get(), cause -> recorder.accept(old, cause)));
     }
 
     private CompletableFuture<Map<TopicIdPartition, CommittedOffset>> currentOffsets(
@@ -96,27 +157,44 @@ record GroupAuditor(GroupRouter router, AuditLog log) {
                                         : CompletableFuture.failedFuture(failure));
     }
 
-    private CompletableFuture<GroupEffect> recordOutcome(
-            AuditEvent.Type type,
-            RequestContext caller,
-            List<GroupChange> parts,
-            CompletableFuture<GroupEffect> outcome) {
+    private static CompletableFuture<GroupEffect> unlessRejected(
+            CompletableFuture<GroupEffect> outcome, Consumer<String> recorder) {
         return outcome.whenComplete(
                 (effect, failure) -> {
                     if (failure == null) {
                         boolean isRejected =
-                                effect instanceof GroupEffect.OffsetCommitResponse(_, var error, _)
-                                        && error.isPresent();
+                                effect instanceof GroupEffect.OffsetCommitResponse response
+                                        && response.error().isPresent();
                         if (!isRejected) {
-                            parts.forEach(part -> log.record(event(type, caller, part, "")));
+                            recorder.accept("");
                         }
                     } else if (hasReason(failure, ErrorReason.NOT_COORDINATOR)
                             || hasReason(failure, ErrorReason.CHANGE_OUTCOME_UNKNOWN)) {
                         // If the change was applied, a retry no longer finds the previous offsets.
-                        parts.forEach(
-                                part -> log.record(event(type, caller, part, OUTCOME_UNKNOWN)));
+                        recorder.accept(OUTCOME_UNKNOWN);
                     }
                 });
+    }
+
+    private void recordInferred(
+            String group,
+            RequestContext caller,
+            Map<TopicIdPartition, CommittedOffset> old,
+            Map<TopicIdPartition, CommittedOffset> offsets,
+            String cause) {
+        long count = inferred.increment(group, caller.address(), Clock.SYSTEM.monotonicMs());
+        if (count <= MAX_INFERRED_RESETS) {
+            record(
+                    AuditEvent.Type.OFFSETS_RESET,
+                    caller,
+                    describe(group, old, offsets, Set.of()),
+                    count == MAX_INFERRED_RESETS && cause.isEmpty() ? LIMIT_REACHED : cause);
+        }
+    }
+
+    private void record(
+            AuditEvent.Type type, RequestContext caller, List<GroupChange> parts, String cause) {
+        parts.forEach(part -> log.record(event(type, caller, part, cause)));
     }
 
     private static boolean hasReason(Throwable failure, ErrorReason reason) {

@@ -67,16 +67,19 @@ public final class GroupOffsetService {
     private final GroupRouter router;
     private final RemoteGroupClient remote;
     private final CommittedOffsetValidator validator;
+    private final GroupFilters filters;
     private final GroupAuditor auditor;
 
     GroupOffsetService(
             GroupRouter router,
             RemoteGroupClient remote,
             CommittedOffsetValidator validator,
+            GroupFilters filters,
             GroupAuditor auditor) {
         this.router = router;
         this.remote = remote;
         this.validator = validator;
+        this.filters = filters;
         this.auditor = auditor;
     }
 
@@ -322,14 +325,13 @@ public final class GroupOffsetService {
     ///
     /// @param identity a generation below 0 marks a commit from outside the group
     /// @param supportsMemberEpoch whether the generation may be a member epoch (KIP-848)
-    /// @param isReset whether an admin tool made the request, which is then recorded in the audit
-    ///   log
+    /// @param isFromAdminTool whether the client appears to be an admin tool; see [GroupAuditor]
     public CompletableFuture<CommitResult> commit(
             String group,
             ClassicRequest.MemberIdentity identity,
             boolean supportsMemberEpoch,
             Collection<OffsetToSet> requested,
-            boolean isReset,
+            boolean isFromAdminTool,
             RequestContext caller) {
         var batch = new Batch(caller);
         var offsets = new TreeMap<TopicIdPartition, CommittedOffset>();
@@ -344,10 +346,9 @@ public final class GroupOffsetService {
                                         .ifPresent(id -> offsets.put(id, each.offset()));
                             }
                             var outcome =
-                                    isReset
-                                            ? auditor.reset(
-                                                    group, caller, offsets, Set.of(), submit)
-                                            : submit.get();
+                                    isFromAdminTool
+                                            ? auditor.probableReset(group, caller, offsets, submit)
+                                            : auditor.commit(group, caller, offsets, submit.get());
                             return outcome.handle(
                                     (effect, _) -> commitResult(group, batch, effect));
                         });
@@ -355,7 +356,7 @@ public final class GroupOffsetService {
 
     /// @param effect null if this node is not the coordinator
     private CommitResult commitResult(String group, Batch batch, @Nullable GroupEffect effect) {
-        if (!(effect instanceof GroupEffect.OffsetCommitResponse(_, var error, var rejected))) {
+        if (!(effect instanceof GroupEffect.OffsetCommitResponse(_, var error, var rejected, _))) {
             return new CommitResult(Optional.of(ClassicGroupError.NOT_COORDINATOR), batch.errors);
         }
         if (error.isEmpty()) {
@@ -406,6 +407,25 @@ public final class GroupOffsetService {
                             return router.call(
                                     caller, router.target(commit.group()), Retry.ALWAYS, request);
                         });
+    }
+
+    /// Checks that the records before a transaction's offsets were selected with the group's latest
+    /// filter. The client's node must call this before [#commitInTransaction]: a member that is
+    /// disconnected, for example after a change of the coordinator, can still commit in
+    /// transactions. Completes at once if no filter is involved.
+    ///
+    /// @param appliedFilter the filter that the client declares; empty for none
+    /// @return fails with `GROUP_FILTER_MISMATCH`, or with the retriable `NOT_COORDINATOR`
+    public CompletableFuture<Void> confirmFilter(
+            TransactionalOffsetCommit commit, String appliedFilter, RequestContext caller) {
+        var group = commit.group();
+        if (appliedFilter.isEmpty()
+                && (commit.member().memberId().isEmpty() || filters.of(group).isEmpty())) {
+            return CompletableFuture.completedFuture(null);
+        }
+        return authorize(commit, caller)
+                .thenCompose(_ -> filters.awaitLatest(group))
+                .thenRun(() -> filters.requireApplied(group, appliedFilter));
     }
 
     /// Like [#commitInTransaction], for a group of this node, and with a separate result for each
@@ -475,8 +495,7 @@ public final class GroupOffsetService {
     /// Kafka, setting offsets requires `READ` on the group, and deleting them `DELETE`.
     ///
     /// @param removed the partitions whose committed offsets are deleted
-    /// @param isReset false if a consumer is storing its progress. Resets and deletions are
-    ///   recorded in the audit log
+    /// @param isReset whether the client has declared the request a reset; see [GroupAuditor]
     public CompletableFuture<?> alter(
             String group,
             List<OffsetToSet> requested,
@@ -520,7 +539,7 @@ public final class GroupOffsetService {
         var outcome =
                 isReset || !removed.isEmpty()
                         ? auditor.reset(group, caller, offsets, removed, submit)
-                        : submit.get();
+                        : auditor.commit(group, caller, offsets, submit.get());
         return outcome.thenAccept(_ -> {});
     }
 

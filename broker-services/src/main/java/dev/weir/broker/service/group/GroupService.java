@@ -63,14 +63,16 @@ public final class GroupService {
             OffsetLookupService bounds,
             CommittedOffsetValidator.LogTails tails,
             PeerClient peers,
+            GroupFilters.ReadBarrier barrier,
             AuditLog audit) {
         this.router = router;
         this.bounds = bounds;
-        this.filters = new GroupFilters(router.metadata()::image, router.leaders().scheduler());
+        this.filters =
+                new GroupFilters(router.metadata()::image, barrier, router.leaders().scheduler());
         this.remote = new RemoteGroupClient(peers);
         this.validator = new CommittedOffsetValidator(router.metadata(), tails);
-        this.auditor = new GroupAuditor(router, audit);
-        this.offsets = new GroupOffsetService(router, remote, validator, auditor);
+        this.auditor = new GroupAuditor(router, audit, new ResetCounter());
+        this.offsets = new GroupOffsetService(router, remote, validator, filters, auditor);
     }
 
     public GroupOffsetService offsets() {
@@ -149,7 +151,12 @@ public final class GroupService {
     /// @return fails with `UNKNOWN_GROUP` if the group does not exist
     public CompletableFuture<GroupDetails> describe(String group, RequestContext caller) {
         Function<VisibleGroup, GroupDetails> details =
-                found -> GroupDetails.of(found.group(), router.nodeId(), router.metadata().image());
+                found ->
+                        GroupDetails.of(
+                                found.group(),
+                                router.nodeId(),
+                                router.metadata().image(),
+                                router.visibleFilter(group, caller));
         var request =
                 LeaderRequest.of(
                         () -> describeLocal(group, caller).thenApply(details),

@@ -592,7 +592,22 @@ public final class DefaultAdmin implements Admin {
     @Override
     public CommitOffsetsResponse alterGroupOffsets(
             String group, Map<TopicPartition, Long> offsets, Map<TopicPartition, String> metadata) {
-        var request = CommitOffsetsRequest.newBuilder().setGroup(group);
+        return setOffsets(
+                CommitOffsetsRequest.newBuilder().setGroup(group).setIsReset(true),
+                offsets,
+                metadata);
+    }
+
+    @Override
+    public CommitOffsetsResponse commitGroupOffsets(
+            String group, Map<TopicPartition, Long> offsets, Map<TopicPartition, String> metadata) {
+        return setOffsets(CommitOffsetsRequest.newBuilder().setGroup(group), offsets, metadata);
+    }
+
+    private CommitOffsetsResponse setOffsets(
+            CommitOffsetsRequest.Builder request,
+            Map<TopicPartition, Long> offsets,
+            Map<TopicPartition, String> metadata) {
         offsets.forEach(
                 (partition, offset) ->
                         request.addOffsets(

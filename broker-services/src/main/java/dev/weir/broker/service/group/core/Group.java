@@ -15,6 +15,7 @@ import dev.weir.metadata.image.TopicImage;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
@@ -308,6 +309,7 @@ final class Group {
         var rejected = new ArrayList<>(offsets.keySet());
         rejected.removeIf(partition -> topic(partition, image).isPresent());
         rejected.forEach(offsets::remove);
+        Map<TopicIdPartition, CommittedOffset> replaced = Map.of();
         Optional<ClassicGroupError> error;
         if (!request.supportsMemberEpoch() && contents.member(identity.memberId()).isPresent()) {
             error = Optional.of(ClassicGroupError.MEMBER_EPOCH_REQUIRED);
@@ -324,6 +326,9 @@ final class Group {
             // Consumers that assign partitions themselves may send a member id or an instance id
             // (KAFKA-14201). Only the generation tells them from members.
             boolean isStandalone = identity.generation() < 0 && !classic.hasMembers();
+            if (isStandalone) {
+                replaced = offsetsOf(offsets.keySet());
+            }
             error =
                     isStandalone
                             ? Optional.empty()
@@ -338,7 +343,14 @@ final class Group {
                                 result.writeOffset(name, partition, offset, contents));
             }
         }
-        respond(request.callId(), error, rejected, result);
+        result.addEffect(
+                new GroupEffect.OffsetCommitResponse(request.callId(), error, rejected, replaced));
+    }
+
+    private Map<TopicIdPartition, CommittedOffset> offsetsOf(Set<TopicIdPartition> partitions) {
+        var found = new TreeMap<TopicIdPartition, CommittedOffset>();
+        partitions.forEach(partition -> found.computeIfAbsent(partition, contents.offsets()::get));
+        return found;
     }
 
     private static Optional<TopicImage> topic(TopicIdPartition partition, ClusterImage image) {
@@ -360,6 +372,7 @@ final class Group {
             respond(request.callId(), Optional.of(GroupError.OFFSETS_PENDING), result);
             return;
         }
+        var replaced = offsetsOf(request.offsets().keySet());
         // The record in which the last owner released a partition may still be pending.
         result.keepOrder();
         request.offsets()
@@ -372,7 +385,9 @@ final class Group {
             }
         }
         consumers.onOffsetsAltered();
-        respond(request.callId(), Optional.empty(), result);
+        result.addEffect(
+                new GroupEffect.OffsetCommitResponse(
+                        request.callId(), Optional.empty(), List.of(), replaced));
     }
 
     /// Returns a test for the partitions that a member may be consuming. A classic member with an

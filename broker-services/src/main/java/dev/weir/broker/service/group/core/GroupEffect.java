@@ -148,9 +148,23 @@ public sealed interface GroupEffect extends CoordinatorShard.Effect {
     /// @param error present if the whole commit was rejected
     /// @param rejected partitions whose offsets were not stored, because their topic is deleted or
     ///   the member's epoch is stale
+    /// @param replaced the offsets that a client from outside the group has overwritten; empty for
+    ///   a member's commit
     record OffsetCommitResponse(
-            long recipient, Optional<ClassicGroupError> error, List<TopicIdPartition> rejected)
-            implements Response {}
+            long recipient,
+            Optional<ClassicGroupError> error,
+            List<TopicIdPartition> rejected,
+            Map<TopicIdPartition, CommittedOffset> replaced)
+            implements Response {
+
+        /// Creates a response without replaced offsets.
+        public OffsetCommitResponse(
+                long recipient,
+                Optional<ClassicGroupError> error,
+                List<TopicIdPartition> rejected) {
+            this(recipient, error, rejected, Map.of());
+        }
+    }
 
     /// The response to a transactional commit whose producer may not write. No offset was stored.
     record TransactionRejected(long recipient, TransactionRejection reason) implements Response {}

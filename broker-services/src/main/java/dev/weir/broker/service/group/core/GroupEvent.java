@@ -141,7 +141,8 @@ public sealed interface GroupEvent {
     /// A message from a transaction coordinator. It concerns the whole shard, not one group.
     record MessageReceived(TransactionMessage.ToParticipant message) implements GroupEvent {}
 
-    /// An administrative request to set or delete committed offsets.
+    /// A request from outside the group to set or delete committed offsets. If it succeeds, it gets
+    /// a [GroupEffect.OffsetCommitResponse].
     record AlterOffsets(
             long callId,
             SortedMap<TopicIdPartition, CommittedOffset> offsets,

@@ -59,7 +59,7 @@ public record RemoteGroupClient(PeerClient peers) {
             Map<TopicIdPartition, CommittedOffset> offsets,
             Set<TopicIdPartition> removed,
             boolean isReset) {
-        var request = CommitOffsetsRequest.newBuilder().setGroup(group).setConsumerCommit(!isReset);
+        var request = CommitOffsetsRequest.newBuilder().setGroup(group).setIsReset(isReset);
         offsets.forEach(
                 (id, offset) ->
                         request.addOffsets(

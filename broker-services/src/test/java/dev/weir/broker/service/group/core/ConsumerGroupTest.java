@@ -401,7 +401,8 @@ class ConsumerGroupTest {
         assertThat(groups.effectsFor(101))
                 .containsExactly(new GroupEffect.StatusResponse(101, inUse));
         assertThat(groups.effectsFor(102))
-                .containsExactly(new GroupEffect.StatusResponse(102, Optional.empty()));
+                .containsExactly(
+                        new GroupEffect.OffsetCommitResponse(102, Optional.empty(), List.of()));
         assertThat(offset("t", 0)).isEqualTo(7);
     }
 

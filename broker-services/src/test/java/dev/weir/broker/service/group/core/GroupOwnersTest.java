@@ -528,7 +528,7 @@ class GroupOwnersTest {
         return switch (effect) {
             case GroupEffect.StreamEnded(_, var error) -> error == reason;
             case GroupEffect.StatusResponse(_, var error) -> error.equals(Optional.of(reason));
-            case GroupEffect.OffsetCommitResponse(_, var error, _) ->
+            case GroupEffect.OffsetCommitResponse(_, var error, _, _) ->
                     error.equals(Optional.of(classicReason));
             case GroupEffect.ClassicReply(_, var response) ->
                     response.equals(new ClassicResponse.Rejected(classicReason));

@@ -186,7 +186,9 @@ class GroupTest {
         var offsets = new TreeMap<>(Map.of(partition(topic, 0), new CommittedOffset(1, "", 0)));
         var reply =
                 groups.request(call -> new GroupEvent.AlterOffsets(call, offsets, new TreeSet<>()));
-        return ((GroupEffect.StatusResponse) reply).error();
+        return reply instanceof GroupEffect.OffsetCommitResponse
+                ? Optional.empty()
+                : ((GroupEffect.StatusResponse) reply).error();
     }
 
     @Test

@@ -958,7 +958,7 @@ class GroupTransactionsTest {
             case null -> null;
             case GroupEffect.TransactionRejected(_, var reason) -> reason;
             case GroupEffect.StatusResponse(_, var error) when error.isPresent() -> error.get();
-            case GroupEffect.OffsetCommitResponse(_, var error, _) when error.isPresent() ->
+            case GroupEffect.OffsetCommitResponse(_, var error, _, _) when error.isPresent() ->
                     error.get();
             default -> ACCEPTED;
         };
