@@ -206,6 +206,12 @@ public final class ClusterOperator {
         CliRunResult.await(() -> run("cluster health"), out -> out.startsWith("healthy"));
     }
 
+    /// Waits until the audit log has an event with the given word. The first event creates the
+    /// log's topic in the background, which would otherwise race with the next step of a test.
+    public void awaitAudited(String word) {
+        CliRunResult.await(() -> run("cluster audit " + word), out -> out.contains(word));
+    }
+
     /// Waits until the cluster's health has no findings other than those with the given codes.
     public void awaitHealthyExceptFor(String... codes) {
         CliRunResult.await(

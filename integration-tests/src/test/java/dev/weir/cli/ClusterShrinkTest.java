@@ -27,6 +27,8 @@ class ClusterShrinkTest {
             operator.run("cluster config --config min.insync.replicas=2").succeeded();
             operator.run("topic create orders --partitions 1").succeeded();
             produceAndConsume(operator, 1);
+            operator.run("group reset-offsets replay --topic orders --to-earliest").succeeded();
+            operator.awaitAudited("replay");
 
             assertThat(operator.run("cluster decommission 3").err())
                     .contains("weir topic alter orders --replication-factor 2");
@@ -52,6 +54,7 @@ class ClusterShrinkTest {
             produceAndConsume(operator, 3);
             operator.run("topic create later").succeeded();
             assertInternalReplicas(operator, 1);
+            operator.awaitAudited("replay");
             operator.awaitReady();
         }
     }
@@ -72,7 +75,7 @@ class ClusterShrinkTest {
 
     private static void assertInternalReplicas(ClusterOperator operator, Integer... nodes) {
         try (var client = WeirClient.connect(operator.cluster().bootstrap())) {
-            for (var topic : List.of("__consumer_offsets", "__transaction_state")) {
+            for (var topic : List.of("__consumer_offsets", "__transaction_state", "__weir_audit")) {
                 assertThat(client.admin().describeTopic(topic).getTopic().getPartitionsList())
                         .isNotEmpty()
                         .allSatisfy(

@@ -253,6 +253,7 @@ final class HelpExampleScenario implements AutoCloseable {
             startCluster(1, 2, 3);
             run("topic create orders --replication-factor 2");
             run("group reset-offsets billing --topic orders --to-earliest");
+            operator.awaitAudited("billing");
             return;
         }
         startCluster(1, 2, 3, 4);

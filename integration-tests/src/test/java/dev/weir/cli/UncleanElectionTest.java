@@ -139,6 +139,7 @@ class UncleanElectionTest {
                     .all()
                     .get();
         }
+        operator.awaitAudited("no-epoch");
         cluster.stop(2);
         cluster.start(3);
         awaitExplanation("would elect node 3");

@@ -60,7 +60,7 @@ class ConsoleOfflinePartitionIT {
                         .toList();
         assertThat(online).hasSize(4);
         var first = new TopicPartition("single", online.getFirst());
-        client.admin().alterGroupOffsets("readers", Map.of(first, 1L));
+        client.admin().commitGroupOffsets("readers", Map.of(first, 1L), Map.of());
         console.load("overview");
         console.cluster().node(3).kill();
         page.awaitText("2 partitions have no leader");

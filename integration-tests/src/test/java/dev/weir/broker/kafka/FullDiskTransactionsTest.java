@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.weir.broker.TestCluster;
+import dev.weir.cli.CliRunResult;
 import dev.weir.log.disk.ReservedSpaceDisk;
 import dev.weir.log.segment.SegmentFileNames;
 import dev.weir.log.sim.SimulatedDisk;
@@ -14,6 +15,7 @@ import dev.weir.log.sim.SimulatedDisk;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.AlterConfigOp;
 import org.apache.kafka.clients.admin.ConfigEntry;
+import org.apache.kafka.clients.admin.ListTopicsOptions;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
@@ -62,6 +64,7 @@ class FullDiskTransactionsTest {
     }
 
     @Test
+    @Tag("long")
     void transactionAndOffsetsAreCommittedOnAFullDisk() throws Exception {
         startWithOpenTransaction(1);
         fill(1);
@@ -74,7 +77,14 @@ class FullDiskTransactionsTest {
 
         assertThat(KafkaClientTestUtils.readCommitted(cluster.bootstrap(), TOPIC).getFirst())
                 .isEqualTo("open");
+        // The reset creates the audit log's topic, whose first record waits for free space.
+        var internal = new ListTopicsOptions().listInternal(true);
+        await("the audit topic exists")
+                .until(() -> admin.listTopics(internal).names().get().contains("__weir_audit"));
         lowerRetention();
+        CliRunResult.await(
+                () -> CliRunResult.of("cluster audit --bootstrap " + cluster.bootstrap()),
+                out -> out.contains("offsets_reset"));
         await("retention frees space").until(() -> tryWrite(400_000));
     }
 

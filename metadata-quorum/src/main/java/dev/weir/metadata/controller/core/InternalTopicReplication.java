@@ -24,7 +24,7 @@ import java.util.List;
 /// groups.
 ///
 /// This class also lowers the replication factor of the topic that stores the audit log, when the
-/// cluster shrinks. Every cluster with security enabled has this topic and cannot delete it. A
+/// cluster shrinks. Nodes create this topic automatically, and an operator cannot delete it. A
 /// broker could otherwise not be decommissioned if no other broker could take over its replica.
 final class InternalTopicReplication {
 

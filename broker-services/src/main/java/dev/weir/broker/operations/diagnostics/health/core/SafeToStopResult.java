@@ -3,6 +3,8 @@ package dev.weir.broker.operations.diagnostics.health.core;
 
 import dev.weir.broker.foundation.security.core.Visibility;
 import dev.weir.common.text.DisplayText;
+import dev.weir.common.validation.TopicNameValidator;
+import dev.weir.metadata.image.TopicImage;
 import dev.weir.metadata.record.PartitionState;
 
 import java.util.ArrayList;
@@ -60,7 +62,8 @@ public record SafeToStopResult(boolean safeToStop, String reason) {
                 }
                 int needed =
                         minInsyncByFactor.computeIfAbsent(
-                                state.replicationFactor(), _ -> facts.minInsync(topic, state));
+                                state.replicationFactor(),
+                                _ -> neededReplicas(topic, state, facts));
                 long others =
                         state.isr().stream()
                                 .filter(id -> id != nodeId && facts.isRunning(id))
@@ -87,6 +90,14 @@ public record SafeToStopResult(boolean safeToStop, String reason) {
             }
         }
         return new SafeToStopResult(true, caveat(isSoleVoter, soleReplicas, incoming));
+    }
+
+    /// In a cluster of two nodes, writes to the audit log need both. That must not rule out every
+    /// restart, because no client waits for these writes, and the other node buffers its events.
+    private static int neededReplicas(TopicImage topic, PartitionState state, ClusterFacts facts) {
+        return topic.name().equals(TopicNameValidator.AUDIT_TOPIC) && state.replicationFactor() == 2
+                ? 1
+                : facts.minInsync(topic, state);
     }
 
     private static String caveat(boolean isSoleVoter, int soleReplicas, int incoming) {

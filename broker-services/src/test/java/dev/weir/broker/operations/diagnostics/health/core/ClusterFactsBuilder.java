@@ -89,6 +89,7 @@ final class ClusterFactsBuilder {
         }
     }
 
+    String topicName = "t";
     int evaluatingNode = 1;
     List<Integer> voterIds = IDS;
     OptionalInt leaderId = OptionalInt.of(1);
@@ -285,7 +286,7 @@ final class ClusterFactsBuilder {
                 records.add(new BrokerUnfenced(id, id));
             }
         }
-        records.add(new TopicCreated(PARTITION.topicId(), "t"));
+        records.add(new TopicCreated(PARTITION.topicId(), topicName));
         var all = Stream.concat(replicas.stream(), added.stream()).toList();
         records.add(
                 new PartitionCreated(

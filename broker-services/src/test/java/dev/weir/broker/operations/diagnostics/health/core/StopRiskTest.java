@@ -29,6 +29,19 @@ class StopRiskTest {
     }
 
     @Test
+    void auditLogWithTwoReplicasPreventsAStopOnlyOfItsLastInSyncReplica() {
+        cluster.replicas = List.of(1, 2);
+        cluster.isr = List.of(1, 2);
+        assertThat(SafeToStopResult.of(1, cluster.build()).safeToStop()).isFalse();
+
+        cluster.topicName = "__weir_audit";
+        assertThat(SafeToStopResult.of(1, cluster.build()).safeToStop()).isTrue();
+
+        cluster.isr = List.of(1);
+        assertThat(SafeToStopResult.of(1, cluster.build()).safeToStop()).isFalse();
+    }
+
+    @Test
     void nodeWithoutReplicasOrVoteHasNoRisk() {
         assertThat(StopRisk.of(4, cluster.build()).describe()).isEmpty();
     }
