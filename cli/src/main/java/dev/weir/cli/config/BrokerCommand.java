@@ -55,22 +55,69 @@ public final class BrokerCommand extends Subcommand.Group {
     /// `weir broker describe`.
     @Command(
             name = "describe",
-            description = "Shows the effective dynamic configuration of a node.",
-            footer = {"", "Examples:", "  weir broker describe 1"})
+            description = "Shows the effective configuration of a node.",
+            footer = {
+                "",
+                "Examples:",
+                "  weir broker describe 1",
+                "  weir broker describe 1 --all"
+            })
     static final class Describe extends ClientCommand {
         @Parameters(paramLabel = "NODE", description = "The node's id.")
         private int nodeId;
 
+        @Option(
+                names = "--all",
+                description =
+                        "Query the node itself for all keys, including those of its configuration"
+                            + " file, and show where each value is set. The node must be running.")
+        private boolean all;
+
         @Override
         protected void run(WeirClient client) {
+            if (all) {
+                printAll(client);
+            } else {
+                printDynamic(client);
+            }
+        }
+
+        private void printAll(WeirClient client) {
+            var response = client.admin().describeNodeConfigs(nodeId);
+            if (!response.getKnown()) {
+                throw new CommandFailedException(
+                        "node "
+                                + nodeId
+                                + " did not report its configuration, because it is unreachable or"
+                                + " runs an older version; omit --all to see its dynamic"
+                                + " configuration");
+            }
+            var configs =
+                    response.getConfigsList().stream()
+                            .map(config -> config.toBuilder().setValue(displayed(config)).build())
+                            .toList();
+            if (isJsonOutput()) {
+                var sources = JsonBuilder.object();
+                configs.forEach(each -> sources.put(each.getName(), ConfigFormatter.source(each)));
+                out().println(json(configs).put("sources", sources));
+            } else {
+                ConfigFormatter.table(configs).print(out());
+            }
+        }
+
+        private JsonBuilder json(List<ConfigEntry> configs) {
+            var values = JsonBuilder.object();
+            configs.forEach(config -> values.put(config.getName(), displayed(config)));
+            return JsonBuilder.object().put("node", nodeId).put("configs", values);
+        }
+
+        private void printDynamic(WeirClient client) {
             var configs =
                     client.admin()
                             .describeConfigs(new ConfigResource.Broker(nodeId))
                             .getConfigsList();
             if (isJsonOutput()) {
-                var json = JsonBuilder.object();
-                configs.forEach(config -> json.put(config.getName(), displayed(config)));
-                out().println(JsonBuilder.object().put("node", nodeId).put("configs", json));
+                out().println(json(configs));
                 return;
             }
             configs.forEach(

@@ -133,6 +133,9 @@ class SecretsTest {
 
     @Test
     void brokerDescribeHidesTheSecret() {
+        assertThat(weir("broker", "describe", "1", "--all"))
+                .containsPattern(KEY + " +\\[hidden]")
+                .doesNotContain(PASSWORD);
         assertThat(weir("broker", "describe", "1"))
                 .contains(KEY + "=[hidden]")
                 .doesNotContain(PASSWORD);
