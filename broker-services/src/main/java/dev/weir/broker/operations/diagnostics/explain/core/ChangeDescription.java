@@ -3,6 +3,7 @@ package dev.weir.broker.operations.diagnostics.explain.core;
 
 import dev.weir.broker.foundation.security.core.Visibility;
 import dev.weir.common.config.ConfigScope;
+import dev.weir.common.config.GroupConfigKeys;
 import dev.weir.common.text.DisplayText;
 import dev.weir.metadata.config.TopicDefaults;
 import dev.weir.metadata.image.ClusterImage;
@@ -377,8 +378,12 @@ public record ChangeDescription(
     }
 
     /// Formats a configuration value. A positive value in milliseconds becomes a duration such as
-    /// `14 days`.
+    /// `14 days`. A group's filter is omitted: it can contain the data of records, and the history
+    /// does not require `DESCRIBE_CONFIGS`.
     private static String value(String key, String value) {
+        if (key.equals(GroupConfigKeys.FILTER.name())) {
+            return value.isBlank() ? "none" : "an expression";
+        }
         try {
             return key.endsWith(".ms") && Long.parseLong(value) > 0
                     ? DisplayText.duration(Long.parseLong(value))

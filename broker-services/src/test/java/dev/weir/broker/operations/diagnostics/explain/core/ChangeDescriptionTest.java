@@ -155,6 +155,23 @@ class ChangeDescriptionTest {
                 .contains("admin set retention.bytes of the cluster to 5");
     }
 
+    @Test
+    void omitsCurrentAndPreviousTextOfGroupFilter() {
+        var group = new ConfigScope.Group("g");
+        var filtered = before.with(List.of(new ConfigSet(group, "filter", "key == 'old'")));
+        var batch =
+                new MetadataBatch(
+                        1,
+                        1,
+                        List.of(new ConfigSet(group, "filter", "key == 'new'")),
+                        Optional.of(ADMIN));
+        var entry =
+                new MetadataHistoryEntry(8, 1_000, batch, filtered, filtered.with(batch.records()));
+
+        assertThat(ChangeDescription.of(entry, Visibility.ALL).orElseThrow().text())
+                .isEqualTo("admin set filter of group g to an expression (was an expression)");
+    }
+
     private Optional<String> textWithAllHidden(MetadataRecord... records) {
         var batch = new MetadataBatch(1, 1, List.of(records), Optional.of(ADMIN));
         var entry = new MetadataHistoryEntry(8, 1_000, batch, before, before.with(batch.records()));
