@@ -117,6 +117,27 @@ class UpgradeCommandTest {
     }
 
     @Test
+    void restoreOfGroupFilterIsRefusedBeforeItChangesAnything(@TempDir Path backup) {
+        try (var node = TestCluster.singleNode(directory)) {
+            run(node, "topic create orders").succeeded();
+            run(node, "group config large --config filter=offset>1").succeeded();
+            run(node, "backup create " + backup).succeeded();
+            run(node, "group config large --remove-config filter").succeeded();
+            try (var client = WeirClient.connect(node.address())) {
+                client.admin().deleteTopic("orders");
+            }
+            int level = FeatureLevels.GROUP_FILTERS_LEVEL - 1;
+            node.restart(() -> editSnapshot(node, image -> withLevel(image, level)));
+
+            var restore = run(node, "backup restore " + backup);
+
+            assertThat(restore.exitCode()).isOne();
+            assertThat(restore.err()).contains("group large has a filter", "level " + level);
+            assertThat(run(node, "topic list").succeeded()).doesNotContain("orders");
+        }
+    }
+
+    @Test
     void kafkaClientsAreOfferedAllOrNoneOfTheTransactionApis() {
         try (var node = TestCluster.singleNode(directory)) {
             run(node, "topic create orders").succeeded();

@@ -20,6 +20,7 @@ import dev.weir.client.WeirClient;
 import dev.weir.common.config.ConfigKeys;
 import dev.weir.common.config.ConfigUnit;
 import dev.weir.common.config.GroupConfigKeys;
+import dev.weir.common.feature.FeatureLevels;
 import dev.weir.common.text.DisplayText;
 
 import org.jspecify.annotations.Nullable;
@@ -101,6 +102,7 @@ final class RestorePlanner {
                                     topics.stream()
                                             .noneMatch(topic -> topic.groups().containsKey(group)));
         }
+        requireFilterSupport(groupConfigs);
         requireInactiveGroups(planned);
         RestoreSpaceCheck.requireSpace(
                 planned,
@@ -109,6 +111,27 @@ final class RestorePlanner {
         var plan = new RestorePlan(planned, groupConfigs, planSecurity(manifest), shortfall);
         warnAboutRemainingFilters(plan);
         return plan;
+    }
+
+    private void requireFilterSupport(Map<String, ? extends Map<String, String>> groupConfigs) {
+        var filtered =
+                groupConfigs.entrySet().stream()
+                        .filter(each -> each.getValue().containsKey(GroupConfigKeys.FILTER.name()))
+                        .findFirst();
+        if (filtered.isEmpty()) {
+            return;
+        }
+        int level =
+                retrier.call(
+                        "read the feature level", () -> admin.describeCluster().getFeatureLevel());
+        if (level < FeatureLevels.GROUP_FILTERS_LEVEL) {
+            throw new BackupException(
+                    "group %s has a filter, which needs feature level %d, but the cluster is at level %d: upgrade it first; see 'weir cluster upgrade'"
+                            .formatted(
+                                    filtered.get().getKey(),
+                                    FeatureLevels.GROUP_FILTERS_LEVEL,
+                                    level));
+        }
     }
 
     /// A restore removes no configuration. A filter that only the target has would make a restored
