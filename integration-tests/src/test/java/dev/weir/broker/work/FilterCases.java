@@ -4,6 +4,7 @@ package dev.weir.broker.work;
 import com.google.protobuf.Descriptors;
 import com.google.protobuf.DynamicMessage;
 
+import dev.weir.api.v1.AlterConfigsRequest;
 import dev.weir.api.v1.RecordFilter;
 import dev.weir.api.v1.StartPosition;
 import dev.weir.api.v1.TopicRef;
@@ -30,7 +31,11 @@ final class FilterCases {
     private static final String FIELD = "record_filter";
 
     /// A filter in which `before` and `after` are repeated around `middle`.
-    private record Template(String mode, String before, String middle, String after) {}
+    private record Template(String mode, String before, String middle, String after) {
+        String text(int count) {
+            return before.repeat(count) + middle + after.repeat(count);
+        }
+    }
 
     private static final List<Template> TEMPLATES =
             List.of(
@@ -57,6 +62,12 @@ final class FilterCases {
 
     /// Returns no cases for a method whose request has no filter.
     static List<GeneratedCase> of(Descriptors.MethodDescriptor method) {
+        if (method.getInputType().equals(AlterConfigsRequest.getDescriptor())) {
+            return TEMPLATES.stream()
+                    .filter(template -> template.mode.equals("expression"))
+                    .map(template -> groupSetting(method, template))
+                    .toList();
+        }
         if (method.getInputType().findFieldByName(FIELD) == null) {
             return List.of();
         }
@@ -71,8 +82,19 @@ final class FilterCases {
                 .toList();
     }
 
+    private static GeneratedCase groupSetting(
+            Descriptors.MethodDescriptor method, Template template) {
+        var request = AlterConfigsRequest.newBuilder();
+        request.getScopeBuilder().setGroup("filtered");
+        return new GeneratedCase(
+                method.getFullName(),
+                List.of("set", template.toString()),
+                RequestShape.EQUAL,
+                count -> request.putSet("filter", template.text(count)).build().toByteArray());
+    }
+
     private static byte[] request(Descriptors.Descriptor type, Template template, int count) {
-        var text = template.before.repeat(count) + template.middle + template.after.repeat(count);
+        var text = template.text(count);
         var mode = RecordFilter.getDescriptor().findFieldByName(template.mode);
         var request =
                 DynamicMessage.newBuilder(type)
