@@ -14,6 +14,7 @@ import dev.weir.broker.TestNode;
 import dev.weir.client.Admin;
 import dev.weir.client.AdminResults;
 import dev.weir.client.ClientException;
+import dev.weir.client.ConfigResource;
 import dev.weir.client.ConsumerConfig;
 import dev.weir.client.NewTopic;
 import dev.weir.client.ProducerConfig;
@@ -69,6 +70,19 @@ class GroupCommandTest {
     void clearOutput() {
         out.getBuffer().setLength(0);
         err.getBuffer().setLength(0);
+    }
+
+    @Test
+    void describeShowsFilter() {
+        createTopic("selected", 1);
+        admin.alterGroupOffsets("selective", Map.of(at("selected", 0), 0L));
+        admin.alterConfigs(
+                new ConfigResource.Group("selective"), Map.of("filter", "offset > 1"), List.of());
+
+        assertThat(json("group", "describe", "selective").get("filter").getAsString())
+                .isEqualTo("offset > 1");
+        assertThat(run("group", "describe", "selective")).isZero();
+        assertThat(out.toString()).contains("filter: offset > 1");
     }
 
     @Test

@@ -115,12 +115,22 @@ public final class GroupCommand extends Subcommand.Group {
                             group.getMembersCount(),
                             assignmentText(group),
                             group.getCoordinator());
+            if (group.hasFilter()) {
+                out().println("filter: " + filterText(group));
+            }
             if (!group.getMembersList().isEmpty()) {
                 members(group).print(out());
             }
             if (!group.getPartitionsList().isEmpty()) {
                 partitions(group).print(out());
             }
+        }
+
+        private static String filterText(DescribeGroupResponse group) {
+            // Another user wrote the expression, which must not control the terminal.
+            return group.getFilter().isEmpty()
+                    ? "hidden (requires DESCRIBE_CONFIGS on the group)"
+                    : group.getFilter().replaceAll("\\p{Cc}", " ");
         }
 
         private static String assignmentText(DescribeGroupResponse group) {
@@ -187,6 +197,8 @@ public final class GroupCommand extends Subcommand.Group {
                                     : assignorName(group.getAssignor()))
                     .put("protocolType", orNull(group.getProtocolType()))
                     .put("protocol", orNull(group.getProtocol()))
+                    .put("filtered", group.hasFilter())
+                    .put("filter", orNull(group.getFilter()))
                     .put("members", group.getMembersList().stream().map(Describe::json).toList())
                     .put(
                             "partitions",

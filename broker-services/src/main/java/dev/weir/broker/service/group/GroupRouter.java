@@ -12,6 +12,7 @@ import dev.weir.broker.foundation.error.ApiException;
 import dev.weir.broker.foundation.metadata.MetadataSource;
 import dev.weir.broker.foundation.security.AccessControl;
 import dev.weir.broker.foundation.security.Authorizer.Operation;
+import dev.weir.broker.foundation.security.Authorizer.Resource;
 import dev.weir.broker.foundation.security.RequestContext;
 import dev.weir.broker.service.coordinator.runtime.CoordinatorListener;
 import dev.weir.broker.service.coordinator.runtime.CoordinatorRouter;
@@ -24,6 +25,7 @@ import dev.weir.broker.service.group.model.GroupApiErrors;
 import dev.weir.common.feature.FeatureLevels;
 
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.LongFunction;
@@ -87,6 +89,18 @@ public record GroupRouter(
     CompletableFuture<Void> authorizeNamed(
             RequestContext caller, Operation operation, String group) {
         return authorize(caller, operation, group).thenRun(() -> GroupApiErrors.requireName(group));
+    }
+
+    /// Returns a group's filter, if it has one. The text is empty unless the caller has
+    /// `DESCRIBE_CONFIGS` on the group.
+    public Optional<String> visibleFilter(String group, RequestContext caller) {
+        var filter = GroupFilters.of(metadata.image(), group);
+        if (filter.isEmpty()) {
+            return Optional.empty();
+        }
+        boolean isVisible =
+                access.allows(caller, Operation.DESCRIBE_CONFIGS, new Resource.Group(group));
+        return Optional.of(isVisible ? filter : "");
     }
 
     /// Returns the caller's permission to describe topics, by name.

@@ -288,7 +288,11 @@ public record ExplainService(
                                     now,
                                     visibility);
                     var details =
-                            GroupDetails.of(visible, groups.nodeId(), image)
+                            GroupDetails.of(
+                                            visible,
+                                            groups.nodeId(),
+                                            image,
+                                            groups.visibleFilter(group.name(), caller))
                                     .withBounds(image, bounds);
                     return new GroupExplanation(
                             GroupFindings.of(facts),

@@ -24,6 +24,7 @@ import java.util.OptionalLong;
 /// @param coordinator the node id of the group's coordinator
 /// @param partitions the partitions that are subscribed to or have a committed offset, sorted by
 ///   topic and partition number
+/// @param filter present if the group has a filter; an empty string if the caller may not read it
 public record GroupDetails(
         String group,
         GroupSummary.State state,
@@ -31,7 +32,8 @@ public record GroupDetails(
         AssignmentStrategy assignor,
         List<Member> members,
         List<PartitionProgress> partitions,
-        GroupProtocolInfo protocolInfo) {
+        GroupProtocolInfo protocolInfo,
+        Optional<String> filter) {
 
     /// A member of the group.
     ///
@@ -94,7 +96,8 @@ public record GroupDetails(
     ///
     /// @param nodeId the coordinator's node id
     /// @param image resolves topic ids to names
-    public static GroupDetails of(GroupSnapshot group, int nodeId, ClusterImage image) {
+    public static GroupDetails of(
+            GroupSnapshot group, int nodeId, ClusterImage image, Optional<String> filter) {
         var owners = group.owners();
         var partitions = new ArrayList<PartitionProgress>();
         for (var partition : group.partitions()) {
@@ -119,7 +122,8 @@ public record GroupDetails(
                 group.assignor(),
                 group.members().stream().map(GroupDetails::member).toList(),
                 partitions,
-                GroupProtocolInfo.of(group));
+                GroupProtocolInfo.of(group),
+                filter);
     }
 
     private static Member member(GroupSnapshot.Member member) {
@@ -161,6 +165,7 @@ public record GroupDetails(
                 partitions.stream()
                         .map(each -> each.withBounds(each.id(image).map(bounds::get).orElse(null)))
                         .toList(),
-                protocolInfo);
+                protocolInfo,
+                filter);
     }
 }

@@ -16,6 +16,7 @@ import dev.weir.broker.service.group.model.GroupDetails.Member;
 import dev.weir.broker.service.group.model.GroupDetails.PartitionProgress;
 import dev.weir.broker.service.group.model.GroupProtocolInfo;
 
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.TreeSet;
 
@@ -63,8 +64,9 @@ public final class GroupDescriptionMessages {
     }
 
     public static DescribeGroupResponse toResponse(GroupDetails group) {
-        return DescribeGroupResponse.newBuilder()
-                .setGroup(group.group())
+        var response = DescribeGroupResponse.newBuilder();
+        group.filter().ifPresent(response::setFilter);
+        return response.setGroup(group.group())
                 .setState(state(group.state()))
                 .setCoordinator(group.coordinator())
                 .setAssignorValue(group.assignor().number())
@@ -93,7 +95,8 @@ public final class GroupDescriptionMessages {
                 new GroupProtocolInfo(
                         group.getKind() == GroupKind.GROUP_KIND_CLASSIC,
                         group.getProtocolType(),
-                        group.getProtocol()));
+                        group.getProtocol()),
+                group.hasFilter() ? Optional.of(group.getFilter()) : Optional.empty());
     }
 
     private static GroupMember member(Member member) {

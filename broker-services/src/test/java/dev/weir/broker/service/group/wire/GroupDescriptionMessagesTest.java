@@ -17,6 +17,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 import java.util.List;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.TreeSet;
 
@@ -65,6 +66,7 @@ class GroupDescriptionMessagesTest {
                         new PartitionProgress("a", 0, "m", OptionalLong.of(42), "words", none, none)
                                 .withBounds(bounds),
                         new PartitionProgress("a", 1, "", none, "", none, none).withBounds(bounds)),
-                new GroupProtocolInfo(true, "consumer", "range"));
+                new GroupProtocolInfo(true, "consumer", "range"),
+                Optional.of("offset > 1"));
     }
 }
