@@ -73,6 +73,7 @@ import dev.weir.broker.service.admin.voters.VoterChangeService;
 import dev.weir.broker.service.audit.AuditRecorder;
 import dev.weir.broker.service.audit.AuditService;
 import dev.weir.broker.service.audit.AuditTopic;
+import dev.weir.broker.service.catalog.LeadershipConfirmer;
 import dev.weir.broker.service.catalog.MetadataReadService;
 import dev.weir.broker.service.catalog.NodeConfigService;
 import dev.weir.broker.service.catalog.NodeInfoService;
@@ -378,6 +379,15 @@ public final class ServiceWiring implements AutoCloseable {
     }
 
     private GroupService wireGroups(ProduceService produce) {
+        // Separate from that of the replicas, so that waiting commits cannot fill its queue.
+        var confirmer =
+                new LeadershipConfirmer(
+                        nodeId,
+                        dependencies.metadata(),
+                        new MetadataPeers(peers)::quorum,
+                        task -> {
+                            var _ = timers.schedule(0, task);
+                        });
         var groups =
                 new GroupService(
                         new GroupRouter(
@@ -389,6 +399,7 @@ public final class ServiceWiring implements AutoCloseable {
                         offsets,
                         electionPreviews::tails,
                         peers,
+                        confirmer::confirmMetadata,
                         dependencies.node().audit());
         subscribe(groups.filters());
         var consume =
@@ -396,6 +407,7 @@ public final class ServiceWiring implements AutoCloseable {
                         caller -> new ClientConsumeBackend(inProcessServer.client(caller)),
                         wireTransact(produce, groups)::openResults,
                         groups.filters()::of,
+                        budgets.subscriptions(),
                         budgets.consumeStreams(),
                         budgets.consume(),
                         resources,

@@ -2,6 +2,7 @@
 package dev.weir.broker.api;
 
 import static dev.weir.broker.service.group.GroupCoordinator.OFFSETS_TOPIC;
+import static dev.weir.testkit.Await.await;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
@@ -23,6 +24,7 @@ import dev.weir.broker.foundation.error.ErrorReason;
 import dev.weir.broker.foundation.limits.NodeReadiness;
 import dev.weir.broker.foundation.limits.OpenStreamRegistry;
 import dev.weir.broker.foundation.limits.TestResources;
+import dev.weir.broker.foundation.metadata.MetadataSource;
 import dev.weir.broker.foundation.net.ApiErrorMapper;
 import dev.weir.broker.foundation.net.ContextHeader;
 import dev.weir.broker.foundation.net.PeerClient;
@@ -41,13 +43,17 @@ import dev.weir.broker.service.group.GroupRouter;
 import dev.weir.broker.service.group.GroupService;
 import dev.weir.broker.service.group.core.GroupCoordinatorSettings;
 import dev.weir.broker.service.group.core.NodeGroupMemory;
+import dev.weir.broker.service.group.model.TransactionalOffsetCommit;
 import dev.weir.client.net.HeartbeatHeader;
+import dev.weir.common.config.ConfigScope;
 import dev.weir.mailbox.StreamTimer;
 import dev.weir.metadata.image.ClusterImage;
+import dev.weir.metadata.record.ConfigSet;
 import dev.weir.metadata.record.PartitionCreated;
 import dev.weir.metadata.record.PartitionState;
 import dev.weir.metadata.record.TopicCreated;
 import dev.weir.replica.TransactionChannel;
+import dev.weir.replica.core.ProducerIdentity;
 import dev.weir.time.Clock;
 
 import io.grpc.BindableService;
@@ -69,10 +75,13 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 import java.io.IOException;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.Proxy;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.Semaphore;
@@ -94,6 +103,13 @@ class ForwardedJoinTest {
     private final Semaphore leadershipLookups = new Semaphore(0);
     private volatile Leadership leadership = new Leadership.Leader(1, 4);
     private volatile Resource denied;
+    private volatile ClusterImage localImage = image();
+
+    /// The metadata read barriers that the node has requested, which a test completes.
+    private final LinkedBlockingQueue<CompletableFuture<Boolean>> barriers =
+            new LinkedBlockingQueue<>();
+
+    private GroupService groupService;
     private GroupCoordinator groups;
     private GroupGrpcHandler service;
     private InProcessEndpoint self;
@@ -181,7 +197,7 @@ class ForwardedJoinTest {
 
     @BeforeEach
     void start() {
-        var source = new FrozenMetadataSource(image());
+        var source = localMetadata();
         var partitions = new EmptyPartitionRegistry();
         groups =
                 new GroupCoordinator(
@@ -204,18 +220,39 @@ class ForwardedJoinTest {
                         },
                         Clock.SYSTEM,
                         timers);
+        groupService =
+                new GroupService(
+                        new GroupRouter(SELF, groups, source, leaders, access),
+                        null,
+                        null,
+                        new PeerClient(nodeId -> Optional.ofNullable(channels.get(nodeId))),
+                        this::newBarrier,
+                        AuditLog.NONE);
         service =
                 new GroupGrpcHandler(
-                        new GroupService(
-                                new GroupRouter(SELF, groups, source, leaders, access),
-                                null,
-                                null,
-                                new PeerClient(nodeId -> Optional.ofNullable(channels.get(nodeId))),
-                                AuditLog.NONE),
+                        groupService,
                         new UnaryCallExecutor("group", Runnable::run, TestResources.create()),
                         new OpenStreamRegistry(),
                         null);
         self = new InProcessEndpoint(service);
+    }
+
+    /// Returns a source that has `localImage`, and notifies no listener when that changes.
+    private MetadataSource localMetadata() {
+        InvocationHandler handler =
+                (_, method, arguments) ->
+                        method.invoke(new FrozenMetadataSource(localImage), arguments);
+        return (MetadataSource)
+                Proxy.newProxyInstance(
+                        getClass().getClassLoader(),
+                        new Class<?>[] {MetadataSource.class},
+                        handler);
+    }
+
+    private CompletableFuture<Boolean> newBarrier() {
+        var barrier = new CompletableFuture<Boolean>();
+        barriers.add(barrier);
+        return barrier;
     }
 
     @AfterEach
@@ -397,6 +434,117 @@ class ForwardedJoinTest {
         } finally {
             internal.close();
         }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"true", ""})
+    void filteredCommitIsDroppedIfTheNodeHadMissedAChange(String latest) throws Exception {
+        var member = commitWithFilter();
+
+        applyFilter(latest);
+        nextBarrier().complete(true);
+        one.nextJoin().onCompleted();
+
+        assertThat(member.awaitError()).isEqualTo(ErrorReason.GROUP_FILTER_MISMATCH);
+        assertThat(one.requests).noneMatch(JoinRequest::hasCommit);
+    }
+
+    @Test
+    void filteredCommitThatIsDroppedFailsAHalfClosedStream() throws Exception {
+        var member = commitWithFilter();
+        member.halfClose();
+
+        applyFilter("true");
+        nextBarrier().complete(true);
+
+        assertThat(member.awaitError()).isEqualTo(ErrorReason.GROUP_FILTER_MISMATCH);
+        assertThat(one.requests).noneMatch(JoinRequest::hasCommit);
+    }
+
+    @Test
+    void filteredCommitAndLaterRequestsWaitForTheQuorum() throws Exception {
+        commitWithFilter().leave();
+
+        nextBarrier().complete(false);
+        var retry = nextBarrier();
+        assertThat(one.requests).hasSize(1);
+        retry.complete(true);
+
+        one.nextJoin();
+        one.nextJoin();
+        assertThat(one.requests)
+                .extracting(JoinRequest::getRequestCase)
+                .containsExactly(
+                        JoinRequest.RequestCase.JOIN,
+                        JoinRequest.RequestCase.COMMIT,
+                        JoinRequest.RequestCase.LEAVE);
+    }
+
+    /// The member has no stream, as after a change of the coordinator.
+    @ParameterizedTest
+    @ValueSource(strings = {"true", ""})
+    void filteredTransactionIsRefusedIfTheNodeHadMissedAChange(String latest) throws Exception {
+        applyFilter("false");
+        var check = confirmTransaction("false");
+        assertThat(check).isNotDone();
+
+        applyFilter(latest);
+        nextBarrier().complete(true);
+
+        assertThat(catchThrowable(check::join)).hasMessageContaining("does not have the filter");
+    }
+
+    @Test
+    void commitsWithoutFilterNeedNoBarrier() throws Exception {
+        sendAndHalfClose(commit());
+        one.nextJoin();
+
+        assertThat(confirmTransaction("")).isCompleted();
+        assertThat(barriers).isEmpty();
+    }
+
+    @Test
+    void textOfFilterRequiresPermission() {
+        var router = groupService.router();
+        assertThat(router.visibleFilter("g", TestCallers.ANONYMOUS)).isEmpty();
+        applyFilter("false");
+        assertThat(router.visibleFilter("g", TestCallers.ANONYMOUS)).contains("false");
+
+        denied = new Resource.Group("g");
+
+        assertThat(router.visibleFilter("g", TestCallers.ANONYMOUS)).contains("");
+    }
+
+    private CompletableFuture<Void> confirmTransaction(String appliedFilter) {
+        var commit =
+                new TransactionalOffsetCommit(
+                        "id",
+                        new ProducerIdentity(1, (short) 0),
+                        "g",
+                        TransactionalOffsetCommit.member("m", 1),
+                        List.of());
+        return groupService.offsets().confirmFilter(commit, appliedFilter, TestCallers.ANONYMOUS);
+    }
+
+    private TestGroupMember commitWithFilter() throws InterruptedException {
+        applyFilter("false");
+        var join = TestGroupMember.of("g", "t").setAppliedFilter("false").build();
+        var member = new TestGroupMember(self.channel, join, false);
+        one.nextJoin().onNext(assigned());
+        member.awaitPartitions(0);
+        member.send(commit());
+        await().until(() -> !barriers.isEmpty() || one.requests.size() > 1);
+        assertThat(one.requests).noneMatch(JoinRequest::hasCommit);
+        return member;
+    }
+
+    private void applyFilter(String filter) {
+        localImage =
+                image().with(List.of(new ConfigSet(new ConfigScope.Group("g"), "filter", filter)));
+    }
+
+    private CompletableFuture<Boolean> nextBarrier() throws InterruptedException {
+        return barriers.poll(TIMEOUT_SECONDS, TimeUnit.SECONDS);
     }
 
     @Test

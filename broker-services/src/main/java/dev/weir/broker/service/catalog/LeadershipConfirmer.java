@@ -11,6 +11,7 @@ import dev.weir.metadata.controller.core.CommandOutcome;
 import dev.weir.metadata.controller.core.ControllerCommand;
 import dev.weir.metadata.quorum.QuorumStatus;
 
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -33,6 +34,8 @@ import java.util.concurrent.TimeUnit;
 /// metadata has caught up. It then checks that the partition's leader epoch is unchanged.
 /// [LeadershipQueries] decides which nodes must respond. Nothing is written to the metadata log.
 ///
+/// The same queries serve as a read barrier for other metadata; see [#confirmMetadata].
+///
 /// Thread-safe; never blocks. All state is confined to one executor.
 public final class LeadershipConfirmer {
 
@@ -43,8 +46,9 @@ public final class LeadershipConfirmer {
     /// Further requests are not confirmed, and their clients retry.
     private static final int MAX_PENDING = HeapScale.of(10_000);
 
+    /// @param partition null to confirm all metadata
     private record Request(
-            TopicIdPartition partition,
+            @Nullable TopicIdPartition partition,
             int leaderEpoch,
             long receivedNs,
             CompletableFuture<Boolean> result) {}
@@ -71,9 +75,20 @@ public final class LeadershipConfirmer {
     /// Implements [dev.weir.replica.ReplicaLinks#confirmLeadership].
     public CompletableFuture<Boolean> confirm(
             TopicIdPartition partition, int leaderEpoch, OptionalLong receivedNs) {
+        return submit(partition, leaderEpoch, receivedNs.orElseGet(System::nanoTime));
+    }
+
+    /// Waits until the local metadata has every change that was committed before this call.
+    ///
+    /// @return false if the controller and a majority of the voters have not confirmed that
+    public CompletableFuture<Boolean> confirmMetadata() {
+        return submit(null, 0, System.nanoTime());
+    }
+
+    private CompletableFuture<Boolean> submit(
+            @Nullable TopicIdPartition partition, int leaderEpoch, long receivedNs) {
         var result = new CompletableFuture<Boolean>();
-        var request =
-                new Request(partition, leaderEpoch, receivedNs.orElseGet(System::nanoTime), result);
+        var request = new Request(partition, leaderEpoch, receivedNs, result);
         try {
             executor.execute(() -> advance(List.of(request)));
         } catch (RejectedExecutionException _) {
@@ -87,15 +102,20 @@ public final class LeadershipConfirmer {
         var voters = voters();
         var topics = metadata.image().topics();
         for (var request : requests) {
-            var state = topics.partition(request.partition()).orElse(null);
-            if (state == null || state.leaderEpoch() != request.leaderEpoch()) {
-                request.result().complete(false);
-                continue;
+            var replicas = List.<Integer>of();
+            var partition = request.partition();
+            if (partition != null) {
+                var state = topics.partition(partition).orElse(null);
+                if (state == null || state.leaderEpoch() != request.leaderEpoch()) {
+                    request.result().complete(false);
+                    continue;
+                }
+                replicas = state.replicas();
             }
-            var verdict = queries.verdict(request.receivedNs(), state.replicas(), voters);
+            var verdict = queries.verdict(request.receivedNs(), replicas, voters);
             if (verdict == Verdict.PENDING && pending.size() < MAX_PENDING) {
                 pending.add(request);
-                queries.start(request.receivedNs(), state.replicas(), voters, System.nanoTime())
+                queries.start(request.receivedNs(), replicas, voters, System.nanoTime())
                         .forEach(this::query);
             } else {
                 request.result().complete(verdict == Verdict.CURRENT);

@@ -48,8 +48,11 @@ final class LeadershipQueries {
     private final Map<Integer, Result> latest = new HashMap<>();
 
     /// Returns the verdict for a request that arrived at `receivedNs`.
+    ///
+    /// @param replicas empty if only the controller and the voters can confirm the request
     Verdict verdict(long receivedNs, List<Integer> replicas, List<Integer> voters) {
-        if (replicas.stream().allMatch(node -> term(node, receivedNs).isPresent())) {
+        if (!replicas.isEmpty()
+                && replicas.stream().allMatch(node -> term(node, receivedNs).isPresent())) {
             return Verdict.CURRENT;
         }
         var term = term(CONTROLLER, receivedNs);

@@ -117,6 +117,13 @@ final class RoutedMemberStream implements MemberStream, Route.Listener {
                         } else if (request instanceof Commit) {
                             router.access().requireGroup(caller, Operation.READ, firstJoin.group());
                             addPendingCommit();
+                            if (!caller.isForwarded()
+                                    && !Objects.requireNonNull(lastJoin)
+                                            .appliedFilter()
+                                            .isEmpty()) {
+                                holdFilteredCommit(firstJoin.group(), request);
+                                return;
+                            }
                         } else if (request instanceof Leave) {
                             isLeaving = true;
                         }
@@ -124,6 +131,29 @@ final class RoutedMemberStream implements MemberStream, Route.Listener {
                         listener.onRequestHandled();
                     }
                 });
+    }
+
+    /// Holds a commit until this node knows the group's latest filter. The member's next request is
+    /// not read in the meantime, which keeps the requests in order.
+    private void holdFilteredCommit(String group, Request commit) {
+        var _ =
+                filters.awaitLatest(group)
+                        .whenComplete(
+                                (_, failure) -> run(() -> resumeFilteredCommit(commit, failure)));
+    }
+
+    private void resumeFilteredCommit(Request commit, @Nullable Throwable failure) {
+        if (failure != null) {
+            throw new ApiException(Failures.toError("the offset commit", failure));
+        }
+        leaveIfFilterChanged();
+        if (upstream != null && removalError().isEmpty()) {
+            upstream.send(commit);
+            listener.onRequestHandled();
+        } else if (!isLeaving) {
+            // No leave is sent after a half-close, so the coordinator will not end the stream.
+            end(removalError());
+        }
     }
 
     private void addPendingCommit() {
@@ -159,9 +189,8 @@ final class RoutedMemberStream implements MemberStream, Route.Listener {
         }
     }
 
-    /// The client's node and the coordinator both check the filter, so that one node with outdated
-    /// metadata cannot skip records. If only the coordinator objects, one of the two has not yet
-    /// applied a change, and the member must retry.
+    /// The client's node and the coordinator both check the filter. If only the coordinator
+    /// objects, one of the two has not yet applied a change, and the member must retry.
     private void requireFilter(Join join) {
         if (!caller.isForwarded()) {
             filters.requireApplied(join.group(), join.appliedFilter());
@@ -175,8 +204,7 @@ final class RoutedMemberStream implements MemberStream, Route.Listener {
         }
     }
 
-    /// Removes the member at once, because it could still commit offsets in transactions during the
-    /// grace period of a disconnect.
+    /// Removes the member at once, so that its successor need not wait for the partitions.
     private void leaveIfFilterChanged() {
         if (lastJoin == null || isLeaving) {
             return;

@@ -43,6 +43,17 @@ class LeadershipQueriesTest {
     }
 
     @Test
+    void requestWithoutPartitionNeedsControllerAndMajority() {
+        queries.start(10, List.of(), VOTERS, 11);
+
+        succeed(7, CONTROLLER, 1);
+        assertThat(queries.verdict(10, List.of(), VOTERS)).isEqualTo(Verdict.PENDING);
+        succeed(7, 2);
+        assertThat(queries.verdict(10, List.of(), VOTERS)).isEqualTo(Verdict.CURRENT);
+        assertThat(queries.verdict(12, List.of(), VOTERS)).isEqualTo(Verdict.PENDING);
+    }
+
+    @Test
     void allReplicasSufficeWithoutAController() {
         assertThat(start(10, 11)).containsExactlyInAnyOrder(1, 2, 3, 4, CONTROLLER);
 

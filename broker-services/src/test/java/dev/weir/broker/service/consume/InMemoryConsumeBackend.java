@@ -356,7 +356,7 @@ final class InMemoryConsumeBackend implements ConsumeBackend, Clock {
         public SessionRequest.Offsets transactionOffsets(Map<TopicPartition, Long> offsets) {
             throwGroupFailure();
             transactionalCommits.add(offsets);
-            return new SessionRequest.Offsets("g", "member", 1, List.of());
+            return new SessionRequest.Offsets("g", "member", 1, "", List.of());
         }
 
         @Override

@@ -231,7 +231,7 @@ public final class DefaultConsumer implements Consumer, ConsumerStats.Source {
         }
         groupOffsets.forEach(
                 (partition, sent) -> transactionalOffsets.put(partition, sent.offset()));
-        return GroupMemberMessages.transactionOffsets(config.groupId(), member, groupOffsets);
+        return GroupMemberMessages.transactionOffsets(config, member, groupOffsets);
     }
 
     /// Gives up all partitions, to resume at the group's committed offsets as a new member.

@@ -88,12 +88,13 @@ final class GroupMemberMessages {
     }
 
     static TransactionOffsets transactionOffsets(
-            String group,
+            ConsumerConfig config,
             MemberAssignment member,
             Map<GroupTopicPartition, OffsetAndEpoch> offsets) {
         var message =
                 TransactionOffsets.newBuilder()
-                        .setGroup(group)
+                        .setGroup(config.groupId())
+                        .setAppliedFilter(config.appliedFilter())
                         .setMemberId(member.memberId())
                         .setMemberEpoch(member.epoch());
         offsets.forEach((partition, offset) -> message.addOffsets(offset(partition, offset)));

@@ -81,7 +81,9 @@ final class CallerBackend implements TransactionBackend {
         var commit =
                 new TransactionalOffsetCommit(
                         transactionalId, producer, request.group(), member, request.offsets());
-        return services.offsets().commitInTransaction(commit, caller).thenAccept(_ -> {});
+        var offsets = services.offsets();
+        return offsets.confirmFilter(commit, request.appliedFilter(), caller)
+                .thenCompose(_ -> offsets.commitInTransaction(commit, caller).thenAccept(_ -> {}));
     }
 
     @Override

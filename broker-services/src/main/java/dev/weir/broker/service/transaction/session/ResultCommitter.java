@@ -195,6 +195,7 @@ public final class ResultCommitter {
             fail(
                     switch (cause.reason()) {
                         case FENCED_MEMBER_EPOCH,
+                                GROUP_FILTER_MISMATCH,
                                 UNKNOWN_MEMBER,
                                 PRODUCER_FENCED,
                                 UNKNOWN_TRANSACTIONAL_ID ->

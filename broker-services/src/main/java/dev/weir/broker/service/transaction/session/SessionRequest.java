@@ -77,12 +77,20 @@ public sealed interface SessionRequest {
     /// Commits a group's offsets if the current transaction commits.
     ///
     /// @param memberId empty if ownership of the partitions is not to be checked
-    record Offsets(String group, String memberId, long memberEpoch, List<OffsetToSet> offsets)
+    /// @param appliedFilter the filter with which the records were selected; empty for none
+    record Offsets(
+            String group,
+            String memberId,
+            long memberEpoch,
+            String appliedFilter,
+            List<OffsetToSet> offsets)
             implements SessionRequest {
 
         @Override
         public long memoryBytes() {
-            long bytes = ParsedRequestLimits.PART_BYTES + 2L * (group.length() + memberId.length());
+            long bytes =
+                    ParsedRequestLimits.PART_BYTES
+                            + 2L * (group.length() + memberId.length() + appliedFilter.length());
             for (var each : offsets) {
                 bytes +=
                         partBytes(each.partition().topic())

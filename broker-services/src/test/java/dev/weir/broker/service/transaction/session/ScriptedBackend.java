@@ -77,7 +77,7 @@ final class ScriptedBackend implements TransactionBackend, Scheduler {
     }
 
     static SessionRequest.Offsets offsets(String group) {
-        return new SessionRequest.Offsets(group, "", 0, List.of());
+        return new SessionRequest.Offsets(group, "", 0, "", List.of());
     }
 
     SessionLimiter limiter(QuotaEnforcer quotas) {

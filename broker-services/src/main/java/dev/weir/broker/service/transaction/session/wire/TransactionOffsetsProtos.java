@@ -19,6 +19,10 @@ public final class TransactionOffsetsProtos {
         var offsets = GroupMembershipMessages.offsets(request.getOffsetsList());
         offsets.forEach(each -> GroupApiErrors.requireOffset(each.offset()));
         return new SessionRequest.Offsets(
-                request.getGroup(), request.getMemberId(), request.getMemberEpoch(), offsets);
+                request.getGroup(),
+                request.getMemberId(),
+                request.getMemberEpoch(),
+                request.getAppliedFilter(),
+                offsets);
     }
 }
