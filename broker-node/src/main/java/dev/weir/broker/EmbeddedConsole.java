@@ -10,6 +10,7 @@ import dev.weir.broker.foundation.config.BrokerConfig;
 import dev.weir.broker.foundation.config.BrokerConfigKey;
 import dev.weir.broker.foundation.config.Listener;
 import dev.weir.broker.foundation.limits.NodeReadiness;
+import dev.weir.broker.foundation.limits.memory.MemoryBudget;
 import dev.weir.broker.foundation.security.RequestContext;
 import dev.weir.broker.foundation.security.authn.AuthenticationService;
 import dev.weir.broker.foundation.security.tls.NodeTls;
@@ -58,6 +59,7 @@ record EmbeddedConsole(
             BrokerConfig config,
             List<ServerServiceDefinition> services,
             MetadataReadService metadata,
+            MemoryBudget filterMemory,
             NodeReadiness state,
             AuthenticationService authentication,
             @Nullable NodeTls tls,
@@ -78,6 +80,7 @@ record EmbeddedConsole(
                             channel,
                             inProcessServer::client,
                             metadata,
+                            filterMemory,
                             state,
                             new ConsoleLogin(authentication, loginSettings(config, isHttps)),
                             registry);

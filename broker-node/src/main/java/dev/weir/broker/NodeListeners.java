@@ -182,6 +182,7 @@ record NodeListeners(
                 config,
                 services.services(),
                 services.metadataReads(),
+                services.budgets().subscriptions(),
                 state,
                 authentication,
                 tls,

@@ -107,7 +107,8 @@ final class ConsoleEventStream {
                 lastEventId.contains("/")
                         ? lastEventId.substring(lastEventId.indexOf('/') + 1)
                         : "",
-                partition -> hasLeader(topic, partition));
+                partition -> hasLeader(topic, partition),
+                dependencies.filterMemory().forOwner(caller.context().owner()));
     }
 
     private MetadataView view() {

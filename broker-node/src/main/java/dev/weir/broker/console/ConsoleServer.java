@@ -8,6 +8,7 @@ import dev.weir.broker.foundation.error.ApiError;
 import dev.weir.broker.foundation.error.ApiException;
 import dev.weir.broker.foundation.error.ErrorReason;
 import dev.weir.broker.foundation.limits.NodeReadiness;
+import dev.weir.broker.foundation.limits.memory.MemoryBudget;
 import dev.weir.broker.foundation.net.ContextHeader;
 import dev.weir.broker.foundation.security.RequestContext;
 import dev.weir.broker.service.catalog.MetadataReadService;
@@ -79,6 +80,7 @@ public final class ConsoleServer implements AutoCloseable {
     /// @param channel an in-process channel to those services
     /// @param clients creates an in-process client that tails or resends records for one caller
     /// @param metadata the source of change notifications
+    /// @param filterMemory is charged for the compiled filters of tails and resends
     /// @param state determines whether calls are accepted
     /// @param schemaRegistry the schema registry's URL, or null if there is none
     public record Dependencies(
@@ -86,6 +88,7 @@ public final class ConsoleServer implements AutoCloseable {
             Channel channel,
             Function<RequestContext, WeirClient> clients,
             MetadataReadService metadata,
+            MemoryBudget filterMemory,
             NodeReadiness state,
             ConsoleLogin login,
             @Nullable Secret<URI> schemaRegistry) {}
@@ -109,7 +112,7 @@ public final class ConsoleServer implements AutoCloseable {
                         dependencies.schemaRegistry == null
                                 ? null
                                 : dependencies.schemaRegistry.reveal());
-        this.resender = new ResendHandler(dependencies.clients);
+        this.resender = new ResendHandler(dependencies.clients, dependencies.filterMemory);
         listener = listeners.open(address, this::handle);
     }
 

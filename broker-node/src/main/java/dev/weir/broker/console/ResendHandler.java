@@ -8,6 +8,7 @@ import com.google.gson.JsonParser;
 
 import dev.weir.broker.foundation.error.ApiError;
 import dev.weir.broker.foundation.error.ApiException;
+import dev.weir.broker.foundation.limits.memory.MemoryBudget;
 import dev.weir.broker.foundation.security.RequestContext;
 import dev.weir.broker.service.fetch.filter.RecordMatcher;
 import dev.weir.broker.service.fetch.model.TimeRange;
@@ -47,6 +48,7 @@ final class ResendHandler {
                     "untilMs");
 
     private final Function<RequestContext, WeirClient> clients;
+    private final MemoryBudget filterMemory;
 
     /// The session of the latest step, which its caller's next step reuses to keep the producer id.
     private @Nullable Session idle;
@@ -61,8 +63,9 @@ final class ResendHandler {
         }
     }
 
-    ResendHandler(Function<RequestContext, WeirClient> clients) {
+    ResendHandler(Function<RequestContext, WeirClient> clients, MemoryBudget filterMemory) {
         this.clients = clients;
+        this.filterMemory = filterMemory;
     }
 
     /// Runs one step on behalf of the caller. Thread-safe.
@@ -75,7 +78,12 @@ final class ResendHandler {
     private ConsoleResponse runStep(RequestContext caller, String body) {
         var session = take(caller);
         try {
-            return ConsoleResponse.json(json(session.resender().step(request(body))).toString());
+            var request = request(body, filterMemory.forOwner(caller.owner()));
+            try {
+                return ConsoleResponse.json(json(session.resender().step(request)).toString());
+            } finally {
+                request.filter().release();
+            }
         } catch (ApiException e) {
             return ConsoleResponse.of(e.error());
         } finally {
@@ -110,7 +118,7 @@ final class ResendHandler {
         }
     }
 
-    private static RecordResender.Request request(String body) {
+    private static RecordResender.Request request(String body, MemoryBudget memory) {
         var json = parse(body);
         for (var field : json.keySet()) {
             if (!FIELDS.contains(field)) {
@@ -133,7 +141,7 @@ final class ResendHandler {
                                 ? number(json, "untilMs", Long.MAX_VALUE)
                                 : Long.MAX_VALUE),
                 RecordMatcher.compile(
-                        FilterParameters.parse(text(json, "mode"), text(json, "filter"))),
+                        FilterParameters.parse(text(json, "mode"), text(json, "filter")), memory),
                 target.isEmpty() ? null : target);
     }
 

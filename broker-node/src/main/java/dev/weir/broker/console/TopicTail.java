@@ -7,6 +7,7 @@ import com.google.protobuf.util.JsonFormat;
 import dev.weir.api.v1.SearchResponse;
 import dev.weir.broker.foundation.error.ApiError;
 import dev.weir.broker.foundation.error.ApiException;
+import dev.weir.broker.foundation.limits.memory.MemoryBudget;
 import dev.weir.broker.service.fetch.filter.FilterSpec;
 import dev.weir.broker.service.fetch.filter.RecordMatcher;
 import dev.weir.broker.service.fetch.model.FilterCounts;
@@ -86,10 +87,29 @@ final class TopicTail implements AutoCloseable {
     /// @param resumePositions the offsets to resume at, in the format of [#positions]; other
     ///   partitions start at their end
     /// @param hasLeader tests whether the partition with a given number has a leader
-    /// @throws ApiException if the filter or the partition is invalid
+    /// @param memory is charged for the compiled filter until [#close]
+    /// @throws ApiException if the filter or the partition is invalid, or if `memory` is exhausted
     static TopicTail open(
-            WeirClient client, Request request, String resumePositions, IntPredicate hasLeader) {
-        var filter = RecordMatcher.compile(request.filter);
+            WeirClient client,
+            Request request,
+            String resumePositions,
+            IntPredicate hasLeader,
+            MemoryBudget memory) {
+        var filter = RecordMatcher.compile(request.filter, memory);
+        try {
+            return openCompiled(client, request, resumePositions, hasLeader, filter);
+        } catch (RuntimeException e) {
+            filter.release();
+            throw e;
+        }
+    }
+
+    private static TopicTail openCompiled(
+            WeirClient client,
+            Request request,
+            String resumePositions,
+            IntPredicate hasLeader,
+            RecordMatcher filter) {
         var partitions =
                 client.admin().partitionsFor(request.topic).stream()
                         .filter(
@@ -238,6 +258,7 @@ final class TopicTail implements AutoCloseable {
 
     @Override
     public void close() {
+        filter.release();
         reader.close();
     }
 }

@@ -43,6 +43,15 @@ public final class OverloadErrors {
                         "at most " + memory.maxResponseBytes() + " bytes in one response");
     }
 
+    /// Returns the error for a compiled record filter that does not fit into its owner's memory.
+    public static ApiError ofFilter(long filterBytes) {
+        return ApiError.of(
+                        ErrorReason.NODE_OVERLOADED,
+                        "the node has no memory for a filter of %d bytes; close unused streams, simplify the filter's patterns, or increase WEIR_HEAP"
+                                .formatted(filterBytes))
+                .withViolation("WEIR_HEAP", "the user's share of the memory for subscriptions");
+    }
+
     /// Returns the error for a full queue of the threads that encode and decode structured records.
     public static ApiError ofWorkers() {
         return ApiError.of(

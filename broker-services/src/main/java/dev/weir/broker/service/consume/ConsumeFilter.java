@@ -2,6 +2,7 @@
 package dev.weir.broker.service.consume;
 
 import dev.weir.broker.foundation.error.ApiException;
+import dev.weir.broker.foundation.limits.memory.MemoryBudget;
 import dev.weir.broker.foundation.limits.quota.Throttle;
 import dev.weir.broker.service.fetch.filter.FilterSpec;
 import dev.weir.broker.service.fetch.filter.RecordMatcher;
@@ -11,9 +12,11 @@ import org.jspecify.annotations.Nullable;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
 /// Applies a consumer group's filter to the records that one [ConsumeStream] is about to deliver.
@@ -61,11 +64,13 @@ final class ConsumeFilter implements AutoCloseable {
 
     /// Compiles the expression. Blocks, and must precede the other work.
     ///
-    /// @throws ApiException `INVALID_REQUEST` if this node's version does not accept it
-    void compile() {
+    /// @param memory is charged for the compiled filter until [#close]
+    /// @throws ApiException `INVALID_REQUEST` if this node's version does not accept it, or
+    ///   `NODE_OVERLOADED` if it does not fit into `memory`
+    void compile(MemoryBudget memory) {
         if (!expression.isEmpty()) {
             var spec = new FilterSpec(FilterSpec.Mode.EXPRESSION, expression);
-            matcher = callOnPool(() -> RecordMatcher.compile(spec));
+            matcher = callOnPool(() -> RecordMatcher.compile(spec, memory));
         }
     }
 
@@ -76,14 +81,24 @@ final class ConsumeFilter implements AutoCloseable {
 
     /// Takes the next delivery from `buffer`; see [ConsumeBatchBuffer#next(int)]. Blocks if the
     /// group has a filter.
-    Selection next(ConsumeBatchBuffer buffer, int maxRecords) {
+    ///
+    /// @param isEnding tells whether the stream is ending; called on the pool's thread
+    /// @return empty if the stream began to end while it waited for that thread
+    Optional<Selection> next(ConsumeBatchBuffer buffer, int maxRecords, BooleanSupplier isEnding) {
         if (matcher == null) {
-            return new Selection(buffer.next(maxRecords), List.of(), List.of());
+            return Optional.of(new Selection(buffer.next(maxRecords), List.of(), List.of()));
         }
         var selector = new MatchSelector(matcher);
         try {
-            var chunk = callOnPool(() -> buffer.next(maxRecords, selector));
-            return new Selection(chunk, selector.undecodable, selector.tooExpensive);
+            return callOnPool(
+                    () -> {
+                        if (isEnding.getAsBoolean()) {
+                            return Optional.empty();
+                        }
+                        var chunk = buffer.next(maxRecords, selector);
+                        return Optional.of(
+                                new Selection(chunk, selector.undecodable, selector.tooExpensive));
+                    });
         } finally {
             byteQuota.charge(selector.skippedBytes);
         }
@@ -134,5 +149,8 @@ final class ConsumeFilter implements AutoCloseable {
     @Override
     public void close() {
         timeQuota.close();
+        if (matcher != null) {
+            matcher.release();
+        }
     }
 }

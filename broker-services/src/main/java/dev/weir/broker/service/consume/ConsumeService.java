@@ -38,6 +38,7 @@ public final class ConsumeService {
     final Function<RequestContext, ConsumeBackend> backends;
     final CommitterFactory committers;
     final UnaryOperator<String> groupFilters;
+    final MemoryBudget filterMemory;
     final FetchMemoryLimiter largeBatches;
     final RequestResources resources;
     final Clock clock;
@@ -49,6 +50,7 @@ public final class ConsumeService {
     /// @param backends creates the backend of one stream, on that stream's thread
     /// @param groupFilters returns the current filter of a group, or an empty string; must not
     ///   block
+    /// @param filterMemory is charged for the compiled filter of each stream
     /// @param readAheadMemory limits the read-ahead of all streams together
     /// @param largeBatches limits the batches that are larger than a stream's read-ahead
     /// @param streams ends the streams at shutdown
@@ -57,6 +59,7 @@ public final class ConsumeService {
             Function<RequestContext, ConsumeBackend> backends,
             CommitterFactory committers,
             UnaryOperator<String> groupFilters,
+            MemoryBudget filterMemory,
             MemoryBudget readAheadMemory,
             FetchMemoryLimiter largeBatches,
             RequestResources resources,
@@ -66,6 +69,7 @@ public final class ConsumeService {
         this.backends = backends;
         this.committers = committers;
         this.groupFilters = groupFilters;
+        this.filterMemory = filterMemory;
         this.readAheadMemory = readAheadMemory;
         this.largeBatches = largeBatches;
         this.resources = resources;

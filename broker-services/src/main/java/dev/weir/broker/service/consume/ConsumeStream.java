@@ -122,8 +122,7 @@ public final class ConsumeStream implements OpenStreamRegistry.Stream {
 
     private final AtomicBoolean isMemoryRevoked = new AtomicBoolean();
 
-    /// Counts a held batch that exceeds the stream's credit, and the next one, which the member
-    /// reads ahead.
+    /// Counts [ConsumeBatchBuffer#excessBytes].
     private final FetchMemoryLimiter.Lease memory;
 
     private final Throttle throttle;
@@ -325,7 +324,8 @@ public final class ConsumeStream implements OpenStreamRegistry.Stream {
     /// Runs the stream until it ends. Called on the stream's own thread.
     void run() {
         EndReason reason;
-        try (var backend = service.backends.apply(caller)) {
+        try (filter;
+                var backend = service.backends.apply(caller)) {
             reason = consume(backend);
         } catch (ClientException e) {
             var error = ApiErrorMapper.toError(e);
@@ -368,14 +368,13 @@ public final class ConsumeStream implements OpenStreamRegistry.Stream {
                 return new EndReason(Optional.empty());
             }
         }
-        filter.compile();
+        filter.compile(service.filterMemory.forOwner(caller.owner()));
         var config = options.config().withAppliedFilter(filter.expression());
         var member = backend.join(config, new RebalanceHandler());
         joinedMember = member;
         try (buffered;
                 memory;
-                throttle;
-                filter) {
+                throttle) {
             return serve(member);
         } catch (ClientException.CorruptBatch corruption) {
             // Commit the records delivered before the corrupt batch, so that they are not
@@ -418,7 +417,9 @@ public final class ConsumeStream implements OpenStreamRegistry.Stream {
                 dropReadAhead(member);
             }
             if (canDeliver() && !buffered.isEmpty()) {
-                deliver(filter.next(buffered, options.maxRecords()));
+                filter.next(buffered, options.maxRecords(), () -> end.get() != null)
+                        .ifPresent(this::deliver);
+                var _ = reserveOrDropReadAhead(member);
                 // A filter can take long to empty the buffer, without ever waiting for the client.
                 if (!filter.expression().isEmpty()
                         && service.clock.monotonicMs() - lastPollMs >= MAX_POLL_INTERVAL_MS) {
@@ -498,10 +499,7 @@ public final class ConsumeStream implements OpenStreamRegistry.Stream {
         memory.release();
         while (next.isPresent()) {
             buffered.add(next.get());
-            int sizeBytes = next.get().batch().sizeBytes();
-            if (sizeBytes > ConsumeOptions.CREDIT_BYTES && !memory.tryAdd(2L * sizeBytes)) {
-                dropReadAhead(member);
-                memory.await(2L * sizeBytes, this::wake);
+            if (!reserveOrDropReadAhead(member)) {
                 return;
             }
             next =
@@ -509,6 +507,18 @@ public final class ConsumeStream implements OpenStreamRegistry.Stream {
                             ? pollWithoutWaiting(member)
                             : Optional.empty();
         }
+    }
+
+    /// Reserves the memory that the buffer needs. If it does not fit, empties the buffer, starts to
+    /// wait for that memory, and returns false.
+    private boolean reserveOrDropReadAhead(ConsumeMember member) {
+        long neededBytes = buffered.excessBytes();
+        if (memory.tryAdd(Math.max(0, neededBytes - memory.heldBytes()))) {
+            return true;
+        }
+        dropReadAhead(member);
+        memory.await(neededBytes, this::wake);
+        return false;
     }
 
     /// Frees every batch that has been read and not delivered. They are read again after a resume.

@@ -74,7 +74,7 @@ public final class FetchService {
     final OpenStreamRegistry streams;
     private final OffsetLookupService offsets;
 
-    /// @param subscriptionMemory limits the subscriptions of all fetch streams together
+    /// @param subscriptionMemory limits the subscriptions of fetch streams, and compiled filters
     /// @param workers a bounded pool that decodes records for reads and searches
     /// @param timers runs idle timeouts and the timeouts of waiting reads
     public FetchService(
@@ -184,9 +184,19 @@ public final class FetchService {
                                 SearchCodec.call(peers, nodeId, context, target, query)));
     }
 
-    /// Returns the executor that decodes and filters the records of a read or a search.
+    /// Compiles the filter of a read or a search, and charges it to the caller until `call` ends.
+    RecordMatcher compileFilter(
+            RequestContext caller, FilterSpec filter, CompletableFuture<?> call) {
+        var matcher = RecordMatcher.compile(filter, subscriptionMemory.forOwner(caller.owner()));
+        var _ = call.whenComplete((_, _) -> matcher.release());
+        return matcher;
+    }
+
+    /// Returns the executor that decodes and filters the records of a read or a search. Its time
+    /// counts towards the caller's `request_percentage`.
     Executor workers(RequestContext caller, FilterSpec filter) {
-        return filter.isNone() ? workers : FilterThreads.forCall(caller.owner());
+        var threads = filter.isNone() ? workers : FilterThreads.forCall(caller.owner());
+        return task -> threads.execute(() -> resources.quotas().runTimed(caller, task));
     }
 
     /// Starts a call when the caller's quota allows it, and charges the size of its result.

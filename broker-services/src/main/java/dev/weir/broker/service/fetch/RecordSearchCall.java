@@ -9,7 +9,6 @@ import dev.weir.broker.foundation.error.PartitionErrors;
 import dev.weir.broker.foundation.limits.OverloadErrors;
 import dev.weir.broker.foundation.limits.memory.FetchMemoryLimiter;
 import dev.weir.broker.foundation.security.RequestContext;
-import dev.weir.broker.service.fetch.filter.RecordMatcher;
 import dev.weir.broker.service.fetch.model.ReadBounds;
 import dev.weir.broker.service.fetch.model.RecordSelector;
 import dev.weir.broker.service.fetch.model.SearchQuery;
@@ -33,6 +32,8 @@ final class RecordSearchCall {
 
     private static final int READ_BYTES = 1 << 20;
 
+    private final FetchService service;
+    private final RequestContext caller;
     private final Executor workers;
     private final SearchQuery query;
     private final Partition replica;
@@ -46,6 +47,8 @@ final class RecordSearchCall {
             RouteTarget target,
             SearchQuery query,
             FetchMemoryLimiter.Lease memory) {
+        this.service = service;
+        this.caller = caller;
         this.workers = service.workers(caller, query.filter());
         this.query = query;
         this.replica = service.replica(target);
@@ -88,7 +91,9 @@ final class RecordSearchCall {
 
     private SearchScan newScan(ReadBounds bounds, long requestedFromOffset) {
         var page = new SearchPage(query, bounds);
-        var selector = new RecordSelector(RecordMatcher.compile(query.filter()), query.times());
+        var selector =
+                new RecordSelector(
+                        service.compileFilter(caller, query.filter(), result), query.times());
         long endOffset =
                 query.isolation().endOffset(bounds.highWatermark(), bounds.lastStableOffset());
         long fromOffset = Math.max(requestedFromOffset, bounds.logStartOffset());

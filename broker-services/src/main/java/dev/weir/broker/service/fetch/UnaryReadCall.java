@@ -12,7 +12,6 @@ import dev.weir.broker.foundation.limits.OpenStreamRegistry;
 import dev.weir.broker.foundation.limits.OverloadErrors;
 import dev.weir.broker.foundation.limits.memory.FetchMemoryLimiter;
 import dev.weir.broker.foundation.security.RequestContext;
-import dev.weir.broker.service.fetch.filter.RecordMatcher;
 import dev.weir.broker.service.fetch.model.ReadQuery;
 import dev.weir.broker.service.fetch.model.RecordSelector;
 import dev.weir.broker.service.fetch.model.TimeRange;
@@ -98,8 +97,13 @@ final class UnaryReadCall implements OpenStreamRegistry.Stream {
     }
 
     private void compileAndResolveStart() {
+        if (result.isDone()) {
+            return;
+        }
         try {
-            selector = new RecordSelector(RecordMatcher.compile(query.filter()), TimeRange.ALL);
+            selector =
+                    new RecordSelector(
+                            service.compileFilter(caller, query.filter(), result), TimeRange.ALL);
             resolveStart();
         } catch (RuntimeException | Error e) {
             reject(Failures.toError("the read", e));
@@ -185,6 +189,9 @@ final class UnaryReadCall implements OpenStreamRegistry.Stream {
 
     private void decode(long offset, FetchOutcome.Data data) {
         try {
+            if (result.isDone()) {
+                return;
+            }
             var records =
                     new RecordDecoder(offset, maxRecords, maxBytes, selector).decode(data, errors);
             service.resources.meters(caller).fetched(data.slice().sizeBytes());

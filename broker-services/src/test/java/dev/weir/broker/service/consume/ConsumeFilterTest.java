@@ -9,6 +9,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.weir.broker.foundation.limits.quota.TestQuotas;
+import dev.weir.broker.foundation.security.TestCallers;
+import dev.weir.client.FetchedBatch;
 import dev.weir.common.security.QuotaKey;
 import dev.weir.record.Compression;
 import dev.weir.record.RecordBatch;
@@ -117,6 +119,22 @@ class ConsumeFilterTest {
     }
 
     @Test
+    void streamThatEndsWhileWaitingForAThreadEvaluatesNothing() {
+        var quota =
+                fixture.resources
+                        .quotas()
+                        .throttle(QuotaKey.REQUEST_PERCENTAGE, TestCallers.ANONYMOUS, "");
+        try (var filter = new ConsumeFilter("true", Runnable::run, quota, quota);
+                var buffer = new ConsumeBatchBuffer(false)) {
+            filter.compile(fixture.filterMemory);
+            buffer.add(FetchedBatch.of(P0, 0, InMemoryConsumeBackend.batch(1, 1)));
+
+            assertThat(filter.next(buffer, 1, () -> true)).isEmpty();
+            assertThat(buffer.isEmpty()).isFalse();
+        }
+    }
+
+    @Test
     void corruptBatchIsNotSkipped() {
         backend.appendCorrupt(P0, 2);
 
@@ -133,6 +151,23 @@ class ConsumeFilterTest {
         fixture.start(options(), P0);
 
         assertThat(fixture.awaitEnd()).startsWith("INVALID_REQUEST");
+        assertThat(backend.hasJoined).isFalse();
+    }
+
+    @Test
+    void compiledFilterIsChargedWhileTheStreamRuns() {
+        fixture.start(options(), P0);
+
+        assertThat(fixture.filterMemory.usedBytes()).isPositive();
+    }
+
+    @Test
+    void filterThatExceedsTheMemoryEndsTheStreamBeforeItJoins() {
+        fixture.groupFilter = "key.matches('" + "(a)".repeat(300) + "')";
+
+        fixture.start(options(), P0);
+
+        assertThat(fixture.awaitEnd()).startsWith("NODE_OVERLOADED");
         assertThat(backend.hasJoined).isFalse();
     }
 

@@ -50,6 +50,7 @@ final class ConsumeFixture implements AutoCloseable {
     final InMemoryConsumeBackend backend = new InMemoryConsumeBackend();
     final ScriptedTransactions transactions = new ScriptedTransactions();
     final MemoryBudget readAheadMemory = new MemoryBudget(MEMORY_BYTES);
+    final MemoryBudget filterMemory = new MemoryBudget(MEMORY_BYTES);
     final FetchMemoryLimiter largeBatches = new FetchMemoryLimiter(MEMORY_BYTES);
     final OpenStreamRegistry streams = new OpenStreamRegistry();
     final RequestResources resources = TestResources.create(TestResources.LIMITS, new Meters());
@@ -95,6 +96,7 @@ final class ConsumeFixture implements AutoCloseable {
                         },
                         (_, _, _) -> transactions.newCommitter(),
                         _ -> groupFilter,
+                        filterMemory,
                         readAheadMemory,
                         largeBatches,
                         resources,
@@ -159,6 +161,7 @@ final class ConsumeFixture implements AutoCloseable {
     public void close() {
         cancel();
         assertThat(readAheadMemory.usedBytes()).isZero();
+        assertThat(filterMemory.usedBytes()).isZero();
         assertThat(largeBatches.usedBytes()).isZero();
         assertThat(transactions.budget().usedBytes()).isZero();
         assertThat(streams.count()).isZero();

@@ -12,6 +12,15 @@ import com.google.re2j.PatternSyntaxException;
 /// [RegexSizeEstimator] rejects such patterns before RE2/J sees them.
 public final class BoundedRegex implements PatternCompileResult {
 
+    /// An instruction, and its entries in the matcher that RE2/J keeps between calls.
+    private static final long INSTRUCTION_BYTES = 200;
+
+    /// That matcher has up to two states per instruction, each with two positions per group.
+    private static final long GROUP_BYTES_PER_INSTRUCTION = 16;
+
+    /// The table of ranges for a class such as `\pL`.
+    private static final long UNICODE_CLASS_BYTES = 12 << 10;
+
     private final Pattern pattern;
 
     private BoundedRegex(Pattern pattern) {
@@ -35,6 +44,15 @@ public final class BoundedRegex implements PatternCompileResult {
     /// steps per character, so callers with long texts must limit the product.
     public int programSize() {
         return pattern.programSize();
+    }
+
+    /// Returns a high estimate of the heap that the pattern retains if one thread at a time uses
+    /// it.
+    public long memoryBytes() {
+        int unicodeClasses = pattern.pattern().split("\\\\[pP]", -1).length - 1;
+        return programSize()
+                        * (INSTRUCTION_BYTES + GROUP_BYTES_PER_INSTRUCTION * pattern.groupCount())
+                + unicodeClasses * UNICODE_CLASS_BYTES;
     }
 
     /// Returns whether the whole of `text` matches.

@@ -86,7 +86,7 @@ final class ExpressionAnalysis {
                 throw invalid(
                         operand,
                         "arithmetic needs numbers of a known type, and concatenation is not"
-                            + " supported",
+                                + " supported",
                         "Convert fields, as in double(value.total) * 2.0");
             }
         }
@@ -97,6 +97,10 @@ final class ExpressionAnalysis {
                     "the result is not true or false",
                     ExpressionErrors.CONDITION_HINT);
         }
+    }
+
+    long patternBytes() {
+        return patterns.values().stream().mapToLong(BoundedRegex::memoryBytes).sum();
     }
 
     /// Returns the compiled form of a pattern that the expression passes to `matches`.

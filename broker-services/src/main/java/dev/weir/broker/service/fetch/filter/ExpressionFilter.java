@@ -40,6 +40,9 @@ final class ExpressionFilter {
                     .excludeFunctions(CelStandardFunctions.StandardFunction.MATCHES)
                     .build();
 
+    /// Each expression has its own table of functions.
+    private static final long RUNTIME_BYTES = 48 << 10;
+
     private final ExpressionAnalysis analysis;
     private final CelRuntime.Program program;
 
@@ -104,6 +107,11 @@ final class ExpressionFilter {
                 String.class,
                 String.class,
                 (text, literal) -> analysis.pattern(literal).isFoundIn(text));
+    }
+
+    /// Returns the memory of the runtime and the patterns, without that of the syntax tree.
+    long memoryBytes() {
+        return RUNTIME_BYTES + analysis.patternBytes();
     }
 
     Evaluation evaluate(Record record) {

@@ -3,11 +3,14 @@ package dev.weir.broker.service.fetch.filter;
 
 import dev.weir.broker.foundation.error.ApiError;
 import dev.weir.broker.foundation.error.ApiException;
+import dev.weir.broker.foundation.limits.OverloadErrors;
+import dev.weir.broker.foundation.limits.memory.MemoryBudget;
 import dev.weir.record.Record;
 
 import org.jspecify.annotations.Nullable;
 
 import java.nio.ByteBuffer;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 
 /// A compiled [FilterSpec], which tests records. Searches, reads and consumer groups all use this
@@ -28,7 +31,15 @@ public final class RecordMatcher {
     /// The fixed cost of a record and of each of its headers, expressed as bytes.
     private static final int OVERHEAD_BYTES = 8;
 
-    private final Function<Record, Evaluation> evaluator;
+    /// The memory of the parsed filter for each character of its text.
+    private static final long BYTES_PER_CHARACTER = 300;
+
+    private final long memoryBytes;
+
+    /// The budget that is charged for this filter, until [#release].
+    private final AtomicReference<@Nullable MemoryBudget> charged = new AtomicReference<>();
+
+    private volatile Function<Record, Evaluation> evaluator;
 
     /// The outcome of testing one record.
     public enum Result {
@@ -47,8 +58,9 @@ public final class RecordMatcher {
     /// @param steps the work that was done, including reading the record; positive
     public record Evaluation(Result result, long steps) {}
 
-    private RecordMatcher(Function<Record, Evaluation> evaluator) {
+    private RecordMatcher(Function<Record, Evaluation> evaluator, long memoryBytes) {
         this.evaluator = evaluator;
+        this.memoryBytes = memoryBytes;
     }
 
     /// Compiles a filter. The first expression in a process loads the CEL library, which can take a
@@ -61,13 +73,45 @@ public final class RecordMatcher {
             throw invalid("has " + text.length() + " characters; the limit is " + MAX_LENGTH);
         }
         if (spec.isNone()) {
-            return new RecordMatcher(record -> new Evaluation(Result.MATCH, sizeBytes(record)));
+            return new RecordMatcher(record -> new Evaluation(Result.MATCH, sizeBytes(record)), 0);
         }
+        long parsedBytes = BYTES_PER_CHARACTER * text.length();
         return switch (spec.mode()) {
-            case WORDS -> new RecordMatcher(TextFilter.ofWords(text)::evaluate);
-            case REGEX -> new RecordMatcher(TextFilter.ofRegex(text)::evaluate);
-            case EXPRESSION -> new RecordMatcher(ExpressionFilter.compile(text)::evaluate);
+            case WORDS -> new RecordMatcher(TextFilter.ofWords(text)::evaluate, parsedBytes);
+            case REGEX -> {
+                var filter = TextFilter.ofRegex(text);
+                yield new RecordMatcher(filter::evaluate, parsedBytes + filter.patternBytes());
+            }
+            case EXPRESSION -> {
+                var filter = ExpressionFilter.compile(text);
+                yield new RecordMatcher(filter::evaluate, parsedBytes + filter.memoryBytes());
+            }
         };
+    }
+
+    /// Like [#compile(FilterSpec)], for a filter that a node keeps for a client. A short text can
+    /// compile to megabytes, so the result is charged to `budget` until [#release].
+    ///
+    /// @throws ApiException also `NODE_OVERLOADED` if it does not fit into the owner's share
+    public static RecordMatcher compile(FilterSpec spec, MemoryBudget budget) {
+        var matcher = compile(spec);
+        if (!spec.isNone()) {
+            if (!budget.tryAcquireWithinShare(matcher.memoryBytes)) {
+                throw new ApiException(OverloadErrors.ofFilter(matcher.memoryBytes));
+            }
+            matcher.charged.set(budget);
+        }
+        return matcher;
+    }
+
+    /// Frees a filter that is charged to a budget; otherwise does nothing. A queued task of a
+    /// cancelled call may still use this object, and then finds every record too expensive.
+    public void release() {
+        var budget = charged.getAndSet(null);
+        if (budget != null) {
+            evaluator = _ -> new Evaluation(Result.TOO_EXPENSIVE, MAX_STEPS_PER_RECORD);
+            budget.release(memoryBytes);
+        }
     }
 
     /// Tests `record` and reports the cost. The result depends only on the filter and the record.

@@ -37,10 +37,12 @@ final class TextFilter {
 
     private final Predicate<List<String>> predicate;
     private final int stepsPerByte;
+    private final long patternBytes;
 
-    private TextFilter(Predicate<List<String>> predicate, int stepsPerByte) {
+    private TextFilter(Predicate<List<String>> predicate, int stepsPerByte, long patternBytes) {
         this.predicate = predicate;
         this.stepsPerByte = stepsPerByte;
+        this.patternBytes = patternBytes;
     }
 
     /// Returns a filter that requires every term to occur somewhere in the key, value or headers.
@@ -62,7 +64,8 @@ final class TextFilter {
                     }
                     return missing.isEmpty();
                 },
-                words.size() + text.length() / StepCounter.CHARACTERS_PER_STEP);
+                words.size() + text.length() / StepCounter.CHARACTERS_PER_STEP,
+                0);
     }
 
     /// Returns a filter that requires the pattern to occur in the key, the value or a header.
@@ -71,9 +74,14 @@ final class TextFilter {
             case BoundedRegex pattern ->
                     new TextFilter(
                             texts -> texts.stream().anyMatch(pattern::isFoundIn),
-                            pattern.programSize());
+                            pattern.programSize(),
+                            pattern.memoryBytes());
             case PatternCompileResult.Rejected(var reason) -> throw RecordMatcher.invalid(reason);
         };
+    }
+
+    long patternBytes() {
+        return patternBytes;
     }
 
     Evaluation evaluate(Record record) {
