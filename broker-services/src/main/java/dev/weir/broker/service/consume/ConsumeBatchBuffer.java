@@ -30,6 +30,12 @@ final class ConsumeBatchBuffer implements AutoCloseable {
     /// messages above 4 MiB by default.
     static final int MAX_BYTES = 1024 * 1024;
 
+    /// The memory that a stream may use for decoding without a reservation.
+    private static final int UNRESERVED_DECODING_BYTES = 256 * 1024;
+
+    /// The approximate heap of the objects for one decoded header.
+    private static final int HEADER_OBJECT_BYTES = 128;
+
     /// Chooses the records of one delivery. The default methods choose all.
     interface Selector {
         Selector ALL = new Selector() {};
@@ -58,6 +64,10 @@ final class ConsumeBatchBuffer implements AutoCloseable {
     /// The reader of the first batch, or null if it has not been opened.
     private @Nullable PeekingRecordReader reader;
 
+    /// The memory of the reader after the last delivery, or 0 if that completed its batch. It
+    /// outlasts [#clear], because reading the batch again takes as much.
+    private long decodingBytes;
+
     private long skippedBatches;
 
     /// Creates a buffer that skips undecodable batches if `skipCorrupt` is set.
@@ -73,8 +83,24 @@ final class ConsumeBatchBuffer implements AutoCloseable {
         batches.add(batch);
     }
 
+    /// Returns the memory that the stream must reserve in addition to its credit, in bytes. A large
+    /// batch counts twice, because the member reads the next one ahead.
+    long excessBytes() {
+        long bytes = decodingBytes > UNRESERVED_DECODING_BYTES ? decodingBytes : 0;
+        for (var each : batches) {
+            if (each.batch().sizeBytes() > ConsumeOptions.CREDIT_BYTES) {
+                bytes += 2L * each.batch().sizeBytes();
+            }
+        }
+        return bytes;
+    }
+
     /// Returns whether the next delivery has room for more than the buffered batches.
     boolean hasCapacity(int maxRecords) {
+        if (decodingBytes > UNRESERVED_DECODING_BYTES) {
+            // A reservation covers only one batch, so a second one might never fit.
+            return false;
+        }
         long records = 0;
         long bytes = 0;
         var partition = batches.isEmpty() ? null : batches.getFirst().partition();
@@ -110,6 +136,7 @@ final class ConsumeBatchBuffer implements AutoCloseable {
                     long size = RecordCopies.sizeOf(record);
                     boolean isFull = records.size() >= maxRecords || bytes + size > MAX_BYTES;
                     if ((isFull && !records.isEmpty()) || selector.isExhausted()) {
+                        decodingBytes = batch.memoryBytes();
                         stopAt(nextOffset);
                         return new DeliveryChunk(partition, records, nextOffset);
                     }
@@ -133,6 +160,7 @@ final class ConsumeBatchBuffer implements AutoCloseable {
             }
             close();
             batches.remove();
+            decodingBytes = 0;
             nextOffset = fetched.batch().nextOffset();
         }
         return new DeliveryChunk(partition, records, nextOffset);
@@ -223,6 +251,11 @@ final class ConsumeBatchBuffer implements AutoCloseable {
                 next = record.offset() < fromOffset ? null : record;
             }
             return next;
+        }
+
+        long memoryBytes() {
+            long headers = next == null ? 0 : next.headers().size();
+            return records.memoryBytes() + headers * HEADER_OBJECT_BYTES;
         }
 
         void advance() {

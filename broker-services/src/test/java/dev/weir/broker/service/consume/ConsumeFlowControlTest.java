@@ -13,10 +13,16 @@ import dev.weir.broker.foundation.limits.memory.TestLeases;
 import dev.weir.broker.foundation.limits.quota.TestQuotas;
 import dev.weir.broker.foundation.security.TestCallers;
 import dev.weir.common.security.QuotaKey;
+import dev.weir.record.Compression;
+import dev.weir.record.RecordBatch;
+import dev.weir.record.RecordBatchBuilder;
 
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
+import java.util.List;
 import java.util.Map;
 
 /// Tests how a slow client, its quota and the memory budgets limit a `Consume` stream.
@@ -108,6 +114,31 @@ class ConsumeFlowControlTest {
 
         assertThat(fixture.deliveries).containsExactly("1: t-0 [0]");
         assertThat(fixture.largeBatches.usedBytes()).isEqualTo(2L * large.sizeBytes());
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"GZIP", "SNAPPY", "LZ4", "ZSTD"})
+    void decompressedRecordIsKeptOnlyWithReservedMemory(Compression compression) {
+        int valueBytes = 400_000;
+        var builder = new RecordBatchBuilder(compression, 8 << 20);
+        for (int i = 0; i < 3; i++) {
+            builder.tryAppend(0, (byte[]) null, new byte[valueBytes], List.of());
+        }
+        backend.append(P0, RecordBatch.at(builder.build(), 0));
+        ConsumeStream stream;
+        try (var other = fixture.largeBatches.lease(TestCallers.ANONYMOUS.owner())) {
+            other.add(MEMORY_BYTES);
+            stream = fixture.start(options().maxRecords(1).maxDeliveries(1), P0);
+            assertThat(backend.positions()).containsEntry(P0, 1L);
+        }
+
+        stream.onProcessed(1);
+        fixture.awaitIdle();
+        assertThat(fixture.largeBatches.usedBytes()).isGreaterThan(valueBytes);
+        stream.onProcessed(2);
+        fixture.awaitIdle();
+
+        assertThat(fixture.deliveries).containsExactly("1: t-0 [0]", "2: t-0 [1]", "3: t-0 [2]");
     }
 
     @Test
