@@ -110,7 +110,7 @@ public final class Weir extends Subcommand.Group {
         commandLine.setParameterExceptionHandler(CliErrorHandler::onBadCommandLine);
         commandLine.setExecutionExceptionHandler(
                 (e, failedCommand, _) -> CliErrorHandler.onFailure(e, failedCommand.getErr()));
-        return commandLine.execute(args);
+        return commandLine.execute(AttachedOptionValues.allow(commandLine, args));
     }
 
     /// Rewrites `weir help topic create` as `weir topic create --help`.

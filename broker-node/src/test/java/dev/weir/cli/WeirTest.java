@@ -54,6 +54,26 @@ class WeirTest {
     }
 
     @Test
+    void attachedValueMayLookLikeAnOption() {
+        for (var value : List.of("-h", "--verbose", "--")) {
+            var args = new String[] {"produce", "--key=" + value, "--", value};
+            var parser = Weir.commandLine(args).setCaseInsensitiveEnumValuesAllowed(true);
+
+            var parsed = parser.parseArgs(AttachedOptionValues.allow(parser, args)).subcommand();
+
+            assertThat(parsed.matchedOptionValue("--key", "")).isEqualTo(value);
+            assertThat(parsed.matchedPositionalValue(0, "")).isEqualTo(value);
+        }
+    }
+
+    @Test
+    void optionWithoutValueDoesNotTakeTheNextOption() {
+        assertThat(run("produce", "orders", "--null-value", "--verbose", "--key=-h")).isEqualTo(2);
+
+        assertThat(err.toString()).contains("--null-value");
+    }
+
+    @Test
     void commandGroupListsOnlyItsOwnSubcommands() {
         assertThat(run("topic", "--help")).isZero();
 
