@@ -34,6 +34,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /// The `weir produce` command, which sends each line of files or standard input as a record.
 @Command(
@@ -89,6 +90,14 @@ public final class ProduceCommand extends ClientCommand {
             paramLabel = "NAME=VALUE",
             description = "Add this header to every record. May be repeated.")
     private List<String> headers = List.of();
+
+    @Option(
+            names = "--header-base64",
+            paramLabel = "NAME[:VALUE]",
+            description =
+                    "Like --header, with the name and the value in Base64. Without a colon, the"
+                            + " value is null. These headers follow those of --header.")
+    private List<String> base64Headers = List.of();
 
     @ArgGroup private @Nullable DelimiterOptions delimiterOptions;
 
@@ -218,7 +227,10 @@ public final class ProduceCommand extends ClientCommand {
                 key == null ? null : key.getBytes(UTF_8),
                 separator == null ? null : EscapeSequences.unescape("--key-separator", separator),
                 nullValue == null ? null : nullValue.getBytes(UTF_8),
-                RecordParser.headers(headers));
+                Stream.concat(
+                                RecordParser.headers(headers).stream(),
+                                base64Headers.stream().map(RecordParser::base64Header))
+                        .toList());
     }
 
     private ProduceInputReader.Format inputFormat() {

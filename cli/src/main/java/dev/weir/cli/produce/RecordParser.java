@@ -10,7 +10,10 @@ import dev.weir.record.RecordHeader;
 
 import org.jspecify.annotations.Nullable;
 
+import java.nio.ByteBuffer;
+import java.nio.charset.CharacterCodingException;
 import java.util.Arrays;
+import java.util.Base64;
 import java.util.List;
 import java.util.function.Supplier;
 
@@ -42,6 +45,24 @@ record RecordParser(
             throw new CommandFailedException("--header " + option + ": use NAME=VALUE");
         }
         return RecordHeader.ofUtf8(option.substring(0, index), option.substring(index + 1));
+    }
+
+    /// Parses `NAME:VALUE`, or `NAME` for a null value. Both parts are Base64 and may be empty.
+    static RecordHeader base64Header(String option) {
+        var parts = option.split(":", 2);
+        try {
+            return new RecordHeader(
+                    UTF_8.newDecoder().decode(decodeBase64(parts[0])).toString(),
+                    parts.length == 1 ? null : decodeBase64(parts[1]));
+        } catch (IllegalArgumentException | CharacterCodingException e) {
+            throw new CommandFailedException(
+                    "--header-base64 " + option + ": use NAME[:VALUE] in Base64, with a UTF-8 name",
+                    e);
+        }
+    }
+
+    private static ByteBuffer decodeBase64(String text) {
+        return ByteBuffer.wrap(Base64.getDecoder().decode(text));
     }
 
     /// Converts one line to a record.

@@ -72,6 +72,14 @@ class RecordParserTest {
                 .hasMessage("--header a: use NAME=VALUE");
     }
 
+    @Test
+    void base64HeaderRejectsInvalidEncodings() {
+        for (var option : List.of("a=b", "YQ==:?", "/w==")) {
+            assertThatThrownBy(() -> RecordParser.base64Header(option))
+                    .hasMessageContaining("in Base64");
+        }
+    }
+
     private static byte[] bytes(String text) {
         return text.getBytes(UTF_8);
     }
