@@ -86,6 +86,23 @@ public final class DisplayText {
         return isPlain ? text : "'" + text.replace("'", "'\\''") + "'";
     }
 
+    /// Formats a `weir` command whose first parameter is a user-chosen name, so that the name is
+    /// not read as an option or an argument file. Further parameters may be appended if there are
+    /// no `options`, which must already be quoted.
+    public static String command(String command, String name, String... options) {
+        var parameter = shellQuote(name.startsWith("@") ? "@" + name : name);
+        var optionText = options.length == 0 ? "" : " " + String.join(" ", options);
+        return name.startsWith("-")
+                ? command + optionText + " -- " + parameter
+                : command + " " + parameter + optionText;
+    }
+
+    /// Formats an option of a `weir` command with a user-chosen value.
+    public static String option(String option, String value) {
+        boolean mustAttach = value.startsWith("-") || value.startsWith("@");
+        return option + (mustAttach ? "=" : " ") + shellQuote(value);
+    }
+
     /// Formats a count as `1 partition` or `2,000 partitions`.
     public static String partitions(int count) {
         return count == 1 ? "1 partition" : count(count) + " partitions";

@@ -79,7 +79,10 @@ public final class GroupFindings {
                                         + "-"
                                         + partition
                                         + "; check that partition")
-                        .withCommand("weir explain partition " + topic + " " + partition));
+                        .withCommand(
+                                DisplayText.command("weir explain partition", topic)
+                                        + " "
+                                        + partition));
     }
 
     private static Finding healthy(GroupFacts facts) {

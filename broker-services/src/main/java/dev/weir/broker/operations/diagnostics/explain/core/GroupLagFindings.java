@@ -225,8 +225,7 @@ final class GroupLagFindings {
                 .withCommand(
                         commitAgeMs < STALL_THRESHOLD_MS
                                 ? ""
-                                : "weir group describe "
-                                        + DisplayText.shellQuote(facts.group().name()));
+                                : DisplayText.command("weir group describe", facts.group().name()));
     }
 
     private static String lastCommit(long commitAgeMs) {
@@ -255,6 +254,8 @@ final class GroupLagFindings {
 
     private String explainCommand(String subcommand, TopicIdPartition partition) {
         var topic = facts.image().topics().topic(partition.topicId()).orElseThrow();
-        return "weir explain " + subcommand + " " + topic.name() + " " + partition.partition();
+        return DisplayText.command("weir explain " + subcommand, topic.name())
+                + " "
+                + partition.partition();
     }
 }

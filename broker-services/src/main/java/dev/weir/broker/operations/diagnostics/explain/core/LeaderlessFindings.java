@@ -18,16 +18,17 @@ public final class LeaderlessFindings {
         var complete = new ArrayList<>(state.isr());
         complete.addAll(state.elr());
         var uncleanCommand =
-                "weir cluster elect-leaders --topic "
-                        + facts.topic().name()
+                "weir cluster elect-leaders "
+                        + DisplayText.option("--topic", facts.topic().name())
                         + " --partition "
                         + facts.partition()
                         + " --unclean";
         var salvage =
-                "'weir topic salvage "
-                        + facts.topic().name()
-                        + " --partition "
-                        + facts.partition()
+                "'"
+                        + DisplayText.command(
+                                "weir topic salvage",
+                                facts.topic().name(),
+                                "--partition " + facts.partition())
                         + "'";
         var salvageAdvice =
                 "if files are missing or corrupt, "

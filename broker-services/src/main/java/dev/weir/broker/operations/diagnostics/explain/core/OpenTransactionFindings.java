@@ -72,7 +72,7 @@ final class OpenTransactionFindings {
                 .withCommand(
                         id.isEmpty()
                                 ? "weir transaction list"
-                                : "weir transaction describe " + DisplayText.shellQuote(id));
+                                : DisplayText.command("weir transaction describe", id));
     }
 
     private static String owner(BlockingTransaction transaction) {

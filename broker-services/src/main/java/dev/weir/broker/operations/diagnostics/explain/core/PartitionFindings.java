@@ -244,10 +244,10 @@ public final class PartitionFindings {
                                     + " the corrupt records by resuming at the offset given in the"
                                     + " error, or a salvage gives them up")
                         .withCommand(
-                                "weir topic salvage "
-                                        + facts.topic().name()
-                                        + " --partition "
-                                        + facts.partition());
+                                DisplayText.command(
+                                        "weir topic salvage",
+                                        facts.topic().name(),
+                                        "--partition " + facts.partition()));
     }
 
     private static Finding highWatermarkNotReady(
@@ -295,10 +295,10 @@ public final class PartitionFindings {
                                 + "; min.insync.replicas requires all replicas, so consider"
                                 + " lowering it to tolerate a node failure")
                 .withCommand(
-                        "weir topic alter "
-                                + facts.topic().name()
-                                + " --config min.insync.replicas="
-                                + (replicas - 1));
+                        DisplayText.command(
+                                "weir topic alter",
+                                facts.topic().name(),
+                                "--config min.insync.replicas=" + (replicas - 1)));
     }
 
     private static void addCommitDelayFindings(

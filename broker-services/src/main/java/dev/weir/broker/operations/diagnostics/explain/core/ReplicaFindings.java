@@ -106,10 +106,10 @@ final class ReplicaFindings {
                                     + " have lost files, 'weir topic salvage' shows what can be"
                                     + " recovered")
                     .withCommand(
-                            "weir topic salvage "
-                                    + facts.topic().name()
-                                    + " --partition "
-                                    + facts.partition());
+                            DisplayText.command(
+                                    "weir topic salvage",
+                                    facts.topic().name(),
+                                    "--partition " + facts.partition()));
         }
         return state.recovering().contains(node)
                 ? nodeFinding(
@@ -238,8 +238,8 @@ final class ReplicaFindings {
                                 + " quarantine these records, run the election while the current"
                                 + " leader is up")
                 .withCommand(
-                        "weir cluster elect-leaders --topic "
-                                + facts.topic().name()
+                        "weir cluster elect-leaders "
+                                + DisplayText.option("--topic", facts.topic().name())
                                 + " --partition "
                                 + facts.partition()
                                 + " --unclean");

@@ -64,7 +64,10 @@ record BlockedReassignmentFindings(int blocked, List<ClusterFinding> findings) {
                                 + " "
                                 + DisplayText.sentence(blocker.advice()));
         return visibility.topics().test(topic)
-                ? finding.withCommand("weir explain partition " + topic + " " + example.partition())
+                ? finding.withCommand(
+                        DisplayText.command("weir explain partition", topic)
+                                + " "
+                                + example.partition())
                 : finding.withheld(title);
     }
 }

@@ -160,7 +160,7 @@ record LaggingGroups(List<LaggingGroup> groups, int ignored, int unknown) {
                             ? GROWING_LAG_THRESHOLD_MS
                             : STEADY_LAG_THRESHOLD_MS)) {
                 var finding = isStopped ? withoutMembers(group) : lagging(group);
-                var command = "weir explain group " + DisplayText.shellQuote(group.name);
+                var command = DisplayText.command("weir explain group", group.name);
                 findings.add(
                         group.isHidden
                                 ? finding.withheld("A consumer group is lagging")

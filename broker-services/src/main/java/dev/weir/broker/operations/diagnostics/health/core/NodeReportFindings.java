@@ -224,7 +224,9 @@ final class NodeReportFindings {
                         : DisplayText.partitions(fault.count()) + ", such as " + name;
         var command =
                 facts.visibility().topics().test(topicName)
-                        ? "weir explain partition " + topicName + " " + fault.example().partition()
+                        ? DisplayText.command("weir explain partition", topicName)
+                                + " "
+                                + fault.example().partition()
                         : "";
         replicaFinding(fault, name, replicas)
                 .ifPresent(finding -> findings.add(finding.withCommand(command)));

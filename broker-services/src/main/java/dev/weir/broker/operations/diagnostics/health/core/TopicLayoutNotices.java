@@ -117,10 +117,10 @@ final class TopicLayoutNotices {
                             "Such a topic is unavailable while its node is down, and is lost if"
                                     + " that node's disk fails."
                                     + upgradeHint,
-                            "weir topic alter "
-                                    + names.getFirst()
-                                    + " --replication-factor "
-                                    + RECOMMENDED_REPLICATION_FACTOR));
+                            DisplayText.command(
+                                    "weir topic alter",
+                                    names.getFirst(),
+                                    "--replication-factor " + RECOMMENDED_REPLICATION_FACTOR)));
         }
         names = visible(withoutSpare.keySet());
         if (!names.isEmpty()) {
@@ -132,10 +132,10 @@ final class TopicLayoutNotices {
                                     + (hasEnoughRacks ? "rack" : "node")
                                     + " can stop writes with acks=all."
                                     + upgradeHint,
-                            "weir topic alter "
-                                    + names.getFirst()
-                                    + " "
-                                    + withoutSpare.get(names.getFirst())));
+                            DisplayText.command(
+                                    "weir topic alter",
+                                    names.getFirst(),
+                                    withoutSpare.get(names.getFirst()))));
         }
         names = visible(sharingRack);
         if (!names.isEmpty()) {

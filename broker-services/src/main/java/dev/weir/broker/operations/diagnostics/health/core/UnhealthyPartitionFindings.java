@@ -84,7 +84,7 @@ record UnhealthyPartitionFindings(
     private record Example(TopicImage topic, int partition, PartitionState state) {
 
         String explainCommand() {
-            return "weir explain partition " + topic.name() + " " + partition;
+            return DisplayText.command("weir explain partition", topic.name()) + " " + partition;
         }
     }
 
