@@ -7,6 +7,13 @@ import { setParams } from "./components.js";
 const fixedSize = (sizeBytes, read) => bytes =>
   bytes.length === sizeBytes ? String(read(new DataView(bytes.buffer, bytes.byteOffset), bytes)) : undefined;
 
+// Returns the shortest decimal that denotes the same 32-bit number, such as 0.1 instead of 0.10000000149011612.
+function float(view) {
+  const exact = view.getFloat32(0);
+  const roundings = Array.from({ length: 9 }, (_, i) => Number(exact.toPrecision(i + 1)));
+  return roundings.find(each => Math.fround(each) === exact) ?? exact;
+}
+
 const uuid = (view, bytes) =>
   hex(bytes)
     .replaceAll(" ", "")
@@ -23,7 +30,7 @@ export const DECODERS = new Map([
   ["int64", { label: "Int64", decode: fixedSize(8, view => view.getBigInt64(0)) }],
   ["uint32", { label: "UInt32", decode: fixedSize(4, view => view.getUint32(0)) }],
   ["uint64", { label: "UInt64", decode: fixedSize(8, view => view.getBigUint64(0)) }],
-  ["float", { label: "Float", decode: fixedSize(4, view => view.getFloat32(0)) }],
+  ["float", { label: "Float", decode: fixedSize(4, float) }],
   ["double", { label: "Double", decode: fixedSize(8, view => view.getFloat64(0)) }],
   ["uuid", { label: "UUID", decode: fixedSize(16, uuid) }],
 ]);

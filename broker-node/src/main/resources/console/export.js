@@ -1,7 +1,7 @@
 // The dialog that exports the records that the Records tab selects, as a JSON or CSV file.
 import { html, useRef, useState } from "./preact.js";
 import { Dialog, download, KEEP_OPEN } from "./components.js";
-import { fromBase64 } from "./bytes.js";
+import { fromBase64, toBytes } from "./bytes.js";
 import { DECODERS } from "./decoders.js";
 import { Unavailable } from "./offsets.js";
 import { decodeText } from "./schema.js";
@@ -33,7 +33,9 @@ async function decodeFields({ record }, { keyAs, valueAs, headersAs }) {
 const json = field => JSON.stringify(field ?? null);
 async function toJson(each, decoders) {
   const { key, value, headers } = await decodeFields(each, decoders);
-  return `{"partition":${each.partition},"offset":${each.record.offset},"timestamp":${each.record.timestampMs},"key":${json(key)},"value":${json(value)},"headers":${json(headers)}}`;
+  const { offset, timestampMs } = each.record;
+  const position = `"partition":${each.partition},"offset":${offset},"timestamp":${timestampMs}`;
+  return `{${position},"key":${json(key)},"value":${json(value)},"headers":${json(headers)}}`;
 }
 // Quotes a CSV cell, and escapes text that a spreadsheet would run as a formula.
 const cell = text => {
@@ -64,7 +66,7 @@ async function collect(job, limit, toLine, onProgress) {
       if (isTruncated(match)) match.record = await readWholeRecord(finder.query.topic, match).catch(() => match.record);
       if (isTruncated(match)) result.truncated++;
       result.lines.push(await toLine(match));
-      result.bytes += result.lines.at(-1).length;
+      result.bytes += toBytes(result.lines.at(-1)).length;
     }
   };
   do {

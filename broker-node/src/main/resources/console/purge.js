@@ -3,6 +3,7 @@ import { html, useState } from "./preact.js";
 import { call } from "./api.js";
 import { Dialog, Scroller, KEEP_OPEN } from "./components.js";
 import { clamp, Unavailable, useOffsets } from "./offsets.js";
+import { selectedPartitions } from "./query.js";
 import {
   commandLine,
   count,
@@ -24,6 +25,7 @@ const MODES = [
 
 // Returns the position to look up, or the problem with the input.
 function parse(mode, text, partitionCount) {
+  if (!partitionCount) return { problem: "Choose the partitions." };
   if (mode === "all") return { position: { latest: true } };
   if (mode === "offset") {
     if (partitionCount > 1) return { problem: "Choose one partition: each has its own offsets." };
@@ -33,6 +35,8 @@ function parse(mode, text, partitionCount) {
   }
   const ms = parseTime(text);
   if (ms === undefined) return { problem: timeProblem(text) };
+  // parseTime tolerates clock skew, but here any future time would select every record.
+  if (ms > Date.now()) return { problem: "This time is in the future. To delete everything, choose “all records”." };
   return { position: { timestampMs: String(ms) } };
 }
 
@@ -58,7 +62,7 @@ export function DeleteRecords({ name, partitions, partition, filter, onDeleted, 
   const [onlyPartition, setOnlyPartition] = useState(partition);
   const [result, setResult] = useState();
   const all = Array.from({ length: partitions }, (_, i) => i);
-  const numbers = onlyPartition === "" ? all : [Number(onlyPartition)];
+  const numbers = selectedPartitions(partitions, onlyPartition);
   const input = parse(mode, text.trim(), numbers.length);
   const offsets = useOffsets(name, numbers, input.position);
   const beyond = offsets.rows?.find(row => input.offset > row.end);

@@ -27,6 +27,10 @@ function parseStart(from, at, isOldestFirst) {
   return from ? invalidParameter("from", from, "time or offset") : {};
 }
 
+// Returns the partition numbers that a URL parameter selects: all if it is empty, and none if it is invalid.
+export const selectedPartitions = (partitionCount, text) =>
+  [...Array(partitionCount).keys()].filter(i => text === "" || text === String(i));
+
 // Returns the query that the URL parameters describe, or { problem } if one of them is invalid. A query has:
 // - topic, partitions (their numbers) and isOldestFirst;
 // - mode and filter, the filter's text, which is empty to select all records;
@@ -37,7 +41,7 @@ export function parseQuery(topic, partitionCount, values) {
   const mode = values.mode || "words";
   if (!MODES.has(mode)) return invalidParameter("mode", mode, "words, regex or expression");
   if (order && order !== "oldest") return invalidParameter("order", order, "oldest, or omit it");
-  const partitions = [...Array(partitionCount).keys()].filter(i => partition === "" || partition === String(i));
+  const partitions = selectedPartitions(partitionCount, partition);
   if (partitionCount && !partitions.length)
     return invalidParameter("partition", partition, `a number from 0 to ${partitionCount - 1}`);
   const isOldestFirst = order === "oldest";

@@ -2,7 +2,7 @@
 import { html, useState } from "./preact.js";
 import { call } from "./api.js";
 import { Dialog } from "./components.js";
-import { shellQuote } from "./format.js";
+import { commandOption } from "./format.js";
 import { parseUserName, userArgument } from "./users.js";
 
 const SIZE_UNITS = ["B", "KiB", "MiB", "GiB", "TiB"];
@@ -45,7 +45,7 @@ function entityOptions(entity) {
     if (entity[part.defaultField]) return `--default-${part.option}`;
     const name = entity[part.nameField] || "NAME";
     if (part === USER) return `--user ${userArgument(name)}`;
-    return `--${part.option}${/^[-@]/.test(name) ? "=" : " "}${shellQuote(name)}`;
+    return commandOption(`--${part.option}`, name);
   };
   return partsOf(entity).map(toOption).join(" ");
 }

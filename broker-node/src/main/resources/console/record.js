@@ -135,7 +135,7 @@ function Details({ topic, match, words, decoders, onSend }) {
         <${ActionButton} action="PRODUCE_RECORDS" disabled=${!isWhole} onClick=${() => onSend(record)}>Send again…</>
       </div>
       <div class="row">
-        <button disabled=${!isWhole} onClick=${save}>Save</button>
+        <button disabled=${!isWhole || !hasValue} onClick=${save}>Save</button>
         ${
           pieces &&
           html`<button aria-pressed=${String(asStored)} onClick=${() => setAsStored(!asStored)}>

@@ -6,7 +6,7 @@ import { chosenDecoders, DecoderChoice } from "./decoders.js";
 import { Unavailable } from "./offsets.js";
 import { ModeHint, parseQuery, QueryForm, queryKey } from "./query.js";
 import { idOf, RecordRow } from "./record.js";
-import { RecordSearch, toMatch } from "./search.js";
+import { mergeMatches, RecordSearch, toMatch } from "./search.js";
 import { Export } from "./export.js";
 import { DeleteRecords } from "./purge.js";
 import { Resend } from "./resend.js";
@@ -21,7 +21,7 @@ const MAX_LIVE_RECORDS = 200;
 const TYPING_PAUSE_MS = 400;
 
 // Searches for one page of matches, and starts over when an argument changes. `more` resumes a stopped search, or
-// adds a page.
+// adds a page. `endAt` repeats the search so that it ends at the given offsets.
 function useSearch(query, attempt) {
   const [, redraw] = useState();
   const search = useMemo(
@@ -32,7 +32,7 @@ function useSearch(query, attempt) {
     const runId = (search.runId = {});
     search.isBusy = true;
     await search.finder.search(search.limit, () => redraw({}));
-    if (search.runId === runId) search.isBusy = false;
+    if (search.runId === runId) Object.assign(search, { isBusy: false, previousMatches: undefined });
     redraw({});
   };
   useEffect(() => {
@@ -43,10 +43,17 @@ function useSearch(query, attempt) {
     };
   }, [search]);
   const { finder, limit, isBusy } = search;
+  const matches = finder?.matches(limit) ?? [];
   return {
     finder,
     isBusy,
-    matches: finder?.matches(limit) ?? [],
+    // A repeated search does not empty the list while it runs.
+    matches: search.previousMatches?.length > matches.length ? search.previousMatches : matches,
+    endAt: endOffsets => {
+      finder.stop();
+      Object.assign(search, { finder: new RecordSearch(query, { endOffsets }), previousMatches: matches });
+      run();
+    },
     more: () => {
       if (finder.settled.length >= limit) search.limit += PAGE_SIZE;
       run();
@@ -69,27 +76,32 @@ const withWaitingShown = state => ({
 });
 
 // Collects the records that arrive while the page is open. They are held back while the user has scrolled down or the
-// focus is in the table.
-function useLiveRecords({ topic, partitions, mode, filter }, partition, isLive, attempt) {
+// focus is in the table. The result's `startOffsets` are the offsets, by partition number, at which the stream began.
+function useLiveRecords(query, partition, isLive, attempt) {
+  const { topic, mode, filter } = query;
   const [state, setState] = useState(NO_ARRIVALS);
   const table = useRef();
   const isReading = () => scrollY > 60 || table.current?.contains(document.activeElement);
   const settle = () => setState(previous => (previous.waiting.length ? withWaitingShown(previous) : previous));
+  useEffect(() => setState(NO_ARRIVALS), [queryKey(query), attempt]);
   useEffect(() => {
-    setState(NO_ARRIVALS);
+    // Switching the live view off keeps its records in the list.
+    if (isLive) setState(NO_ARRIVALS);
+    else settle();
     watch(isLive ? { topic, partition, mode, filter } : {});
     return () => watch();
-  }, [topic, partition, partitions?.length, mode, filter, isLive, attempt]);
+  }, [queryKey(query), isLive, attempt]);
   useLive((name, data) => {
-    if (name === "waiting") {
+    if (name === "positions") {
+      // After a reconnection, the stream resumes where it stopped.
+      setState(previous => ({ startOffsets: data, ...previous, error: undefined }));
+    } else if (name === "waiting") {
       setState(previous => ({ ...previous, error: "Too many windows are live. Close one to see new records here" }));
     } else if (name === "refused") {
       setState(previous => ({ ...previous, error: isDenied(data) ? "Not permitted" : data.message }));
     } else if (name === "records") {
-      const arrived = data.partitions
-        .flatMap(each => (each.found.records || []).map(found => toMatch(each.partition, found)))
-        .reverse()
-        .sort((a, b) => Number(b.record.timestampMs) - Number(a.record.timestampMs));
+      const newestFirst = ({ partition, found }) => (found.records || []).map(each => toMatch(partition, each)).reverse();
+      const arrived = mergeMatches(data.partitions.map(newestFirst));
       const mustWait = isReading();
       setState(previous => {
         const waiting = [...arrived, ...previous.waiting].slice(0, MAX_LIVE_RECORDS);
@@ -110,6 +122,18 @@ function useLiveRecords({ topic, partitions, mode, filter }, partition, isLive, 
     return () => removeEventListener("scroll", onScroll);
   }, []);
   return { ...state, table, settle };
+}
+
+// The search must end exactly where the live stream begins, or records would be missed or counted twice. The two start
+// independently, so that the list does not depend on a stream. If their offsets differ, the search is repeated once.
+function useCommonBoundary(search, startOffsets) {
+  const applied = useRef();
+  useEffect(() => {
+    if (!startOffsets || applied.current === startOffsets) return;
+    if (!search.finder || search.finder.endsAt(startOffsets)) return;
+    applied.current = startOffsets;
+    search.endAt(startOffsets);
+  });
 }
 
 function LiveStatus({ arrivals, isLive, canBeLive, onReload, children }) {
@@ -178,6 +202,7 @@ export function Records({ name, partitions, values }) {
   const canBeLive = !from && !query.isOldestFirst && !query.problem && (!rejected || isDenied(rejected));
   const isLive = canBeLive && values.live !== "off";
   const arrivals = useLiveRecords(query, partition, isLive && partitions > 0, attempt);
+  useCommonBoundary(search, arrivals.startOffsets);
   const filterCounts = addCounts(finder?.filterCounts, arrivals.filterCounts);
   const seen = new Set();
   const rows = [...arrivals.shown, ...search.matches].filter(each => !seen.has(idOf(each)) && seen.add(idOf(each)));
@@ -223,7 +248,7 @@ export function Records({ name, partitions, values }) {
     ${
       isValid &&
       html`<${SearchStatus} search=${search} shown=${rows.length}
-      hasGaps=${hasUnsearched(filterCounts) || arrivals.dropped + arrivals.skipped > 0}
+      hasGaps=${hasUnsearched(filterCounts) || arrivals.dropped + arrivals.skipped + arrivals.waiting.length > 0}
       emptyText=${query.filter ? "No records match." : from ? "No records in this range." : "No records yet."}/>`
     }
     ${dialog === "export" && finder && html`<${Export} query=${query} decoders=${decoders} onClose=${close}/>`}

@@ -112,18 +112,12 @@ function Outcome({ tasks, isRunning, isPartial, target, query }) {
   const failed = tasks.filter(task => task.error);
   const remaining = tasks.filter(task => task.next < task.end);
   const filterCounts = totalCounts(tasks);
-  const sent = html`<b>${plural(
-    sum(tasks, task => task.sent),
-    "record",
-  )}</b>`;
+  const sentRecords = sum(tasks, task => task.sent);
+  const sent = html`<b>${plural(sentRecords, "record")}</b>`;
   const to = html`<a class="inline" href=${link("topic", { name: target, tab: "records" })}>${target}</a>`;
   if (isRunning) {
-    const share =
-      sum(tasks, task => task.next - task.start) /
-      Math.max(
-        1,
-        sum(tasks, task => task.end - task.start),
-      );
+    const totalOffsets = sum(tasks, task => task.end - task.start);
+    const share = sum(tasks, task => task.next - task.start) / Math.max(1, totalOffsets);
     return html`<p role="status">Sent ${sent} so far, ${Math.floor(share * 100)} % read.</p><${Bar} share=${share}/>`;
   }
   const isIncomplete = isPartial || failed.length || remaining.length || hasUnsearched(filterCounts);

@@ -27,35 +27,53 @@ export async function readWholeRecord(topic, { partition, record: { offset } }) 
   return toMatch(partition, { record }).record;
 }
 
+// The "rank" of a match is its timestamp times `sign`, which is -1 if the oldest is first. The highest rank is first.
+const rankOf = (match, sign) => sign * Number(match.record.timestampMs);
+
+// Returns the index of the queue whose first match has the highest rank, or -1 if all are empty.
+function nextQueue(queues, sign) {
+  let best = -1;
+  queues.forEach((queue, i) => {
+    if (queue.length && (best < 0 || rankOf(queue[0], sign) > rankOf(queues[best][0], sign))) best = i;
+  });
+  return best;
+}
+
+// Merges lists of matches, one for each partition, by rank. Each list keeps its own order.
+export function mergeMatches(lists, sign = 1, limit = Infinity) {
+  const queues = lists.map(list => [...list]);
+  const merged = [];
+  for (let i = nextQueue(queues, sign); i >= 0 && merged.length < limit; i = nextQueue(queues, sign))
+    merged.push(queues[i].shift());
+  return merged;
+}
+
 // A match is first buffered with its partition, and becomes "settled" once no other partition can have one that is
 // listed before it. Both kinds are visible through matches(), so that a partition without matches does not hide the
-// others. The "rank" of a match is its timestamp, negated if the oldest is first, so the highest rank is always first.
+// others.
 export class RecordSearch {
-  // `query` is a result of parseQuery.
-  constructor(query, { valueBytes, perCall = 50 } = {}) {
+  // `query` is a result of parseQuery. `endOffsets` are exclusive bounds by partition number, as strings.
+  constructor(query, { valueBytes, perCall = 50, endOffsets = {} } = {}) {
     Object.assign(this, { query, valueBytes, perCall, settled: [], searchedBytes: 0, filterCounts: {} });
     this.sign = query.isOldestFirst ? -1 : 1;
     this.cursors = query.partitions.map(partition => ({
       partition,
       // The offsets that remain to be searched.
-      range: { fromOffset: query.fromOffset?.toString(), beforeOffset: query.beforeOffset?.toString() },
+      range: {
+        fromOffset: query.fromOffset?.toString(),
+        beforeOffset: query.beforeOffset?.toString() ?? endOffsets[partition],
+      },
+      // Unless it is given, this becomes the end of the committed records in the first response.
+      endOffset: endOffsets[partition],
       buffered: [],
       // Matches that are not fetched yet are expected to have at most this rank.
       frontier: Infinity,
     }));
   }
 
-  rankOf(match) {
-    return this.sign * Number(match.record.timestampMs);
-  }
-
-  // The index of the queue whose first match has the highest rank; -1 if all are empty.
-  nextQueue(queues) {
-    let best = -1;
-    queues.forEach((queue, i) => {
-      if (queue.length && (best < 0 || this.rankOf(queue[0]) > this.rankOf(queues[best][0]))) best = i;
-    });
-    return best;
+  // Whether the search ends at `offsets` in all partitions that have responded.
+  endsAt(offsets) {
+    return this.cursors.every(each => each.endOffset === undefined || each.endOffset === offsets[each.partition]);
   }
 
   get openCursors() {
@@ -84,11 +102,8 @@ export class RecordSearch {
 
   // The first matches found so far, at most `limit`.
   matches(limit) {
-    const merged = this.settled.slice(0, limit);
-    const queues = this.cursors.map(each => [...each.buffered]);
-    for (let i = this.nextQueue(queues); i >= 0 && merged.length < limit; i = this.nextQueue(queues))
-      merged.push(queues[i].shift());
-    return merged;
+    const buffers = this.cursors.map(each => each.buffered);
+    return [...this.settled.slice(0, limit), ...mergeMatches(buffers, this.sign, limit - this.settled.length)];
   }
 
   // Searches until `limit` matches are settled, there are no more, or stop() is called. A partition that fails is
@@ -121,8 +136,8 @@ export class RecordSearch {
   settle(limit) {
     const queues = this.cursors.map(each => each.buffered);
     while (this.settled.length < limit) {
-      const i = this.nextQueue(queues);
-      const nextRank = i < 0 ? -Infinity : this.rankOf(queues[i][0]);
+      const i = nextQueue(queues, this.sign);
+      const nextRank = i < 0 ? -Infinity : rankOf(queues[i][0], this.sign);
       const needed = this.openCursors.filter(each => !each.buffered.length && each.frontier > nextRank);
       if (needed.length || i < 0) return needed.sort((a, b) => b.frontier - a.frontier || 0);
       this.settled.push(queues[i].shift());
@@ -161,11 +176,12 @@ export class RecordSearch {
     if (isOldestFirst) cursor.range.fromOffset = response.nextFromOffset || "0";
     else cursor.range.beforeOffset = response.nextBeforeOffset || "0";
     cursor.isEnded = !!response.ended;
-    cursor.isBlocked ??=
-      BigInt(response.lastStableOffset ?? response.highWatermark ?? 0) < (response.highWatermark ?? 0);
+    const { highWatermark = "0", lastStableOffset = highWatermark } = response;
+    cursor.endOffset ??= lastStableOffset;
+    cursor.isBlocked ??= BigInt(lastStableOffset) < BigInt(highWatermark);
     // The node may have scanned beyond the last match that it returned.
     const reachedMs = isOldestFirst ? response.searchedForwardToMs : response.searchedBackToMs;
-    if (found.length) cursor.frontier = this.rankOf(found.at(-1));
+    if (found.length) cursor.frontier = rankOf(found.at(-1), this.sign);
     else if (reachedMs !== undefined) cursor.frontier = this.sign * Number(reachedMs);
     this.searchedBytes += Number(response.searchedBytes || 0);
     this.filterCounts = addCounts(this.filterCounts, response.filterCounts);

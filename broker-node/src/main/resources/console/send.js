@@ -3,9 +3,10 @@ import { html, useState } from "./preact.js";
 import { call } from "./api.js";
 import { Dialog, KEEP_OPEN } from "./components.js";
 import { fromBase64, textOf, toBase64, toBytes } from "./bytes.js";
-import { commandLine, shellQuote } from "./format.js";
+import { commandLine, commandOption, shellQuote } from "./format.js";
 
-const MAX_COMMAND_CHARS = 20000;
+// Operating systems limit the size of arguments. Larger data reaches the command through a pipe or a here-document.
+const MAX_ARGUMENT_CHARS = 20000;
 const EMPTY_TEXT = { kind: "text", text: "" };
 
 // Returns the initial state of a field: text, Base64 for binary data, or null.
@@ -33,22 +34,30 @@ function toRecord(key, value, headers) {
   }
 }
 
-// Returns Base64 bytes as text if they are unchanged by copying them from the page into a terminal, which does not hold
-// for tabs, carriage returns, non-breaking spaces and invisible characters. Otherwise, returns undefined.
+// Returns Base64 bytes as text if they are short and unchanged by copying them from the page into a terminal, which does
+// not hold for tabs, carriage returns, non-breaking spaces and invisible characters. Otherwise, returns undefined.
 function pastableText(base64) {
-  const text = base64 === undefined ? undefined : textOf(fromBase64(base64));
-  return text === undefined || /(?![ \n])[\p{C}\p{Z}]/u.test(text) ? undefined : text;
+  const text = base64?.length <= MAX_ARGUMENT_CHARS ? textOf(fromBase64(base64)) : undefined;
+  return text === undefined || /(?![ \n])[\p{C}\p{Z}\ufffd]/u.test(text) ? undefined : text;
 }
 
-// Whether the CLI takes a text as an option's value, rather than as another option or an argument file.
-const isOptionValue = text => text !== undefined && /^[^-@]/.test(text);
-
 // Returns the --header option for a header, or undefined if the option cannot express it.
-function headerOption({ key, value }) {
+function textHeaderOption({ key, value }) {
   const name = pastableText(toBase64(toBytes(key)));
   const text = pastableText(value);
-  if (!isOptionValue(name) || name.includes("=") || text === undefined) return undefined;
-  return `--header ${shellQuote(`${name}=${text}`)}`;
+  return name && !name.includes("=") && text !== undefined ? commandOption("--header", `${name}=${text}`) : undefined;
+}
+
+const base64HeaderOption = ({ key, value }) =>
+  `--header-base64=${toBase64(toBytes(key))}${value === undefined ? "" : ":" + value}`;
+
+// Returns the `options` that add headers in their order, and a `redirection` to append to the command.
+function headerArguments(headers) {
+  const asBase64 = headers.map(base64HeaderOption);
+  const lines = asBase64.join("\n");
+  if (lines.length > MAX_ARGUMENT_CHARS) return { options: ["@/dev/fd/3"], redirection: ` 3<<EOF\n${lines}\nEOF` };
+  const asText = headers.map(textHeaderOption);
+  return { options: asText.includes(undefined) ? asBase64 : asText, redirection: "" };
 }
 
 // Returns the standard input (as Base64) and the option with which `weir produce` writes a key and a value. A key that
@@ -56,18 +65,16 @@ function headerOption({ key, value }) {
 function keyAndInput({ key, value = "" }) {
   if (key === undefined) return { input: value };
   const text = pastableText(key);
-  if (isOptionValue(text)) return { input: value, keyOption: `--key ${shellQuote(text)}` };
+  if (text) return { input: value, keyOption: commandOption("--key", text) };
   const keyBytes = atob(key);
   let separator = ":";
   for (let i = 0; keyBytes.includes(separator); i++) separator = `:${i}`;
   return { input: btoa(keyBytes + separator + atob(value)), keyOption: `--key-separator ${separator}` };
 }
 
-// Returns { command }, a shell command that produces exactly `record`, or { reason } why there is none.
+// Returns a shell command that produces exactly `record`.
 function produceCommand(topic, partition, record) {
-  if (JSON.stringify(record).length > MAX_COMMAND_CHARS) return { reason: "the record is too large" };
-  const headerOptions = record.headers.map(headerOption);
-  if (headerOptions.includes(undefined)) return { reason: "weir produce accepts only plain text in headers" };
+  const headers = headerArguments(record.headers);
   const { input, keyOption } = keyAndInput(record);
   const text = pastableText(input);
   const source = text === undefined ? `printf %s ${input} | base64 -d` : `printf %s ${shellQuote(text)}`;
@@ -75,10 +82,10 @@ function produceCommand(topic, partition, record) {
     "--whole-file",
     keyOption,
     record.value === undefined && "--null-value ''",
-    ...headerOptions,
+    ...headers.options,
     partition !== "" && `--partition ${partition}`,
   ];
-  return { command: `${source} | ${commandLine("weir produce", topic, ...options.filter(Boolean))}` };
+  return `${source} | ${commandLine("weir produce", topic, ...options.filter(Boolean))}${headers.redirection}`;
 }
 
 const Field = ({ label, field, onChange, rows = 1, nullLabel = "null" }) => html`<label>${label}${" "}
@@ -117,7 +124,7 @@ export function Send({ topic, record, partitions, onClose }) {
   const [sent, setSent] = useState();
   const editedHeaders = headers.filter(each => each !== BLANK_HEADER);
   const edited = toRecord(key, value, editedHeaders);
-  const { command, reason } = edited ? produceCommand(topic, partition, edited) : {};
+  const command = edited && produceCommand(topic, partition, edited);
   const run = async () => {
     const response = await call("ProduceService/Append", {
       topic: { name: topic },
@@ -144,7 +151,6 @@ export function Send({ topic, record, partitions, onClose }) {
       </select>
     </div>
     ${!edited && html`<p data-status="degraded">A field is not valid Base64. Correct it, or change its format.</p>`}
-    ${reason && html`<p class="muted">No equivalent command is shown, because ${reason}.</p>`}
     ${sent && html`<p role="status">Written to partition ${sent.partition || 0} at offset ${sent.offset || 0}.</p>`}
   </>`;
 }

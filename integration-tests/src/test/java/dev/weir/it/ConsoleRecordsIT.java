@@ -25,6 +25,7 @@ import java.net.URLEncoder;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -139,6 +140,23 @@ class ConsoleRecordsIT {
     }
 
     @Test
+    void filterTestsEveryHeaderOfOneNameAndOldRecordsShowTheirYear() {
+        console.createTopic("hops", 1);
+        var hops = List.of(RecordHeader.ofUtf8("hop", "a"), RecordHeader.ofUtf8("hop", "b"));
+        long oldMs = Instant.parse("2023-12-29T12:00:00Z").toEpochMilli();
+        // The recent record keeps retention from deleting the segment.
+        console.produce(
+                List.of(
+                        new ProducerRecord("hops", 0, null, utf8("v"), hops.subList(0, 1), null),
+                        new ProducerRecord("hops", 0, null, utf8("v"), hops, oldMs)));
+
+        load("hops", filter("expression", "header.hop == \"b\""));
+
+        awaitOffsets(List.of(1));
+        assertThat(page.text(".records tbody")).contains("29 Dec 2023");
+    }
+
+    @Test
     void actionsUseTheStartingOffsetInBothDirections() {
         fill("ten", 10, i -> "@record " + i);
         load("ten", "from=offset&at=3&" + filter("words", "@record"));
@@ -242,6 +260,7 @@ class ConsoleRecordsIT {
         var headers =
                 List.of(
                         new RecordHeader("attempt", ByteBuffer.allocate(4).putInt(0, -7)),
+                        new RecordHeader("share", ByteBuffer.allocate(4).putFloat(0, 0.1f)),
                         RecordHeader.ofUtf8("cause", "timeout"));
         console.produce(List.of(new ProducerRecord("typed", 0, key, utf8("a\1b"), headers, null)));
         load("typed", "open=0:0");
@@ -258,6 +277,9 @@ class ConsoleRecordsIT {
         page.assertAccessible("decoders");
         assertThat(export()).containsExactly(0);
         assertThat(page.download()).contains("\"9007199254740993\"", "[\"attempt\",\"-7\"]");
+        page.enter("[aria-label='Headers decoder']", "float");
+        page.awaitText("not Float: timeout");
+        assertThat(texts(".details dd")).contains("0.1");
         page.browser().resize(390, 800);
         page.assertAccessible("decoders-phone");
     }
@@ -289,25 +311,26 @@ class ConsoleRecordsIT {
     }
 
     @Test
-    void sendAgainKeepsUnusualHeadersAndShowsNoCommandForThem() {
+    void sendAgainAndItsCommandKeepUnusualHeaders() {
         console.createTopic("unusual", 1);
         var headers =
                 List.of(
                         new RecordHeader("id", ByteBuffer.wrap(new byte[] {-1, 0})),
                         new RecordHeader("id", null),
+                        new RecordHeader("", null),
                         RecordHeader.ofUtf8("", ""));
         console.produce(List.of(new ProducerRecord("unusual", 0, null, utf8("v"), headers, null)));
         load("unusual", "open=0:0");
 
         page.click("Send again");
-        page.awaitText("No equivalent command");
-        assertThat(texts("dialog .cmd")).isEmpty();
+        page.awaitText("weir produce");
+        runDisplayedCommand();
         page.assertAccessible("send-again");
         confirmProduce();
 
         assertThat(contents("unusual"))
                 .extracting(Record::headers)
-                .isEqualTo(List.of(headers, headers));
+                .isEqualTo(List.of(headers, headers, headers));
     }
 
     @Test
@@ -325,6 +348,96 @@ class ConsoleRecordsIT {
         assertThat(console.read("new", 2))
                 .extracting(Record::value)
                 .containsExactly(ByteBuffer.allocate(0), ByteBuffer.allocate(0));
+    }
+
+    @Test
+    void produceHasACommandForFieldsAboveTheSizeLimitOfArguments() {
+        console.createTopic("-large", 1);
+        var text = "some text ".repeat(14_000);
+        load("-large", "");
+        page.click("Produce");
+        page.click("Add a header");
+        page.enter("[aria-label='Key format']", "text");
+        page.enter("[aria-label='Header key']", "trace");
+        for (var label : List.of("Key", "Value", "Header value")) {
+            page.enter("dialog [aria-label='" + label + "']", text);
+        }
+        page.awaitText("Copy the command");
+
+        runDisplayedCommand();
+        confirmProduce();
+
+        var bytes = ByteBuffer.wrap(utf8(text));
+        var expected = new Record(0, 0, bytes, bytes, List.of(RecordHeader.ofUtf8("trace", text)));
+        assertThat(contents("-large")).containsExactly(expected, expected);
+    }
+
+    @Test
+    void resendCommandAcceptsNamesAndWordsThatLookLikeOptions() {
+        fill("--help", 3, i -> i == 1 ? "other" : "a -- b");
+        load("--help", filter("words", "--"));
+        assertResends("--help", List.of(0, 2));
+    }
+
+    @Test
+    void liveViewBeginsWhereTheSearchEnds() {
+        fill("gap", 1, _ -> "listed");
+        load("gap", "live=off");
+        awaitOffsets(List.of(0));
+        console.produce(List.of(ProducerRecord.ofUtf8("gap", "before the stream connects")));
+
+        page.click("Live");
+
+        awaitOffsets(List.of(1, 0));
+        console.produce(List.of(ProducerRecord.ofUtf8("gap", "streamed")));
+        awaitOffsets(List.of(2, 1, 0));
+        page.click("Live");
+        page.awaitText("Off: new records are not shown");
+        assertThat(export()).containsExactly(2, 1, 0);
+        awaitOffsets(List.of(2, 1, 0));
+    }
+
+    @Test
+    void liveRecordsAreNotCountedAgainByASlowerSearch() {
+        fill("overlap", 1, _ -> "{\"a\":1}");
+        console.load("topics");
+        page.holdRequests("recordFilter");
+        page.browser()
+                .run(
+                        """
+                        window.EventSource = class extends EventSource {
+                          constructor(url) {
+                            super(url);
+                            this.addEventListener("begin", () => window.isTailing = url.includes("topic"));
+                          }
+                        };
+                        """);
+        page.show(address("overlap", filter("expression", "value.a == 1")));
+        awaitCluster("the stream has begun").until(() -> page.isTrue("window.isTailing"));
+        console.produce(List.of(ProducerRecord.ofUtf8("overlap", "{}")));
+        page.awaitText("another type: 1 record");
+
+        page.browser().run("releaseRequests()");
+
+        awaitCluster("the record is counted once")
+                .untilAsserted(
+                        () ->
+                                assertThat(page.text("main"))
+                                        .contains("1 total", "another type: 1 record"));
+    }
+
+    @Test
+    void deleteRefusesAnInvalidPartitionAndATimeInTheNearFuture() {
+        fill("kept", 1, _ -> "record");
+        load("kept", "partition=first");
+        page.click("Delete…");
+        page.awaitText("Choose the partitions");
+
+        page.enter("dialog [aria-label=Partitions]", "0");
+        page.enter("dialog input", Long.toString(System.currentTimeMillis() + 55_000));
+
+        page.awaitText("This time is in the future");
+        assertThat(texts("dialog .danger:enabled, dialog .cmd")).isEmpty();
     }
 
     private static void confirmProduce() {
@@ -354,6 +467,7 @@ class ConsoleRecordsIT {
     }
 
     private static void runDisplayedCommand() {
+        page.browser().run("document.querySelector('dialog summary')?.click()");
         console.runInShell(page.text("dialog .cmd"));
     }
 
