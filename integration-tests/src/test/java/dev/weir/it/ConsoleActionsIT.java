@@ -74,7 +74,7 @@ class ConsoleActionsIT {
                         "bootstrap.servers",
                         console.cluster().bootstrap(),
                         "transactional.id",
-                        "slow-job");
+                        "-slow job");
         try (var producer =
                 new KafkaProducer<>(settings, new StringSerializer(), new StringSerializer())) {
             producer.initTransactions();
@@ -84,8 +84,9 @@ class ConsoleActionsIT {
 
             for (var address : List.of("topic?name=held&tab=records", "group?name=waiting")) {
                 console.load(address);
-                page.awaitText("wait at offset 1 for the transaction of \"slow-job\"");
+                page.awaitText("wait at offset 1 for the transaction of \"-slow job\"");
             }
+            console.runInShell(page.text(".note[role=status] code"));
             producer.abortTransaction();
         }
     }

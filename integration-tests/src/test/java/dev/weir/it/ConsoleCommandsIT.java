@@ -29,6 +29,7 @@ import org.junit.jupiter.api.parallel.ResourceLock;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
+import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.file.Path;
@@ -52,7 +53,7 @@ import java.util.stream.LongStream;
 @ResourceLock("browser")
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class ConsoleCommandsIT {
-    private static final String TOPIC = "-orders";
+    private static final String TOPIC = "-h";
     private static final String TOPIC_PAGE = "topic?name=" + TOPIC;
     private static final String THROTTLE = "replica.catchup.bytes.per.second";
     private static final ConfigResource CLUSTER = new ConfigResource.Cluster();
@@ -160,6 +161,9 @@ class ConsoleCommandsIT {
         setThrottle(trigger, "unlimited", Long.MAX_VALUE);
         setThrottle(trigger, "0.05", 50_000);
         run("weir topic alter --replication-factor 2 -- " + TOPIC);
+        if (trigger == Trigger.COMMAND) {
+            assertThat(run(suggestedCommand("being reassigned"))).contains(TOPIC);
+        }
 
         open("reassignments", "Cancel…");
         trigger.confirm("Cancel reassignment");
@@ -174,6 +178,34 @@ class ConsoleCommandsIT {
 
     @Test
     @Order(4)
+    void suggestedCommandsCorrectTheLayoutAndFinishDecommissions() {
+        recreateTopic(1);
+        console.cluster().addBroker(3);
+        run(suggestedCommand("only one replica"));
+        awaitValue(() -> partitions(PartitionDescription::getIsrCount), List.of(3));
+        run("weir topic alter --config min.insync.replicas=3 -- " + TOPIC);
+        run(suggestedCommand("no spare replica"));
+        awaitConfig(new ConfigResource.Topic(TOPIC), "min.insync.replicas", "2");
+        run(suggestedCommand("only one voter"));
+        awaitValue(() -> admin.explainCluster().getQuorum().getVoterCount(), 3);
+        run("weir cluster voters 1");
+
+        // ConsoleReassignmentsIT presses the button, with the same result.
+        startDecommission(3);
+        open("reassignments", "Finish");
+        Trigger.COMMAND.confirm("Continue to decommission node 3");
+        page.awaitText("Node 3 can be switched off");
+        console.cluster().node(3).kill();
+
+        console.cluster().addBroker(4);
+        startDecommission(4);
+        run(suggestedCommand("node 4 is not finished"));
+        page.awaitText("Node 4 is decommissioned");
+        console.cluster().node(4).kill();
+    }
+
+    @Test
+    @Order(6)
     void examplesOnEmptyPagesAndInTheHistoryRun() {
         deleteTopics();
         run(example("topics"));
@@ -327,7 +359,7 @@ class ConsoleCommandsIT {
                                 .toList();
         var common =
                 "User:-o'brien * ACL_OPERATION_READ ACL_PATTERN_TYPE_PREFIXED -orders"
-                    + " ACL_PERMISSION_";
+                        + " ACL_PERMISSION_";
         var expected = new ArrayList<String>();
         for (var permission : List.of("ALLOW", "DENY")) {
             open("access", "New ACL");
@@ -344,6 +376,29 @@ class ConsoleCommandsIT {
             expected.remove(common + permission);
             awaitValue(acls, expected);
         }
+    }
+
+    /// Most findings need a failure to appear, so their commands are taken from the source code.
+    @Test
+    @Order(5)
+    void commandsInTheTextsOfFindingsRun() throws IOException {
+        recreateTopic(1);
+        var partition = "weir explain partition -- " + TOPIC + " 0";
+        var commands = FindingCommands.inSourceCode();
+        assertThat(commands).contains("weir cluster quorum", "weir cluster upgrade --finalize");
+        assertThat(commands)
+                .allSatisfy(
+                        command -> {
+                            if (FindingCommands.NEEDING_ARGUMENTS.contains(command)) {
+                                assertThat(run(command + " --help"))
+                                        .startsWith("Usage: " + command);
+                            } else {
+                                run(
+                                        command.startsWith("weir explain partition")
+                                                ? partition
+                                                : command);
+                            }
+                        });
     }
 
     @Test
@@ -427,6 +482,26 @@ class ConsoleCommandsIT {
             assertThat(exitCode).as("%s: %s", script, output).isZero();
         }
         return output.toString();
+    }
+
+    /// Returns the command in the Overview's finding or notice that contains `title`.
+    private static String suggestedCommand(String title) {
+        var script =
+                """
+                const item = [...document.querySelectorAll(".findings li")]
+                  .find(each => each.innerText.includes(arguments[0]));
+                return item?.querySelector("code")?.innerText ?? item?.innerText.match(/'(weir .*?)'/)?.[1] ?? "";
+                """;
+        console.load("overview");
+        return awaitCluster("a command is suggested for: " + title)
+                .until(() -> page.browser().run(script, title), text -> !text.isEmpty());
+    }
+
+    /// The node gets a replica first, because an empty node is decommissioned in one step.
+    private static void startDecommission(int node) {
+        recreateTopic(1);
+        reassignAll(Integer.toString(node));
+        run("weir cluster decommission --no-wait " + node);
     }
 
     private static String example(String address) {
