@@ -20,6 +20,8 @@ import { bounded, isExact, lowerBound, measurementText } from "./measurement.js"
 
 const PAGE_SIZE = 100;
 const FALLING_BEHIND = "GROUP_FILTER_FALLING_BEHIND";
+// The number of GROUP_FILTER_UNKNOWN_PROGRESS. Its count covers all pages of the list.
+const UNKNOWN_PROGRESS_NUMBER = 3;
 const FILTERS = [
   ["", "All"],
   [FALLING_BEHIND, "Falling behind"],
@@ -42,7 +44,7 @@ export const GroupState = ({ group }) => {
 };
 
 function filterCount(data, index) {
-  const isUndecided = FILTERS[index][0] === FALLING_BEHIND && data.groups?.some(hasUnknownProgress);
+  const isUndecided = FILTERS[index][0] === FALLING_BEHIND && data.countsByFilter?.[UNKNOWN_PROGRESS_NUMBER] > 0;
   return bounded(data.countsByFilter?.[index] || 0, isExact(data.measuredMatches) && !isUndecided);
 }
 const totalText = data => measurementText(filterCount(data, 0), n => plural(n, "group"), "An unknown number of groups");

@@ -29,7 +29,8 @@ public final class GroupSearch {
     public enum Filter {
         ALL,
         FALLING_BEHIND,
-        EMPTY
+        EMPTY,
+        UNKNOWN_PROGRESS
     }
 
     /// The sort key.
@@ -107,6 +108,10 @@ public final class GroupSearch {
             case ALL -> true;
             case FALLING_BEHIND -> row.lag.summary().members() > 0 && row.trend.isFallingBehind();
             case EMPTY -> row.lag.summary().members() == 0;
+            case UNKNOWN_PROGRESS ->
+                    row.lag.summary().members() > 0
+                            && !row.trend.isFallingBehind()
+                            && row.lag.unknownLagPartitions() > 0;
         };
     }
 }
