@@ -100,7 +100,8 @@ function useLiveRecords(query, partition, isLive, attempt) {
     } else if (name === "refused") {
       setState(previous => ({ ...previous, error: isDenied(data) ? "Not permitted" : data.message }));
     } else if (name === "records") {
-      const newestFirst = ({ partition, found }) => (found.records || []).map(each => toMatch(partition, each)).reverse();
+      const newestFirst = ({ partition, found }) =>
+        (found.records || []).map(each => toMatch(partition, each)).reverse();
       const arrived = mergeMatches(data.partitions.map(newestFirst));
       const mustWait = isReading();
       setState(previous => {

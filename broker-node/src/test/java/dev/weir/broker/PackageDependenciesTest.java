@@ -83,7 +83,7 @@ class PackageDependenciesTest {
                             + " security",
                     "explain: admin coordinator error group metadata net routing security GRPC",
                     "status: admin coordinator error explain group limits metadata metrics net"
-                        + " problem routing security GRPC",
+                            + " problem routing security GRPC",
                     "health: admin explain group metadata problem security status",
                     "reassignment: admin error explain metadata net security status GRPC",
                     // Parts of the node that only the root package uses.

@@ -119,6 +119,11 @@ final class Codecs {
             }
             return value;
         }
+
+        @Override
+        public int read(byte[] target, int offset, int length) throws IOException {
+            return in.read(target, offset, length);
+        }
     }
 
     /// Decompresses one zstd block with a pooled decompressor, which is returned to the pool on

@@ -23,9 +23,9 @@ import java.time.Instant;
         name = "audit",
         description = {
             "Lists the logins, denied requests, offset resets and group deletions of all nodes,"
-                + " newest first.",
+                    + " newest first.",
             "Events appear after about a second. 'weir cluster history' lists other changes with"
-                + " their authors."
+                    + " their authors."
         },
         footer = {
             "",

@@ -61,7 +61,7 @@ final class ExpressionErrors {
         } else if (problem.contains("list(")) {
             hint =
                     "A header is a list of strings: write header.a == \"1\" or header.a.exists(h,"
-                        + " int(h) > 1)";
+                            + " int(h) > 1)";
         } else {
             hint = "Use operands of one type, or convert them with int(), double() or string()";
         }

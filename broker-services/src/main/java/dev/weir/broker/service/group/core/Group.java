@@ -349,7 +349,8 @@ final class Group {
 
     private Map<TopicIdPartition, CommittedOffset> offsetsOf(Set<TopicIdPartition> partitions) {
         var found = new TreeMap<TopicIdPartition, CommittedOffset>();
-        partitions.forEach(partition -> found.computeIfAbsent(partition, contents.offsets()::get));
+        Map<TopicIdPartition, CommittedOffset> offsets = contents.offsets();
+        partitions.forEach(partition -> found.computeIfAbsent(partition, offsets::get));
         return found;
     }
 

@@ -14,6 +14,7 @@ import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
@@ -135,7 +136,7 @@ final class TopicLayoutNotices {
                             DisplayText.command(
                                     "weir topic alter",
                                     names.getFirst(),
-                                    withoutSpare.get(names.getFirst()))));
+                                    Objects.requireNonNull(withoutSpare.get(names.getFirst())))));
         }
         names = visible(sharingRack);
         if (!names.isEmpty()) {
