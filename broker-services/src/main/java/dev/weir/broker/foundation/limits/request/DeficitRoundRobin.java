@@ -1,11 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.foundation.limits.request;
 
-import org.jspecify.annotations.Nullable;
-
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.SequencedMap;
+import java.util.Set;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 
@@ -51,15 +50,15 @@ final class DeficitRoundRobin<K, Q> {
     /// Returns the queue whose turn it is, which is not empty. At least one queue must have an
     /// item.
     Map.Entry<K, Q> next() {
-        return nextExcept(null);
+        return nextExcept(Set.of());
     }
 
-    /// Like [#next], but passes over one queue without crediting it. Another must have an item.
-    Map.Entry<K, Q> nextExcept(@Nullable K excluded) {
+    /// Like [#next], but passes over some queues without crediting them. Another must have an item.
+    Map.Entry<K, Q> nextExcept(Set<K> excluded) {
         while (true) {
             var first = rotation.firstEntry();
             var account = first.getValue();
-            if (first.getKey().equals(excluded)) {
+            if (excluded.contains(first.getKey())) {
                 rotation.putLast(first.getKey(), account);
             } else if (account.creditNs <= 0) {
                 account.creditNs += quantumNs;

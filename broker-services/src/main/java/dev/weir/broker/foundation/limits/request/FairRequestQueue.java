@@ -9,6 +9,7 @@ import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Map;
 import java.util.Queue;
+import java.util.Set;
 
 /// Queues the requests that wait for a thread, so that clients share its CPU time fairly.
 ///
@@ -55,10 +56,11 @@ final class FairRequestQueue {
         return removeFrom(parties.next());
     }
 
-    /// Like [#removeNext], but passes over one user or address, given without a client id. Returns
-    /// null if no other has a request.
-    @Nullable Request removeNextExcept(ResourceOwner party) {
-        return parties.queueOf(party).size == size ? null : removeFrom(parties.nextExcept(party));
+    /// Like [#removeNext], but passes over some users or addresses, given without client ids.
+    /// Returns null if no other has a request.
+    @Nullable Request removeNextExcept(Set<ResourceOwner> excluded) {
+        int excludedSize = excluded.stream().mapToInt(party -> parties.queueOf(party).size).sum();
+        return excludedSize == size ? null : removeFrom(parties.nextExcept(excluded));
     }
 
     private Request removeFrom(Map.Entry<ResourceOwner, ClientQueues> party) {

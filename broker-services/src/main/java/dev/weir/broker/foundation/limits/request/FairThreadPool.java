@@ -6,13 +6,11 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.weir.common.limits.ResourceOwner;
 import dev.weir.mailbox.NamedThreadFactory;
 
-import org.jspecify.annotations.Nullable;
-
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.Executor;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.RejectedExecutionException;
@@ -22,8 +20,10 @@ import java.util.concurrent.TimeUnit;
 /// Runs CPU-intensive tasks of clients on a fixed number of threads. Users with waiting tasks get
 /// equal time, however many tasks each has submitted. A running task is not interrupted.
 ///
-/// If there are several threads, no user or address gets all of them. A user that submits short
-/// tasks one at a time would otherwise wait for another user's long task before each of them.
+/// Once the shared threads are busy, only a user or address without a running task gets one of the
+/// reserved threads, and the operating system divides the processors among them. A user that
+/// submits short tasks one at a time would otherwise wait for another user's long task before each
+/// of them.
 ///
 /// Threads start on demand and end when they are idle, so an unused pool has none and need not be
 /// closed.
@@ -34,6 +34,7 @@ public final class FairThreadPool {
     private static final long IDLE_TIMEOUT_MS = 1_000;
 
     private final ThreadPoolExecutor threads;
+    private final int sharedThreads;
 
     @GuardedBy("this")
     private final FairRequestQueue waiting = new FairRequestQueue(RequestScheduler.SLICE_NS);
@@ -45,14 +46,12 @@ public final class FairThreadPool {
     @GuardedBy("this")
     private final List<ResourceOwner> running = new ArrayList<>();
 
-    /// The number of waiting tasks that were refused the last thread. Each finished task retries
-    /// one.
-    @GuardedBy("this")
-    private int deferredTasks;
-
     /// @param name the purpose of the threads, used in their names
-    /// @param threadCount at least 1
-    public FairThreadPool(String name, int threadCount) {
+    /// @param sharedThreads the number of threads that one user can occupy; at least 1
+    /// @param reservedThreads the number of further users whose first task starts without waiting
+    public FairThreadPool(String name, int sharedThreads, int reservedThreads) {
+        this.sharedThreads = sharedThreads;
+        int threadCount = sharedThreads + reservedThreads;
         threads =
                 new ThreadPoolExecutor(
                         threadCount,
@@ -81,35 +80,28 @@ public final class FairThreadPool {
                 }
                 waitingCounts.merge(owner, 1, Integer::sum);
                 waiting.add(owner, task);
+                startWaitingTasks();
             }
-            threads.execute(this::runNext);
         };
     }
 
-    /// Returns the task whose turn it is, or null if the thread must stay free for other users.
-    private synchronized FairRequestQueue.@Nullable Request takeNext() {
-        boolean hasOneUserAllOtherThreads =
-                !running.isEmpty()
-                        && Collections.frequency(running, running.getFirst())
-                                == threads.getMaximumPoolSize() - 1;
-        var next =
-                hasOneUserAllOtherThreads
-                        ? waiting.removeNextExcept(running.getFirst())
-                        : waiting.removeNext();
-        if (next == null) {
-            deferredTasks++;
-            return null;
+    @GuardedBy("this")
+    private void startWaitingTasks() {
+        while (running.size() < threads.getMaximumPoolSize()) {
+            var next =
+                    waiting.removeNextExcept(
+                            running.size() < sharedThreads ? Set.of() : Set.copyOf(running));
+            if (next == null) {
+                return;
+            }
+            running.add(next.owner().withoutClientId());
+            waitingCounts.computeIfPresent(
+                    next.owner(), (_, count) -> count == 1 ? null : count - 1);
+            threads.execute(() -> run(next));
         }
-        running.add(next.owner().withoutClientId());
-        waitingCounts.computeIfPresent(next.owner(), (_, count) -> count == 1 ? null : count - 1);
-        return next;
     }
 
-    private void runNext() {
-        var next = takeNext();
-        if (next == null) {
-            return;
-        }
+    private void run(FairRequestQueue.Request next) {
         long startNs = System.nanoTime();
         try {
             next.resume().run();
@@ -118,10 +110,7 @@ public final class FairThreadPool {
                 waiting.charge(next.owner(), System.nanoTime() - startNs);
                 waiting.resetIfEmpty();
                 running.remove(next.owner().withoutClientId());
-                if (deferredTasks > 0) {
-                    deferredTasks--;
-                    threads.execute(this::runNext);
-                }
+                startWaitingTasks();
             }
         }
     }

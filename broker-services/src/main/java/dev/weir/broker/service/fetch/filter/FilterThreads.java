@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.service.fetch.filter;
 
+import dev.weir.broker.foundation.limits.memory.HeapScale;
 import dev.weir.broker.foundation.limits.request.FairThreadPool;
 import dev.weir.common.limits.ResourceOwner;
 
@@ -9,16 +10,21 @@ import java.util.concurrent.Executor;
 /// Provides the threads on which a node evaluates record filters.
 ///
 /// A filter can take seconds for one record, so it must not occupy a thread that other requests
-/// need. One user can occupy half of the processors, and one more thread serves the other users.
+/// need. One user can occupy half of the processors, and further users get one thread each.
 ///
 /// Thread-safe.
 public final class FilterThreads {
 
     private static final int MAX_WAITING_CALLS = 256;
 
+    /// Depends on the heap, because each thread can hold a decompressed and parsed record.
+    private static final int RESERVED_THREADS = Math.min(HeapScale.of(4), 16);
+
     private static final FairThreadPool POOL =
             new FairThreadPool(
-                    "filter", Math.max(1, Runtime.getRuntime().availableProcessors() / 2) + 1);
+                    "filter",
+                    Math.max(1, Runtime.getRuntime().availableProcessors() / 2),
+                    RESERVED_THREADS);
 
     private FilterThreads() {}
 

@@ -7,25 +7,28 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.weir.common.limits.ResourceOwner;
 
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.stream.Stream;
+import java.util.stream.IntStream;
 
 /// Tests how [FairThreadPool] orders the tasks of different users.
 class FairThreadPoolTest {
 
-    @Test
-    void lastThreadStaysFreeForOtherUsers() {
-        var pool = new FairThreadPool("test", 2);
-        var heavy = pool.forOwner(ResourceOwner.user("heavy"));
+    @ParameterizedTest
+    @ValueSource(ints = {1, 2, 4})
+    void reservedThreadStaysFreeForUserWithoutRunningTask(int heavyUsers) {
+        var pool = new FairThreadPool("test", 2, heavyUsers);
         var light = pool.forOwner(ResourceOwner.user("light"));
         var release = new CompletableFuture<Void>();
         var backlog =
-                Stream.generate(() -> CompletableFuture.runAsync(release::join, heavy))
-                        .limit(5)
+                IntStream.range(0, 5 * heavyUsers)
+                        .mapToObj(i -> pool.forOwner(ResourceOwner.user("heavy" + i / 5)))
+                        .map(heavy -> CompletableFuture.runAsync(release::join, heavy))
                         .toList();
         var timeout = Duration.ofSeconds(5);
 
@@ -42,7 +45,7 @@ class FairThreadPoolTest {
 
     @Test
     void rejectsOnlyTheUserWithTooManyWaitingTasks() {
-        var pool = new FairThreadPool("test", 1);
+        var pool = new FairThreadPool("test", 1, 0);
         var heavy = pool.forOwner(new ResourceOwner(ResourceOwner.Kind.USER, "heavy", ""), 1);
         var light = pool.forOwner(new ResourceOwner(ResourceOwner.Kind.USER, "light", ""), 1);
         var started = new CompletableFuture<Void>();
@@ -64,7 +67,7 @@ class FairThreadPoolTest {
 
     @Test
     void userDoesNotWaitForTheBacklogOfAnother() {
-        var pool = new FairThreadPool("test", 1);
+        var pool = new FairThreadPool("test", 1, 0);
         var heavy = pool.forOwner(new ResourceOwner(ResourceOwner.Kind.USER, "heavy", ""));
         var light = pool.forOwner(new ResourceOwner(ResourceOwner.Kind.USER, "light", ""));
         var submitted = new CompletableFuture<Void>();
