@@ -12,6 +12,15 @@ public final class OverloadErrors {
 
     private OverloadErrors() {}
 
+    /// Returns the error for a search whose matches do not fit into the memory for records.
+    public static ApiError ofMatches(long matchBytes) {
+        return ApiError.of(
+                        ErrorReason.NODE_OVERLOADED,
+                        "the node has no memory for %d bytes of search results; retry, or request fewer records"
+                                .formatted(matchBytes))
+                .withViolation("WEIR_HEAP", "the user's share of the memory for fetched records");
+    }
+
     /// Returns the error for an exhausted request memory budget.
     public static ApiError ofMemory(MemoryBudget budget) {
         return ApiError.of(

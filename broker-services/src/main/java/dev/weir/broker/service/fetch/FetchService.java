@@ -26,6 +26,7 @@ import dev.weir.broker.service.fetch.filter.FilterThreads;
 import dev.weir.broker.service.fetch.filter.RecordMatcher;
 import dev.weir.broker.service.fetch.model.ReadQuery;
 import dev.weir.broker.service.fetch.model.ReadTarget;
+import dev.weir.broker.service.fetch.model.RecordCopies;
 import dev.weir.broker.service.fetch.model.SearchQuery;
 import dev.weir.broker.service.fetch.wire.ReadCodec;
 import dev.weir.broker.service.fetch.wire.SearchCodec;
@@ -143,6 +144,19 @@ public final class FetchService {
             RouteTarget target,
             ReadQuery query,
             FetchMemoryLimiter.Lease memory) {
+        var call =
+                new MemoryLimitedCall<ReadQuery.Result>(
+                        memory,
+                        lease -> routeRead(caller, target, query, lease),
+                        result -> result.records().stream().mapToLong(RecordCopies::sizeOf).sum());
+        return throttledIfForwarded(caller, call::start);
+    }
+
+    private CompletableFuture<ReadQuery.Result> routeRead(
+            RequestContext caller,
+            RouteTarget target,
+            ReadQuery query,
+            FetchMemoryLimiter.Lease memory) {
         return router.call(
                 withTimeout(caller, query.maxWaitMs()),
                 target,
@@ -174,6 +188,22 @@ public final class FetchService {
             RouteTarget target,
             SearchQuery query,
             FetchMemoryLimiter.Lease memory) {
+        var call =
+                new MemoryLimitedCall<SearchQuery.Result>(
+                        memory,
+                        lease -> routeSearch(caller, target, query, lease),
+                        result ->
+                                result.records().stream()
+                                        .mapToLong(RecordCopies.Preview::sizeBytes)
+                                        .sum());
+        return throttledIfForwarded(caller, call::start);
+    }
+
+    private CompletableFuture<SearchQuery.Result> routeSearch(
+            RequestContext caller,
+            RouteTarget target,
+            SearchQuery query,
+            FetchMemoryLimiter.Lease memory) {
         return router.call(
                 withTimeout(caller, 0),
                 target,
@@ -196,7 +226,26 @@ public final class FetchService {
     /// counts towards the caller's `request_percentage`.
     Executor workers(RequestContext caller, FilterSpec filter) {
         var threads = filter.isNone() ? workers : FilterThreads.forCall(caller.owner());
-        return task -> threads.execute(() -> resources.quotas().runTimed(caller, task));
+        return task -> threads.execute(() -> resources.quotas().runTimed(asClient(caller), task));
+    }
+
+    /// Delays a forwarded read or search while its caller exceeds `request_percentage` on this
+    /// node. The node that the client contacted does not know the time that is spent here.
+    <R> CompletableFuture<R> throttledIfForwarded(
+            RequestContext caller, Supplier<CompletableFuture<R>> call) {
+        if (!caller.isForwarded() || !resources.quotas().isActive(QuotaKey.REQUEST_PERCENTAGE)) {
+            return call.get();
+        }
+        var throttle =
+                resources
+                        .quotas()
+                        .throttle(QuotaKey.REQUEST_PERCENTAGE, asClient(caller), caller.clientId());
+        return throttled(throttle, caller, call, _ -> 0);
+    }
+
+    /// Makes this node's quotas apply to the caller of a forwarded request.
+    private static RequestContext asClient(RequestContext caller) {
+        return caller.isForwarded() ? caller.withSource(RequestContext.Source.CLIENT) : caller;
     }
 
     /// Starts a call when the caller's quota allows it, and charges the size of its result.

@@ -32,6 +32,9 @@ final class RecordSearchCall {
 
     private static final int READ_BYTES = 1 << 20;
 
+    /// The matches that a search may hold between two reads without counting them.
+    private static final int MAX_UNCOUNTED_BYTES = 128 << 10;
+
     private final FetchService service;
     private final RequestContext caller;
     private final Executor workers;
@@ -78,6 +81,7 @@ final class RecordSearchCall {
     private void readBounds(long highWatermark, long fromOffset) {
         read(
                 highWatermark,
+                0,
                 outcome -> {
                     switch (outcome) {
                         case FetchOutcome.Data data ->
@@ -106,7 +110,7 @@ final class RecordSearchCall {
 
     private void proceed(SearchScan scan) {
         if (scan.advance()) {
-            read(scan.position, outcome -> onRead(scan, outcome));
+            read(scan.position, scan.page.retainedBytes(), outcome -> onRead(scan, outcome));
         } else {
             result.complete(scan.result());
         }
@@ -125,7 +129,10 @@ final class RecordSearchCall {
     }
 
     /// Reads from `offset`, and passes the outcome to `handler` on a worker.
-    private void read(long offset, Consumer<FetchOutcome> handler) {
+    ///
+    /// @param matchBytes the size of the matches so far. If it is large, the search fails instead
+    ///   of waiting for memory, because it would hold them while it waits
+    private void read(long offset, long matchBytes, Consumer<FetchOutcome> handler) {
         var params =
                 new FetchParams(offset, READ_BYTES, OptionalInt.empty(), false, query.isolation());
         replica.fetch(
@@ -136,9 +143,14 @@ final class RecordSearchCall {
                                     ? data.slice().memoryBytes()
                                     : 0;
                     memory.release();
-                    if (!memory.tryAdd(memoryBytes)) {
+                    long countedBytes = matchBytes > MAX_UNCOUNTED_BYTES ? matchBytes : 0;
+                    if (!memory.tryAdd(memoryBytes + countedBytes)) {
                         release(outcome);
-                        memory.await(memoryBytes, () -> read(offset, handler));
+                        if (countedBytes > 0) {
+                            reject(OverloadErrors.ofMatches(matchBytes));
+                        } else {
+                            memory.await(memoryBytes, () -> read(offset, matchBytes, handler));
+                        }
                         return;
                     }
                     try {

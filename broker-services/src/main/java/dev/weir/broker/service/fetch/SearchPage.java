@@ -34,6 +34,7 @@ final class SearchPage {
     private final List<Preview> matches = new ArrayList<>();
     private final LongSummaryStatistics timestampsMs = new LongSummaryStatistics();
     private FilterCounts counts = FilterCounts.ZERO;
+    private final LongSummaryStatistics previewBytes = new LongSummaryStatistics();
     private long foundBytes;
     private long searchedBytes;
 
@@ -51,7 +52,16 @@ final class SearchPage {
 
     /// Copies a record in the form in which the response would contain it.
     Preview preview(Record record) {
-        return RecordCopies.preview(record, maxValueBytes);
+        var preview = RecordCopies.preview(record, maxValueBytes);
+        previewBytes.accept(preview.sizeBytes());
+        return preview;
+    }
+
+    /// Returns an upper estimate of the previews that the search still holds, in bytes.
+    long retainedBytes() {
+        long largestBytes = Math.max(0, previewBytes.getMax());
+        long fullBytes = Math.min(maxRecords * largestBytes, MAX_FOUND_BYTES + largestBytes);
+        return Math.min(previewBytes.getSum(), fullBytes);
     }
 
     void addMatch(Preview match) {

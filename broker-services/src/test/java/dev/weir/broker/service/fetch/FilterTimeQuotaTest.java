@@ -15,8 +15,26 @@ import dev.weir.common.security.QuotaKey;
 
 import org.junit.jupiter.api.Test;
 
+import java.util.concurrent.CompletableFuture;
+
 /// Tests that the work for a filtered read or search counts towards `request_percentage`.
 class FilterTimeQuotaTest {
+
+    @Test
+    void forwardedCallIsChargedAndDelayedOnTheLeader() {
+        try (var node = new TestFetchService(new EmptyPartitionRegistry(), PeerChannels.NONE)) {
+            var caller = TestCallers.node();
+            TestQuotas.setQuota(node.resources, QuotaKey.REQUEST_PERCENTAGE, 1e-6);
+            var done = CompletableFuture.completedFuture(1);
+            assertThat(node.service.throttledIfForwarded(caller, () -> done)).isCompleted();
+            var filter = new FilterSpec(FilterSpec.Mode.REGEX, "a{100}");
+
+            node.service.workers(caller, filter).execute(() -> RecordMatcher.compile(filter));
+
+            await("a delay")
+                    .until(() -> !node.service.throttledIfForwarded(caller, () -> done).isDone());
+        }
+    }
 
     @Test
     void evaluationIsChargedToTheCaller() {

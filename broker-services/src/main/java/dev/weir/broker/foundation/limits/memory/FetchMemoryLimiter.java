@@ -219,6 +219,13 @@ public final class FetchMemoryLimiter {
             }
         }
 
+        /// Returns a lease that counts nothing, for work whose memory this lease already holds.
+        public Lease uncounted() {
+            var closed = new Lease(owner, null);
+            closed.close();
+            return closed;
+        }
+
         /// Returns whether [#await] has been called and the reservation has not been made yet.
         public synchronized boolean isWaiting() {
             return isWaiting;

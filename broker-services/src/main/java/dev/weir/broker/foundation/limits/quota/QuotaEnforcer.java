@@ -38,7 +38,8 @@ import java.util.concurrent.Future;
 /// single calls use [#delay].
 ///
 /// A request is charged once, on the node to which the client is connected. It is not charged again
-/// when it is forwarded to another node, or when serving it requires further internal requests.
+/// when it is forwarded to another node, or when serving it requires further internal requests. The
+/// time for decoding and filtering a read or a search counts on the node that spends it.
 ///
 /// Thread-safe; never blocks. Without quotas, every check is one volatile read.
 public final class QuotaEnforcer implements ImageListener {
