@@ -67,6 +67,13 @@ public final class CallActivity {
         }
     }
 
+    /// Resets the call with `CANCELLED` if it has unsent responses, which frees their memory.
+    public void resetUnread() {
+        if (buffer != null) {
+            buffer.execute(buffer::resetUnread);
+        }
+    }
+
     /// Returns whether memory is reserved for an enlarged [ReceiveWindow]. Call it only while
     /// handling a request.
     public boolean hasReservedWindow() {

@@ -17,6 +17,8 @@ import io.netty.handler.codec.http2.Http2Exception;
 import io.netty.handler.codec.http2.Http2Stream;
 
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
@@ -39,6 +41,8 @@ import java.util.function.Consumer;
 ///
 /// Not thread-safe: its state is confined to the connection's event loop.
 final class CallReceiveBuffer {
+
+    private static final Logger LOG = LoggerFactory.getLogger(CallReceiveBuffer.class);
 
     /// The minimum arrival rate of a message. It is low because hundreds of calls may share a slow
     /// connection.
@@ -97,6 +101,18 @@ final class CallReceiveBuffer {
             task.run();
         } else {
             channel.eventLoop().execute(task);
+        }
+    }
+
+    /// See [CallActivity#resetUnread].
+    void resetUnread() {
+        if (!stream.isResetSent() && hasUnsentResponses()) {
+            LOG.atWarn()
+                    .addKeyValue("client", channel.remoteAddress())
+                    .log(
+                            "Resetting a gRPC call whose client does not read: others need the"
+                                + " memory");
+            resetIfBlocked();
         }
     }
 
@@ -326,10 +342,7 @@ final class CallReceiveBuffer {
                         () -> {
                             var ctx = channel.pipeline().context(http2);
                             if (ctx != null && hasUnsentResponses()) {
-                                http2.onError(
-                                        ctx,
-                                        false,
-                                        reset("the rejected call has unread responses"));
+                                http2.onError(ctx, false, reset("the call has unread responses"));
                             }
                         });
     }

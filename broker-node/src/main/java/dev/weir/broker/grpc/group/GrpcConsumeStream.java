@@ -56,6 +56,7 @@ final class GrpcConsumeStream implements StreamObserver<ConsumeRequest>, Consume
         this.service = service;
         call.setOnReadyHandler(this::onReady);
         call.setOnCancelHandler(this::onCancelled);
+        call.setOnCloseHandler(this::onClosed);
         call.disableAutoRequest();
         call.request(1);
     }
@@ -166,6 +167,12 @@ final class GrpcConsumeStream implements StreamObserver<ConsumeRequest>, Consume
         }
     }
 
+    private void onClosed() {
+        if (stream != null) {
+            stream.onTransportClosed();
+        }
+    }
+
     private void onCancelled() {
         isCancelled = true;
         activity.allowUnreadResponses(false);
@@ -202,6 +209,11 @@ final class GrpcConsumeStream implements StreamObserver<ConsumeRequest>, Consume
                         .build();
         chargeQuota.accept(response.getSerializedSize());
         call.onNext(response);
+    }
+
+    @Override
+    public void reset() {
+        activity.resetUnread();
     }
 
     @Override

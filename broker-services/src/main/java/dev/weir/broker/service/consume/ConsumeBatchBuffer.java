@@ -5,6 +5,7 @@ import dev.weir.broker.service.fetch.model.RecordCopies;
 import dev.weir.client.ClientException;
 import dev.weir.client.FetchedBatch;
 import dev.weir.client.TopicPartition;
+import dev.weir.record.Compression;
 import dev.weir.record.Record;
 import dev.weir.record.RecordFormatException;
 import dev.weir.record.RecordReader;
@@ -191,6 +192,25 @@ final class ConsumeBatchBuffer implements AutoCloseable {
         batches.addFirst(
                 FetchedBatch.of(
                         first.partition(), Math.max(offset, first.fromOffset()), first.batch()));
+    }
+
+    /// Returns whether a buffered batch is compressed.
+    boolean hasCompressedBatch() {
+        return batches.stream().anyMatch(each -> each.batch().compression() != Compression.NONE);
+    }
+
+    /// Returns an action that undoes the following calls of [#next], and frees the decoded data.
+    Runnable mark() {
+        var markedBatches = List.copyOf(batches);
+        long markedDecodingBytes = decodingBytes;
+        long markedSkips = skippedBatches;
+        return () -> {
+            close();
+            batches.clear();
+            batches.addAll(markedBatches);
+            decodingBytes = markedDecodingBytes;
+            skippedBatches = markedSkips;
+        };
     }
 
     /// Drops all batches.

@@ -26,7 +26,8 @@ import java.util.function.Supplier;
 /// delivered and marked.
 ///
 /// The stream's virtual thread waits while a thread pool does the work. Virtual threads are not
-/// preempted, so an expensive filter would otherwise delay the streams of all other groups.
+/// preempted, so an expensive filter would otherwise delay the streams of all other groups. The
+/// pool also limits how many streams decompress records at once, and thus the memory for that.
 ///
 /// Not thread-safe.
 final class ConsumeFilter implements AutoCloseable {
@@ -80,13 +81,17 @@ final class ConsumeFilter implements AutoCloseable {
     }
 
     /// Takes the next delivery from `buffer`; see [ConsumeBatchBuffer#next(int)]. Blocks if the
-    /// group has a filter.
+    /// group has a filter or a batch is compressed.
     ///
     /// @param isEnding tells whether the stream is ending; called on the pool's thread
     /// @return empty if the stream began to end while it waited for that thread
     Optional<Selection> next(ConsumeBatchBuffer buffer, int maxRecords, BooleanSupplier isEnding) {
         if (matcher == null) {
-            return Optional.of(new Selection(buffer.next(maxRecords), List.of(), List.of()));
+            var chunk =
+                    buffer.hasCompressedBatch()
+                            ? callOnPool(() -> buffer.next(maxRecords))
+                            : buffer.next(maxRecords);
+            return Optional.of(new Selection(chunk, List.of(), List.of()));
         }
         var selector = new MatchSelector(matcher);
         try {

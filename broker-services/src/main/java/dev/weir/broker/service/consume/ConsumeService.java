@@ -5,7 +5,9 @@ import dev.weir.broker.foundation.error.ApiError;
 import dev.weir.broker.foundation.limits.OpenStreamRegistry;
 import dev.weir.broker.foundation.limits.SilenceTimer;
 import dev.weir.broker.foundation.limits.memory.FetchMemoryLimiter;
+import dev.weir.broker.foundation.limits.memory.HeapScale;
 import dev.weir.broker.foundation.limits.memory.MemoryBudget;
+import dev.weir.broker.foundation.limits.request.FairThreadPool;
 import dev.weir.broker.foundation.limits.request.RequestResources;
 import dev.weir.broker.foundation.security.RequestContext;
 import dev.weir.broker.service.transaction.session.ResultCommitter;
@@ -41,6 +43,11 @@ public final class ConsumeService {
     final MemoryBudget filterMemory;
     final FetchMemoryLimiter largeBatches;
     final RequestResources resources;
+    final FairThreadPool decompressionThreads =
+            new FairThreadPool(
+                    "decompress",
+                    Math.min(Runtime.getRuntime().availableProcessors(), HeapScale.of(4)),
+                    2);
     final Clock clock;
     final long sessionTimeoutMs;
 

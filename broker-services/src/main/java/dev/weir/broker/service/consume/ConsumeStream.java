@@ -87,6 +87,10 @@ public final class ConsumeStream implements OpenStreamRegistry.Stream {
         /// @param chargeQuota must be called before sending, with the encoded size in bytes
         void send(ConsumeDelivery delivery, LongConsumer chargeQuota);
 
+        /// Cancels the stream and discards its unsent deliveries. Can be called on any thread, also
+        /// after [#end].
+        void reset();
+
         /// Ends the stream; normally if `error` is null. Called at most once.
         void end(@Nullable ApiError error);
     }
@@ -125,6 +129,7 @@ public final class ConsumeStream implements OpenStreamRegistry.Stream {
     /// Counts [ConsumeBatchBuffer#excessBytes].
     private final FetchMemoryLimiter.Lease memory;
 
+    private final UnsentDelivery unsent;
     private final Throttle throttle;
     private final ConsumeFilter filter;
     private final ConsumeBatchBuffer buffered;
@@ -171,13 +176,22 @@ public final class ConsumeStream implements OpenStreamRegistry.Stream {
                         caller.withClientId(options.config().clientId()),
                         this::onTimeout);
         this.memory = service.largeBatches.lease(caller.owner(), this::revokeMemory);
+        this.unsent =
+                new UnsentDelivery(
+                        service.resources
+                                .memory(caller)
+                                .fetch()
+                                .lease(caller.owner(), this::resetIfUnread));
+        var expression = service.groupFilters.apply(options.config().groupId());
         var quotas = service.resources.quotas();
         var clientId = options.config().clientId();
         this.throttle = quotas.throttle(QuotaKey.CONSUMER_BYTE_RATE, caller, clientId);
         this.filter =
                 new ConsumeFilter(
-                        service.groupFilters.apply(options.config().groupId()),
-                        FilterThreads.forStream(caller.owner()),
+                        expression,
+                        expression.isEmpty()
+                                ? service.decompressionThreads.forOwner(caller.owner())
+                                : FilterThreads.forStream(caller.owner()),
                         throttle,
                         quotas.throttle(QuotaKey.REQUEST_PERCENTAGE, caller, clientId));
         this.results =
@@ -276,8 +290,20 @@ public final class ConsumeStream implements OpenStreamRegistry.Stream {
         wake();
     }
 
+    /// Reports that the transport has sent everything, including the end of the stream.
+    public void onTransportClosed() {
+        unsent.close();
+    }
+
+    private void resetIfUnread() {
+        if (!responder.isReady()) {
+            responder.reset();
+        }
+    }
+
     /// Ends the stream after its client has gone, and aborts its open transaction at once.
     public void cancel() {
+        unsent.close();
         results.abort("the stream was cancelled");
         end(Optional.empty());
     }
@@ -340,6 +366,7 @@ public final class ConsumeStream implements OpenStreamRegistry.Stream {
         }
         liveness.close();
         results.abort("the stream has ended");
+        unsent.onStreamEnded();
         if (!responder.isCancelled()) {
             liveness.timeout()
                     .or(reason::error)
@@ -416,9 +443,11 @@ public final class ConsumeStream implements OpenStreamRegistry.Stream {
             if (isMemoryRevoked.getAndSet(false)) {
                 dropReadAhead(member);
             }
+            if (responder.isReady()) {
+                unsent.onSent();
+            }
             if (canDeliver() && !buffered.isEmpty()) {
-                filter.next(buffered, options.maxRecords(), () -> end.get() != null)
-                        .ifPresent(this::deliver);
+                deliverNext();
                 var _ = reserveOrDropReadAhead(member);
                 // A filter can take long to empty the buffer, without ever waiting for the client.
                 if (!filter.expression().isEmpty()
@@ -488,6 +517,7 @@ public final class ConsumeStream implements OpenStreamRegistry.Stream {
     private boolean canDeliver() {
         return unprocessed.size() < options.maxDeliveries()
                 && responder.isReady()
+                && !unsent.isWaiting()
                 && throttle.tryAdmit(this::wake)
                 && filter.tryAdmit(this::wake);
     }
@@ -540,6 +570,18 @@ public final class ConsumeStream implements OpenStreamRegistry.Stream {
         } catch (ClientException.CorruptBatch _) {
             // Deliver the buffered records first. The next poll throws the same error again.
             return Optional.empty();
+        }
+    }
+
+    /// Delivers the next records, or leaves them in the buffer until there is memory to send them.
+    private void deliverNext() {
+        var rewind = buffered.mark();
+        var selected = filter.next(buffered, options.maxRecords(), () -> end.get() != null);
+        if (selected.isPresent()
+                && unsent.tryReserve(selected.get().chunk().records(), this::wake)) {
+            deliver(selected.get());
+        } else {
+            rewind.run();
         }
     }
 

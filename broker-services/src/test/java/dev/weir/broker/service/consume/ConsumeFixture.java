@@ -73,6 +73,8 @@ final class ConsumeFixture implements AutoCloseable {
 
     volatile String groupFilter = "";
     volatile boolean isTransportReady = true;
+    volatile boolean isClientReading = true;
+    volatile boolean isReset;
     private volatile boolean isCancelled;
     private final CompletableFuture<Thread> thread = new CompletableFuture<>();
     private @Nullable ConsumeStream started;
@@ -190,8 +192,16 @@ final class ConsumeFixture implements AutoCloseable {
         @Override
         public void send(ConsumeDelivery delivery, LongConsumer chargeQuota) {
             chargeQuota.accept(DELIVERY_BYTES);
+            if (!isClientReading) {
+                isTransportReady = false;
+            }
             var offsets = delivery.records().stream().map(Record::offset).toList();
             deliveries.add(delivery.id() + ": " + delivery.partition() + " " + offsets);
+        }
+
+        @Override
+        public void reset() {
+            isReset = true;
         }
 
         @Override

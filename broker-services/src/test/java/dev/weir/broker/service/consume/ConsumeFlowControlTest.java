@@ -142,6 +142,36 @@ class ConsumeFlowControlTest {
     }
 
     @Test
+    void largeDeliveryWaitsForMemoryAndHoldsItUntilTheTransportCloses() {
+        var builder = new RecordBatchBuilder(Compression.ZSTD, 8 << 20);
+        builder.tryAppend(0, (byte[]) null, new byte[4_000_000], List.of());
+        backend.append(P0, RecordBatch.at(builder.build(), 0));
+        var memory = fixture.resources.memory(TestCallers.ANONYMOUS).fetch();
+        fixture.isClientReading = false;
+        ConsumeStream stream;
+        try (var other = memory.lease(TestCallers.ANONYMOUS.owner())) {
+            other.add(64 << 20);
+            stream = fixture.start(options(), P0);
+            assertThat(fixture.deliveries).isEmpty();
+        }
+        fixture.awaitIdle();
+        assertThat(fixture.deliveries).containsExactly("1: t-0 [0]");
+
+        stream.halfClose();
+        assertThat(fixture.awaitEnd()).isEqualTo("OK");
+        assertThat(backend.commits).isEmpty();
+        assertThat(memory.usedBytes()).isGreaterThan(4_000_000);
+        try (var other = memory.lease(TestCallers.ANONYMOUS.owner())) {
+            other.add(64 << 20);
+            other.await(1_000_000, () -> {});
+            TestLeases.revokeLeases(memory);
+            assertThat(fixture.isReset).isTrue();
+        }
+        stream.onTransportClosed();
+        assertThat(memory.usedBytes()).isZero();
+    }
+
+    @Test
     void slowClientResumesInsideLargeBatchAfterItsMemoryIsRevoked() {
         backend.append(P0, batch(2, 150_000));
         var stream = fixture.start(options().maxRecords(1).maxDeliveries(1), P0);
