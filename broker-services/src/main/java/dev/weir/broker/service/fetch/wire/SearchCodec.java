@@ -75,7 +75,7 @@ public final class SearchCodec {
                     ApiError.badField(
                             "filter",
                             "is no longer supported: set words, regex or expression in"
-                                + " record_filter"));
+                                    + " record_filter"));
         }
         return new SearchQuery(
                 FilterProtos.fromProto(request.getRecordFilter()),
