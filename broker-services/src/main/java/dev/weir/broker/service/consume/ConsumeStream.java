@@ -190,7 +190,7 @@ public final class ConsumeStream implements OpenStreamRegistry.Stream {
                 new ConsumeFilter(
                         expression,
                         expression.isEmpty()
-                                ? service.decompressionThreads.forOwner(caller.owner())
+                                ? service.decompressionThreads.forWaitingOwner(caller.owner())
                                 : FilterThreads.forStream(caller.owner()),
                         throttle,
                         quotas.throttle(QuotaKey.REQUEST_PERCENTAGE, caller, clientId));

@@ -6,6 +6,8 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.weir.common.limits.ResourceOwner;
 import dev.weir.mailbox.NamedThreadFactory;
 
+import org.jspecify.annotations.Nullable;
+
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -83,6 +85,31 @@ public final class FairThreadPool {
                 startWaitingTasks();
             }
         };
+    }
+
+    /// Like [#forOwner(ResourceOwner)], for a caller that waits for each task. If the pool is idle,
+    /// the task runs on the caller's thread, which saves two context switches. It still counts as
+    /// running in the pool.
+    public Executor forWaitingOwner(ResourceOwner owner) {
+        var queue = forOwner(owner);
+        return task -> {
+            var started = startIfIdle(owner, task);
+            if (started == null) {
+                queue.execute(task);
+            } else {
+                run(started);
+            }
+        };
+    }
+
+    private synchronized FairRequestQueue.@Nullable Request startIfIdle(
+            ResourceOwner owner, Runnable task) {
+        if (!running.isEmpty()) {
+            return null;
+        }
+        running.add(owner.withoutClientId());
+        waiting.add(owner, task);
+        return waiting.removeNext();
     }
 
     @GuardedBy("this")

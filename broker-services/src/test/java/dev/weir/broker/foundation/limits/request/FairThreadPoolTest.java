@@ -89,4 +89,21 @@ class FairThreadPoolTest {
 
         assertThat(finishedBefore.join()).isLessThan(4);
     }
+
+    @Test
+    void waitingOwnerRunsItsOwnTaskOnlyWhileThePoolIsIdle() {
+        var executor = new FairThreadPool("test", 1, 0).forWaitingOwner(ResourceOwner.user("a"));
+        var first = new CompletableFuture<Thread>();
+        var second = new CompletableFuture<Thread>();
+
+        executor.execute(
+                () -> {
+                    first.complete(Thread.currentThread());
+                    executor.execute(() -> second.complete(Thread.currentThread()));
+                    assertThat(second).isNotDone();
+                });
+
+        assertThat(first).isCompletedWithValue(Thread.currentThread());
+        assertThat(second.join()).isNotSameAs(Thread.currentThread());
+    }
 }
