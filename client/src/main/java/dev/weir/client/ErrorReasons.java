@@ -56,6 +56,7 @@ public final class ErrorReasons {
     public static final String NO_CONTROLLER = "NO_CONTROLLER";
     public static final String NO_LEADER = "NO_LEADER";
     public static final String NO_REASSIGNMENT_IN_PROGRESS = "NO_REASSIGNMENT_IN_PROGRESS";
+    public static final String OFFSET_MISMATCH = "OFFSET_MISMATCH";
     public static final String OFFSET_OUT_OF_RANGE = "OFFSET_OUT_OF_RANGE";
     public static final String OUTCOME_UNKNOWN = "OUTCOME_UNKNOWN";
     public static final String OUT_OF_ORDER_SEQUENCE = "OUT_OF_ORDER_SEQUENCE";

@@ -104,7 +104,7 @@ enum AllowedDifference {
                             && d.kafka().isMissingNode()
                             && d.configName()
                                     .matches(
-                                            "durability|message\\.(downconversion.enable|format.version|timestamp.difference.max.ms)")),
+                                            "durability|conditional.append.enable|message\\.(downconversion.enable|format.version|timestamp.difference.max.ms)")),
     CONFIG_DEFAULTS(AllowedDifference::isOtherDefault),
     CONFIG_RANGES(AllowedDifference::isOutOfRange),
     CANONICAL_CONFIG_VALUES(

@@ -2,6 +2,7 @@
 package dev.weir.replica;
 
 import dev.weir.log.producer.ProducerStateBudget;
+import dev.weir.replica.core.KeyWindowBudget;
 import dev.weir.replica.throttle.CatchUpThrottles;
 
 import java.util.Optional;
@@ -18,26 +19,35 @@ import java.util.function.LongConsumer;
 ///   followers, and with the negated size when it is released. May be called on any thread; must
 ///   not block or run unrelated work
 /// @param producerBudget the node's limit for producer state, if it has one
+/// @param keyWindowBudget the node's limit for the key hashes of conditional appends
 public record PartitionDependencies(
         ReplicaLinks links,
         ReplicaControllerChannel controller,
         TransactionChannel transactions,
         CatchUpThrottles throttles,
         LongConsumer onBytesHeld,
-        Optional<ProducerStateBudget> producerBudget) {
+        Optional<ProducerStateBudget> producerBudget,
+        KeyWindowBudget keyWindowBudget) {
 
     /// Ports that discard all messages and are never writable.
     public static final PartitionDependencies NONE =
             new PartitionDependencies(ReplicaLinks.NONE, ReplicaControllerChannel.NONE);
 
-    /// Creates ports without a limit for the node's producer state.
+    /// Creates ports without limits for the node's producer state and key hashes.
     public PartitionDependencies(
             ReplicaLinks links,
             ReplicaControllerChannel controller,
             TransactionChannel transactions,
             CatchUpThrottles throttles,
             LongConsumer onBytesHeld) {
-        this(links, controller, transactions, throttles, onBytesHeld, Optional.empty());
+        this(
+                links,
+                controller,
+                transactions,
+                throttles,
+                onBytesHeld,
+                Optional.empty(),
+                KeyWindowBudget.UNLIMITED);
     }
 
     /// Creates ports without transactions, a throttle or memory accounting.

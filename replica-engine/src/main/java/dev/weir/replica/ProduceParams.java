@@ -3,6 +3,9 @@ package dev.weir.replica;
 
 import dev.weir.log.producer.ProducerOwner;
 import dev.weir.replica.core.Acks;
+import dev.weir.replica.core.ProduceCondition;
+
+import org.jspecify.annotations.Nullable;
 
 import java.nio.ByteBuffer;
 import java.util.OptionalInt;
@@ -22,6 +25,7 @@ import java.util.OptionalInt;
 /// @param writer the client to which the batch's producer state is charged
 /// @param allowsAnyFirstSequence whether the batch need not start at sequence 0 if the partition
 ///   does not know its producer
+/// @param condition what must hold for the batch to be appended, or null
 public record ProduceParams(
         ByteBuffer batch,
         Acks acks,
@@ -30,7 +34,8 @@ public record ProduceParams(
         boolean keepsOffsets,
         String transactionalId,
         ProducerOwner writer,
-        boolean allowsAnyFirstSequence) {
+        boolean allowsAnyFirstSequence,
+        @Nullable ProduceCondition condition) {
 
     /// Creates the parameters for a batch whose client is not known.
     public ProduceParams(
@@ -48,7 +53,8 @@ public record ProduceParams(
                 keepsOffsets,
                 transactionalId,
                 ProducerOwner.UNKNOWN,
-                false);
+                false,
+                null);
     }
 
     /// Creates the parameters for a batch that is not transactional.

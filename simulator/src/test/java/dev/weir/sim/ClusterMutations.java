@@ -38,8 +38,8 @@ final class ClusterMutations {
                             "acknowledges records that are appended but not committed",
                             "A1",
                             "ProduceProcessor",
-                            "context.highWatermark().offset(), pending -> accept",
-                            "context.ends().appended(), pending -> accept"),
+                            "context.highWatermark().offset(), pending -> complete",
+                            "context.ends().appended(), pending -> complete"),
                     inReplica(
                             "acknowledges a duplicate with the wrong offset",
                             "A2",

@@ -59,7 +59,7 @@ public final class KafkaErrors {
             case UNKNOWN_USER -> Errors.RESOURCE_NOT_FOUND;
             case USER_EXISTS -> Errors.DUPLICATE_RESOURCE;
             case TOPIC_EXISTS -> Errors.TOPIC_ALREADY_EXISTS;
-            case OFFSET_OUT_OF_RANGE -> Errors.OFFSET_OUT_OF_RANGE;
+            case OFFSET_OUT_OF_RANGE, OFFSET_MISMATCH -> Errors.OFFSET_OUT_OF_RANGE;
             case MESSAGE_TOO_LARGE -> Errors.MESSAGE_TOO_LARGE;
             case NODE_OVERLOADED, LOG_DIR_FULL, LOG_DIR_OFFLINE -> Errors.KAFKA_STORAGE_ERROR;
             case STORED_BATCH_CORRUPT -> Errors.CORRUPT_MESSAGE;

@@ -46,6 +46,7 @@ public record MemoryLimits(long heapBytes, long unitBytes) {
     private static final int TRANSACTIONS_DIVISOR = 8;
     private static final int PRODUCER_STATE_DIVISOR = 16;
     private static final int SEGMENTS_DIVISOR = 32;
+    private static final int KEY_WINDOWS_DIVISOR = 128;
     private static final int NODE_DIVISOR = 8;
     private static final long MIN_NODE_BYTES = 12 << 20;
     private static final int LARGEST_REQUEST_DIVISOR = 12;
@@ -111,6 +112,11 @@ public record MemoryLimits(long heapBytes, long unitBytes) {
     /// Creates the limit for the producer state of all replicas: a sixteenth of the heap.
     public static ProducerStateBudget forProducerState() {
         return new ProducerStateBudget(Runtime.getRuntime().maxMemory() / PRODUCER_STATE_DIVISOR);
+    }
+
+    /// Returns the limit for the key hashes of conditional appends, which is part of [Share#NODE].
+    public static long keyWindowBytes() {
+        return Runtime.getRuntime().maxMemory() / KEY_WINDOWS_DIVISOR;
     }
 
     /// Returns the limit for log segments. Their indexes get the same amount again. Both are part

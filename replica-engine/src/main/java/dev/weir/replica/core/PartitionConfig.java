@@ -17,13 +17,15 @@ import java.util.Objects;
 /// @param maxBatchBytes the maximum size of a batch from a client
 /// @param usesLogAppendTime whether the leader replaces record timestamps with its own time
 ///   (KIP-32)
+/// @param tracksKeys whether the leader keeps the hashes of recent keys, for conditional appends
 public record PartitionConfig(
         Durability durability,
         int minInsyncReplicas,
         long timestampAfterMaxMs,
         long timestampBeforeMaxMs,
         int maxBatchBytes,
-        boolean usesLogAppendTime) {
+        boolean usesLogAppendTime,
+        boolean tracksKeys) {
 
     /// One hour, in milliseconds.
     public static final long DEFAULT_TIMESTAMP_AFTER_MAX_MS = 60 * 60 * 1000L;
@@ -49,6 +51,7 @@ public record PartitionConfig(
                 timestampAfterMaxMs,
                 timestampBeforeMaxMs,
                 Integer.MAX_VALUE,
+                false,
                 false);
     }
 

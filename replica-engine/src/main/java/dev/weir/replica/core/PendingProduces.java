@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica.core;
 
+import org.jspecify.annotations.Nullable;
+
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -20,6 +22,8 @@ final class PendingProduces {
     /// @param baseOffset the offset of the batch's first record
     /// @param endOffset the end of the batch, exclusive; the request completes when this offset is
     ///   reached
+    /// @param conflict if not null, the response. The batch was then not appended, and `endOffset`
+    ///   is the end of the records that it conflicts with
     record PendingProduce(
             ProduceTicket ticket,
             Acks acks,
@@ -29,7 +33,8 @@ final class PendingProduces {
             boolean duplicate,
             long logAppendTimeMs,
             long deadlineMs,
-            long sequenceNumber) {}
+            long sequenceNumber,
+            ProduceOutcome.@Nullable Conflict conflict) {}
 
     /// Orders by end offset, then by arrival. Arrival order alone is not enough, because a
     /// duplicate waits for a lower offset than the batches that arrived before it.
@@ -77,10 +82,7 @@ final class PendingProduces {
             long baseOffset,
             boolean duplicate,
             long logAppendTimeMs) {
-        if (isFull()) {
-            throw new IllegalStateException(
-                    "more than " + maxCount + " produce requests are pending");
-        }
+        checkNotFull();
         var producerId = produce.batch().producerId();
         queue.add(
                 new PendingProduce(
@@ -92,9 +94,34 @@ final class PendingProduces {
                         duplicate,
                         logAppendTimeMs,
                         produce.deadlineMs(),
-                        nextSequenceNumber++));
+                        nextSequenceNumber++,
+                        null));
         if (producerId != BatchSummary.NO_PRODUCER_ID && !duplicate) {
             countByProducer.merge(producerId, 1, Integer::sum);
+        }
+    }
+
+    /// Adds a rejected request, which waits for the records that it conflicts with.
+    void addConflict(ReplicaEvent.Produce produce, ProduceOutcome.Conflict conflict) {
+        checkNotFull();
+        queue.add(
+                new PendingProduce(
+                        produce.ticket(),
+                        produce.acks(),
+                        BatchSummary.NO_PRODUCER_ID,
+                        conflict.readTo(),
+                        conflict.readTo(),
+                        false,
+                        ProduceReceipt.NO_TIMESTAMP,
+                        produce.deadlineMs(),
+                        nextSequenceNumber++,
+                        conflict));
+    }
+
+    private void checkNotFull() {
+        if (isFull()) {
+            throw new IllegalStateException(
+                    "more than " + maxCount + " produce requests are pending");
         }
     }
 

@@ -81,6 +81,38 @@ public sealed interface ProduceOutcome {
     /// offset.
     record OffsetMismatch(long baseOffset, long logEndOffset) implements ProduceOutcome {}
 
+    /// OFFSET_MISMATCH: the batch's condition does not hold, and never will. If the batch has a
+    /// sequence number, no earlier attempt was stored either.
+    ///
+    /// @param offset the offset of the condition
+    /// @param readTo the lowest offset with which the condition would have held. All records below
+    ///   it are committed when the client gets this outcome
+    record Conflict(Cause cause, long offset, long readTo) implements ProduceOutcome {
+
+        /// The reason for a conflict.
+        public enum Cause {
+            /// The log ends at `readTo`.
+            END_OFFSET_CHANGED,
+            /// The record before `readTo` has one of the batch's key hashes.
+            KEY_CHANGED,
+            /// The leader does not know the keys below `readTo`.
+            KEYS_UNKNOWN
+        }
+    }
+
+    /// OFFSET_OUT_OF_RANGE: the batch's condition is based on records that this log does not have.
+    /// Its offset is beyond the end, or the client's last record has been replaced.
+    record ConditionOutsideLog(long offset, long logEndOffset) implements ProduceOutcome {}
+
+    /// HIGH_WATERMARK_NOT_READY: a follower may still have an earlier attempt of the conditional
+    /// batch. The client should retry.
+    record ConditionUndecided() implements ProduceOutcome {}
+
+    /// INVALID_REQUEST: the request or the topic does not allow the batch's condition.
+    ///
+    /// @param reason safe to send to the producer
+    record InvalidCondition(String reason) implements ProduceOutcome {}
+
     /// Backpressure: the partition's mailbox or its queue of pending produce requests is full. The
     /// client should retry later.
     record Overloaded(String resource) implements ProduceOutcome {}

@@ -16,6 +16,7 @@ final class ProduceProcessor {
     private final ReplicaContext context;
     private final PendingProducerSequences unappended;
     private final ProduceValidator validator;
+    private final ProduceConditionChecker conditions;
 
     /// The `acks=all` requests, which complete at the latest when the high watermark passes their
     /// batch.
@@ -26,8 +27,9 @@ final class ProduceProcessor {
 
     private long lastAppendTimeMs;
 
-    ProduceProcessor(ReplicaContext context) {
+    ProduceProcessor(ReplicaContext context, ProduceConditionChecker conditions) {
         this.context = context;
+        this.conditions = conditions;
         this.unappended = new PendingProducerSequences(context.log());
         this.validator = new ProduceValidator(unappended);
         var limits = context.limits();
@@ -77,7 +79,22 @@ final class ProduceProcessor {
                             usesLogAppendTime(produce)
                                     ? maxTimestampMs
                                     : ProduceReceipt.NO_TIMESTAMP);
-            case ProduceValidator.Decision.Append _ -> append(produce, waiting);
+            case ProduceValidator.Decision.Append _ -> appendIfConditionHolds(produce, waiting);
+        }
+    }
+
+    /// Runs after duplicate detection, so that the retry of a stored batch does not conflict with
+    /// itself.
+    private void appendIfConditionHolds(ReplicaEvent.Produce produce, PendingProduces waiting) {
+        var rejection = conditions.check(produce);
+        if (rejection == null) {
+            append(produce, waiting);
+        } else if (rejection instanceof ProduceOutcome.Conflict conflict) {
+            // Until the conflicting records are committed, a leader change can replace them with an
+            // earlier attempt of this batch.
+            waiting.addConflict(produce, conflict);
+        } else {
+            respond(produce.ticket(), rejection);
         }
     }
 
@@ -97,6 +114,7 @@ final class ProduceProcessor {
             return;
         }
         var baseOffset = context.ends().assign(batch.recordCount());
+        conditions.onAssigned(baseOffset, produce.keys());
         boolean usesLogAppendTime = usesLogAppendTime(produce);
         long appendTimeMs =
                 usesLogAppendTime
@@ -139,6 +157,7 @@ final class ProduceProcessor {
     /// Fails the requests whose batches could not be appended.
     void onAppendRejected(ProduceOutcome rejection) {
         unappended.clear();
+        conditions.onAppendRejected();
         var logEnd = context.ends().appended();
         awaitingAppend.takeAbove(logEnd, pending -> respond(pending.ticket(), rejection));
         awaitingCommit.takeAbove(logEnd, pending -> respond(pending.ticket(), rejection));
@@ -149,14 +168,19 @@ final class ProduceProcessor {
     ///
     /// @param endsOf returns the known end offsets of the given replicas
     void completeReached(Function<List<Integer>, List<ReplicaOffsets>> endsOf) {
-        awaitingAppend.takeReached(context.ends().appended(), pending -> accept(pending, endsOf));
+        awaitingAppend.takeReached(context.ends().appended(), pending -> complete(pending, endsOf));
         awaitingCommit.takeReached(
-                context.highWatermark().offset(), pending -> accept(pending, endsOf));
+                context.highWatermark().offset(), pending -> complete(pending, endsOf));
     }
 
-    private void accept(
+    private void complete(
             PendingProduces.PendingProduce pending,
             Function<List<Integer>, List<ReplicaOffsets>> endsOf) {
+        var conflict = pending.conflict();
+        if (conflict != null) {
+            respond(pending.ticket(), conflict);
+            return;
+        }
         var committed = context.committed();
         var receipt =
                 ProduceReceiptFactory.of(

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica.core;
 
+import org.jspecify.annotations.Nullable;
+
 import java.util.OptionalInt;
 import java.util.OptionalLong;
 
@@ -26,6 +28,8 @@ public sealed interface ReplicaEvent {
     ///   any other batch
     /// @param allowsAnyFirstSequence whether the batch need not start at sequence 0 if the log does
     ///   not know its producer
+    /// @param condition null unless the batch is conditional, which requires `acks=all`
+    /// @param keys null if the batch's keys were not hashed; required for a condition on keys
     record Produce(
             ProduceTicket ticket,
             BatchSummary batch,
@@ -35,7 +39,9 @@ public sealed interface ReplicaEvent {
             long wallMs,
             OptionalLong baseOffset,
             String transactionalId,
-            boolean allowsAnyFirstSequence)
+            boolean allowsAnyFirstSequence,
+            @Nullable ProduceCondition condition,
+            @Nullable KeyHashes keys)
             implements ReplicaEvent {
 
         /// Creates the event for a batch of a producer that must start at sequence 0.
@@ -57,7 +63,9 @@ public sealed interface ReplicaEvent {
                     wallMs,
                     baseOffset,
                     transactionalId,
-                    false);
+                    false,
+                    null,
+                    null);
         }
 
         /// Creates the event for a batch that is not transactional.

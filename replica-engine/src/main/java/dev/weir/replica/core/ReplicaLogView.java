@@ -24,6 +24,11 @@ public interface ReplicaLogView extends ProducerStateView {
         return true;
     }
 
+    /// Returns the node's limit for the hashes of recently written keys.
+    default KeyWindowBudget keyWindowBudget() {
+        return KeyWindowBudget.UNLIMITED;
+    }
+
     /// See [dev.weir.log.producer.ProducerStates#lastOffsetOf].
     default OptionalLong lastOffsetOf(long producerId) {
         return OptionalLong.empty();

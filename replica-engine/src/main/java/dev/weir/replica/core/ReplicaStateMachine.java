@@ -40,6 +40,7 @@ public final class ReplicaStateMachine {
     private final ReplicaContext context;
     private final LogEndOffsets ends;
     private final CommittedPartitionState committed;
+    private final ProduceConditionChecker conditions;
     private final ProduceProcessor produceProcessor;
     private final DelayedFetches delayedFetches;
     private final ReplicaInvariants invariants;
@@ -81,7 +82,8 @@ public final class ReplicaStateMachine {
         this.context = new ReplicaContext(identity, log, query, limits);
         this.ends = context.ends();
         this.committed = context.committed();
-        this.produceProcessor = new ProduceProcessor(context);
+        this.conditions = new ProduceConditionChecker(context, this::isLeaderMatchedByAllElectable);
+        this.produceProcessor = new ProduceProcessor(context, conditions);
         this.delayedFetches = new DelayedFetches(limits.maxDelayedFetches());
         this.invariants = new ReplicaInvariants(context);
         this.epochState = new InactiveState(context, false);
@@ -260,6 +262,10 @@ public final class ReplicaStateMachine {
         return epochState instanceof FollowerState follower && follower.isCurrent(session);
     }
 
+    private boolean isLeaderMatchedByAllElectable() {
+        return epochState instanceof LeaderState leader && leader.isMatchedByAllElectable();
+    }
+
     private boolean followsInSync() {
         return epochState instanceof FollowerState follower && follower.isInSync();
     }
@@ -323,7 +329,7 @@ public final class ReplicaStateMachine {
         var wasLeader = role instanceof ReplicaRole.Leader;
         var leaderId = committed.leaderId();
         var leaderEpoch = committed.leaderEpoch();
-        epochState.close();
+        closeEpoch();
         appendRejected = false;
         if (role instanceof ReplicaRole.Offline offline) {
             role = offline.withLeader(leaderId, leaderEpoch);
@@ -342,6 +348,11 @@ public final class ReplicaStateMachine {
         if (epochState instanceof LeaderState && !context.log().openTransactions().isEmpty()) {
             transactions().recover();
         }
+    }
+
+    private void closeEpoch() {
+        epochState.close();
+        conditions.clear();
     }
 
     private EpochState newEpochState() {
@@ -634,7 +645,7 @@ public final class ReplicaStateMachine {
         produceProcessor.clearUnappended();
         closeTransactions(new ProduceOutcome.LogDirOffline(failed.reason(), false));
         ends.onAppendRejected();
-        epochState.close();
+        closeEpoch();
         role =
                 new ReplicaRole.Offline(
                         role.leaderId(),
@@ -661,7 +672,7 @@ public final class ReplicaStateMachine {
         draining = true;
         closed = true;
         closeTransactions(new ProduceOutcome.Closed(false));
-        epochState.close();
+        closeEpoch();
         epochState = newEpochState();
         completeAll(new ProduceOutcome.Closed(true), new FetchDecision.Closed());
     }

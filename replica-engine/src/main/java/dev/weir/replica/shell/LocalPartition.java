@@ -28,12 +28,14 @@ import dev.weir.replica.ProduceParams;
 import dev.weir.replica.core.Acks;
 import dev.weir.replica.core.AlterIsrOutcome;
 import dev.weir.replica.core.BatchSummary;
+import dev.weir.replica.core.KeyHashes;
 import dev.weir.replica.core.LogTail;
 import dev.weir.replica.core.LookupsAwaitingFlush;
 import dev.weir.replica.core.OffsetInspection;
 import dev.weir.replica.core.OffsetQuery;
 import dev.weir.replica.core.PartitionAssignment;
 import dev.weir.replica.core.PartitionConfig;
+import dev.weir.replica.core.ProduceCondition;
 import dev.weir.replica.core.ProduceOutcome;
 import dev.weir.replica.core.RecoveredLogState;
 import dev.weir.replica.core.ReplicaDiagnostics;
@@ -46,6 +48,7 @@ import dev.weir.replica.core.ReplicationLane;
 import dev.weir.replica.core.TransactionMessage;
 import dev.weir.replica.core.TransactionalProducerIds;
 
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -105,7 +108,10 @@ public final class LocalPartition implements Partition {
                         highWatermark);
         var replica =
                 new ReplicaStateMachine(
-                        services.identity(), state, new PartitionLogView(log), services.limits());
+                        services.identity(),
+                        state,
+                        new PartitionLogView(log, services.ports().keyWindowBudget()),
+                        services.limits());
         this.processor = new PartitionEventProcessor(log, replica, services);
         this.mailbox =
                 new Mailbox<>(
@@ -217,6 +223,31 @@ public final class LocalPartition implements Partition {
         return Optional.of(new ProduceOutcome.InvalidTransactionalBatch(reason));
     }
 
+    /// Returns why the request cannot have its condition, or null if it can or has none.
+    private static @Nullable String conditionError(
+            ProduceParams command, boolean tracksKeys, @Nullable KeyHashes keys) {
+        var condition = command.condition();
+        if (condition == null) {
+            return null;
+        }
+        if (command.acks() != Acks.ALL) {
+            return "a condition requires acks=all";
+        }
+        if (command.keepsOffsets() || !command.transactionalId().isEmpty()) {
+            return "a condition cannot be combined with keep_offsets or a transaction";
+        }
+        if (condition.kind() == ProduceCondition.Kind.END_OFFSET) {
+            return null;
+        }
+        if (!tracksKeys) {
+            return "a condition on keys requires the topic setting conditional.append.enable=true";
+        }
+        if (keys == null) {
+            return "a condition on keys allows at most " + BatchKeyHasher.MAX_RECORDS + " records";
+        }
+        return keys.hasAllKeys() ? null : "a condition on keys requires a key in every record";
+    }
+
     private void enqueue(ProduceParams command, QueuedProduce queued, RecordBatch batch) {
         long wallMs = services.clocks().wallMs();
         // A copied batch was checked by the log that first stored it, with that log's clock and
@@ -227,6 +258,13 @@ public final class LocalPartition implements Partition {
                         : checkTransaction(command, batch).or(() -> checkTimestamps(batch, wallMs));
         if (rejection.isPresent()) {
             queued.complete(rejection.get());
+            return;
+        }
+        boolean tracksKeys = config.tracksKeys();
+        var keys = tracksKeys && !command.keepsOffsets() ? BatchKeyHasher.hash(batch) : null;
+        var conditionError = conditionError(command, tracksKeys, keys);
+        if (conditionError != null) {
+            queued.complete(new ProduceOutcome.InvalidCondition(conditionError));
             return;
         }
         var event =
@@ -246,7 +284,9 @@ public final class LocalPartition implements Partition {
                                 ? OptionalLong.of(batch.baseOffset())
                                 : OptionalLong.empty(),
                         batch.isTransactional() ? command.transactionalId() : "",
-                        command.allowsAnyFirstSequence());
+                        command.allowsAnyFirstSequence(),
+                        command.condition(),
+                        keys);
         if (!offerAppend(new PartitionMailboxMessage.Step(event))) {
             queued.complete(new ProduceOutcome.Overloaded("partition queue"));
         }

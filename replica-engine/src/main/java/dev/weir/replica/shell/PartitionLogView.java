@@ -6,6 +6,7 @@ import dev.weir.log.PartitionLog;
 import dev.weir.log.epoch.LeaderEpochHistory;
 import dev.weir.log.producer.OpenTransaction;
 import dev.weir.log.producer.SequenceCheck;
+import dev.weir.replica.core.KeyWindowBudget;
 import dev.weir.replica.core.LogResetPoint;
 import dev.weir.replica.core.ReplicaEvent;
 import dev.weir.replica.core.ReplicaLogView;
@@ -18,7 +19,8 @@ import java.util.OptionalLong;
 /// machine uses.
 ///
 /// Not thread-safe: confined to the partition's mailbox.
-record PartitionLogView(PartitionLog log) implements ReplicaLogView {
+record PartitionLogView(PartitionLog log, KeyWindowBudget keyWindowBudget)
+        implements ReplicaLogView {
 
     @Override
     public SequenceCheck check(

@@ -20,6 +20,7 @@ final class FakeLogQuery implements ReplicaLogView {
     long startOffset;
     long purgeOffset;
     boolean isCorrupt;
+    KeyWindowBudget keyWindowBudget = KeyWindowBudget.UNLIMITED;
 
     /// Whether the state of any producer may have been dropped to save memory.
     boolean mayHaveDroppedProducers;
@@ -65,6 +66,11 @@ final class FakeLogQuery implements ReplicaLogView {
     @Override
     public OptionalLong lastOffsetOf(long producerId) {
         return lastProducerOffset;
+    }
+
+    @Override
+    public KeyWindowBudget keyWindowBudget() {
+        return keyWindowBudget;
     }
 
     @Override

@@ -19,7 +19,8 @@ class ProduceProcessorTest {
     private final ReplicaHarness leader = new ReplicaHarness();
 
     ProduceProcessorTest() {
-        leader.image(alone(1), new PartitionConfig(Durability.REPLICATED, 1, 0, 0, 1_000, true));
+        leader.image(
+                alone(1), new PartitionConfig(Durability.REPLICATED, 1, 0, 0, 1_000, true, false));
     }
 
     private long appendTimeAt(long wallMs) {

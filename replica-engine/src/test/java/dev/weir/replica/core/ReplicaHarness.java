@@ -242,7 +242,7 @@ final class ReplicaHarness {
                         transactionalId));
     }
 
-    private void produce(ReplicaEvent.Produce produce) {
+    void produce(ReplicaEvent.Produce produce) {
         batches.put(produce.ticket(), produce.batch());
         step(produce);
     }

@@ -238,7 +238,7 @@ class LocalPartitionTest {
     private void useLogAppendTime(RetentionPolicy retention) {
         fixture.lead(
                 1,
-                new PartitionConfig(Durability.FSYNC, 1, 0, 0, Integer.MAX_VALUE, true),
+                new PartitionConfig(Durability.FSYNC, 1, 0, 0, Integer.MAX_VALUE, true, false),
                 new LogConfig(64 << 10, 1L << 40, 4 << 10, true, retention, CompactionConfig.OFF));
     }
 

@@ -79,7 +79,8 @@ class ProducerAdmissionTest {
                         false,
                         "",
                         new ProducerOwner(ResourceOwner.user(user)),
-                        allowsAnyFirstSequence),
+                        allowsAnyFirstSequence,
+                        null),
                 outcomes::add);
         fixture.settle();
         return outcomes.getFirst();

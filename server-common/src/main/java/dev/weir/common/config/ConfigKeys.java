@@ -190,6 +190,19 @@ public final class ConfigKeys {
                         + " deleted as long as the remaining segments total at least this size. Set"
                         + " to -1 for no size limit.");
 
+    /// Whether leaders keep what they need to check conditions on keys (ADR 0062).
+    public static final ConfigKey CONDITIONAL_APPEND_ENABLE =
+            new ConfigKey(
+                    "conditional.append.enable",
+                    new ConfigKey.Type.Choice(List.of("true", "false")),
+                    "",
+                    "false",
+                    false,
+                    Set.of(ConfigKey.Level.TOPIC),
+                    "Whether appends may have the condition `key_unchanged_since`. The leader then"
+                            + " hashes the key of every record, and keeps the last 65,536 hashes."
+                            + " The condition `expected_end_offset` does not need this setting.");
+
     /// The spacing of entries in the offset index.
     public static final ConfigKey INDEX_INTERVAL_BYTES =
             new ConfigKey(
@@ -393,6 +406,7 @@ public final class ConfigKeys {
                         MAX_COMPACTION_LAG_MS,
                         RETENTION_MS,
                         RETENTION_BYTES,
+                        CONDITIONAL_APPEND_ENABLE,
                         INDEX_INTERVAL_BYTES,
                         TIMESTAMP_TYPE,
                         TIMESTAMP_AFTER_MAX_MS,

@@ -61,6 +61,7 @@ public final class MetadataGrpcHandler extends MetadataServiceGrpc.MetadataServi
     /// The optional features that are advertised to clients.
     private static final List<String> FEATURES =
             List.of(
+                    "conditional-append",
                     "consume-until-end",
                     "group-heartbeats",
                     "idempotent-produce",

@@ -197,6 +197,7 @@ public final class ProduceGrpcHandler extends ProduceServiceGrpc.ProduceServiceI
         switch (request.getPayloadCase()) {
             case RECORDS -> produce.setRecords(request.getRecords());
             case RECORD_BATCH -> produce.setRecordBatch(request.getRecordBatch());
+            case CONDITIONAL -> produce.setConditional(request.getConditional());
             case PAYLOAD_NOT_SET -> {}
         }
         return produce.build();

@@ -12,8 +12,12 @@ import dev.weir.broker.foundation.security.ResolvedTopic;
 import dev.weir.broker.grpc.produce.ProtoRecordBatchEncoder.Partitioner;
 import dev.weir.broker.service.produce.ProduceService;
 import dev.weir.broker.service.produce.ProduceSession;
+import dev.weir.broker.service.produce.wire.ProduceConditionMessages;
 import dev.weir.record.RecordBatchFormat;
 import dev.weir.replica.core.Acks;
+import dev.weir.replica.core.ProduceCondition;
+
+import org.jspecify.annotations.Nullable;
 
 import java.util.OptionalInt;
 
@@ -39,7 +43,8 @@ public final class ProduceRequestDispatcher {
     /// Returns whether the request must run on a worker. Structured records must be encoded, and
     /// compressed batches must be decompressed for validation, which can take tens of milliseconds
     /// for a few kilobytes.
-    static boolean needsWorker(ProduceRequest request) {
+    static boolean needsWorker(ProduceRequest received) {
+        var request = withoutCondition(received);
         var batch = request.getRecordBatch();
         int attributesOffset = RecordBatchFormat.ATTRIBUTES_POSITION + 1;
         return request.hasRecords()
@@ -50,8 +55,9 @@ public final class ProduceRequestDispatcher {
 
     /// Estimates the heap that a request takes until its batches are in a log. Structured records
     /// are held twice, as objects and as batches that grow by doubling.
-    static long memoryBytes(ProduceRequest request) {
-        long sizeBytes = request.getSerializedSize();
+    static long memoryBytes(ProduceRequest received) {
+        long sizeBytes = received.getSerializedSize();
+        var request = withoutCondition(received);
         if (!request.hasRecords()) {
             return sizeBytes;
         }
@@ -67,7 +73,8 @@ public final class ProduceRequestDispatcher {
     /// @param deadlineMs monotonic time; if no acknowledgement arrives by then, the outcome is
     ///   reported as unknown
     public void produce(
-            ProduceRequest request, ProduceSession session, long deadlineMs, ProduceCall call) {
+            ProduceRequest received, ProduceSession session, long deadlineMs, ProduceCall call) {
+        var request = withoutCondition(received);
         Runnable append;
         try {
             var topic = session.topic(TopicRefs.key(request.getTopic()));
@@ -78,12 +85,14 @@ public final class ProduceRequestDispatcher {
                             epoch(request),
                             deadlineMs,
                             request.getKeepOffsets(),
-                            transactionalId(request));
+                            transactionalId(request),
+                            false,
+                            condition(received));
             append =
                     switch (request.getPayloadCase()) {
                         case RECORD_BATCH -> prepareBatch(request, topic, session, options, call);
                         case RECORDS -> prepareRecords(request, topic, session, options, call);
-                        case PAYLOAD_NOT_SET ->
+                        case CONDITIONAL, PAYLOAD_NOT_SET ->
                                 throw new ApiException(
                                         ApiError.badField(
                                                 "payload", "must be records or record_batch"));
@@ -94,6 +103,34 @@ public final class ProduceRequestDispatcher {
         }
         // From here on, the session reports the outcome.
         append.run();
+    }
+
+    /// Moves the records of a conditional request to where other requests have them. The records
+    /// are not copied.
+    private static ProduceRequest withoutCondition(ProduceRequest request) {
+        if (!request.hasConditional()) {
+            return request;
+        }
+        var conditional = request.getConditional();
+        return switch (conditional.getPayloadCase()) {
+            case RECORDS -> request.toBuilder().setRecords(conditional.getRecords()).build();
+            case RECORD_BATCH ->
+                    request.toBuilder().setRecordBatch(conditional.getRecordBatch()).build();
+            case PAYLOAD_NOT_SET -> request;
+        };
+    }
+
+    private static @Nullable ProduceCondition condition(ProduceRequest request) {
+        if (!request.hasConditional()) {
+            return null;
+        }
+        if (!request.hasPartition()) {
+            throw new ApiException(
+                    ApiError.badField(
+                            "partition",
+                            "must be set, because a condition has an offset of one partition"));
+        }
+        return ProduceConditionMessages.decode(request.getConditional());
     }
 
     private static Runnable prepareBatch(

@@ -138,7 +138,9 @@ final class ErrorsDocGenerator {
                 |---|---|---|
                 | `limit` | `MESSAGE_TOO_LARGE`, `SUBSCRIPTION_LIMIT`, `DECOMPRESSED_SIZE_EXCEEDED`; `PARTITION_LIMIT`, unless the controller reported it | The limit that was exceeded. |
                 | `log_start`, `high_watermark` | `OFFSET_OUT_OF_RANGE` | The log start offset (inclusive) and the high watermark (exclusive), which bound the readable records. |
-                | `log_end` | `OFFSET_OUT_OF_RANGE`, for a batch that is copied with its original offsets | The log end offset, at which the next batch must start. |
+                | `log_end` | `OFFSET_OUT_OF_RANGE`, for a batch that is copied with its original offsets or has a condition | The log end offset, at which the next batch must start. |
+                | `conflict` | `OFFSET_MISMATCH` | `end_offset_changed`, `key_changed`, or `keys_unknown` if the leader does not know the keys since the condition's offset. |
+                | `read_to` | `OFFSET_MISMATCH` | The lowest offset with which the condition would have held: the log end offset, the offset after the record with the same key, or the first offset whose key is known. |
                 | `leader_hint` | `NOT_LEADER`, `FENCED_LEADER_EPOCH`, `NO_CONTROLLER` | The node ID of the partition leader or the controller, if it is known. |
                 | `epoch` | `NOT_LEADER`, `FENCED_LEADER_EPOCH` | The latest leader epoch that is known to this node. |
                 | `epoch` | `NOT_COORDINATOR` | The latest leader epoch of the group's partition of `__consumer_offsets`, if it is known. |

@@ -148,6 +148,12 @@ public enum ErrorReason {
             Retry.NO,
             "The offset is below the log start offset or beyond the log end offset.",
             "Use an offset between `log_start` and `high_watermark`."),
+    OFFSET_MISMATCH(
+            Retry.NO,
+            "The condition of a conditional append does not hold. Nothing was stored, and no"
+                + " sequence number was used.",
+            "Read the partition at least up to `read_to`, decide again, and append with the new"
+                + " offset."),
     POLICY_VIOLATION(
             Retry.NO,
             "Records cannot be deleted from a topic with `cleanup.policy=compact`, which retains"

@@ -145,6 +145,17 @@ public record PartitionErrors(String topic, int partition, OptionalInt requestEp
                                             + end
                                             + "; nothing was stored")
                             .with("log_end", end);
+            case ProduceOutcome.Conflict conflict -> conflict(conflict);
+            case ProduceOutcome.ConditionOutsideLog(var offset, var end) ->
+                    conditionOutsideLog(offset, end);
+            case ProduceOutcome.ConditionUndecided() ->
+                    error(
+                            ErrorReason.HIGH_WATERMARK_NOT_READY,
+                            "the leader of %s cannot decide the condition until its followers have"
+                                + " connected; retry the request");
+            case ProduceOutcome.InvalidCondition(var reason) ->
+                    error(ErrorReason.INVALID_REQUEST, "%s rejected the batch: " + reason)
+                            .withViolation("conditional", reason);
             case ProduceOutcome.Overloaded(var resource) -> overloaded(resource);
             case ProduceOutcome.LogDirFull(var reason) ->
                     error(
@@ -164,6 +175,54 @@ public record PartitionErrors(String topic, int partition, OptionalInt requestEp
                             ? outcomeUnknown("the partition was closed or deleted")
                             : closed();
         };
+    }
+
+    private ApiError conflict(ProduceOutcome.Conflict conflict) {
+        long readTo = conflict.readTo();
+        return switch (conflict.cause()) {
+            case END_OFFSET_CHANGED ->
+                    conflict(conflict, "end_offset_changed", "the end offset is " + readTo);
+            case KEY_CHANGED ->
+                    conflict(
+                            conflict,
+                            "key_changed",
+                            "a key of the batch was written at offset " + (readTo - 1));
+            case KEYS_UNKNOWN ->
+                    conflict(
+                            conflict,
+                            "keys_unknown",
+                            "the leader knows only the keys from offset " + readTo);
+        };
+    }
+
+    private ApiError conflict(ProduceOutcome.Conflict conflict, String name, String cause) {
+        return error(
+                        ErrorReason.OFFSET_MISMATCH,
+                        "the condition for %s has the partition offset "
+                                + conflict.offset()
+                                + ", but "
+                                + cause
+                                + "; nothing was stored: read the partition up to offset "
+                                + conflict.readTo()
+                                + ", and decide again")
+                .with("conflict", name)
+                .with("read_to", conflict.readTo());
+    }
+
+    private ApiError conditionOutsideLog(long offset, long end) {
+        var cause =
+                offset > end
+                        ? "the end offset is only " + end
+                        : "another record has replaced the last one that was read";
+        return error(
+                        ErrorReason.OFFSET_OUT_OF_RANGE,
+                        "the condition for %s has the partition offset "
+                                + offset
+                                + ", but "
+                                + cause
+                                + "; if the partition has lost records or the topic was recreated,"
+                                + " read it again from the start")
+                .with("log_end", end);
     }
 
     /// Returns the error for a failed fetch.

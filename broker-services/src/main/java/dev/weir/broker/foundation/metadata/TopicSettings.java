@@ -48,7 +48,8 @@ public record TopicSettings(PartitionConfig partition, LogConfig log) {
                         lookup.number(ConfigKeys.TIMESTAMP_AFTER_MAX_MS),
                         lookup.number(ConfigKeys.TIMESTAMP_BEFORE_MAX_MS),
                         Math.toIntExact(lookup.number(ConfigKeys.MAX_MESSAGE_BYTES)),
-                        lookup.has(ConfigKeys.TIMESTAMP_TYPE, ConfigKeys.LOG_APPEND_TIME)),
+                        lookup.has(ConfigKeys.TIMESTAMP_TYPE, ConfigKeys.LOG_APPEND_TIME),
+                        lookup.has(ConfigKeys.CONDITIONAL_APPEND_ENABLE, "true")),
                 new LogConfig(
                         Math.toIntExact(lookup.number(ConfigKeys.SEGMENT_BYTES)),
                         lookup.number(ConfigKeys.SEGMENT_MS),

@@ -46,6 +46,7 @@ public final class StatusCodes {
                     UPGRADE_INCOMPLETE,
                     SALVAGE_REQUIRED,
                     SALVAGE_FAILED,
+                    OFFSET_MISMATCH,
                     POLICY_VIOLATION,
                     DELETION_NOT_CONFIRMED,
                     NODE_UNREACHABLE,

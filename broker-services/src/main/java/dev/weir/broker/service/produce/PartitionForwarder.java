@@ -131,6 +131,7 @@ final class PartitionForwarder implements Route.Listener {
     private static Rejection classify(ErrorReason reason) {
         return switch (reason) {
             case OUT_OF_ORDER_SEQUENCE, UNKNOWN_PRODUCER_ID -> Rejection.GAP;
+            case OFFSET_MISMATCH -> Rejection.CONFLICT;
             case OUTCOME_UNKNOWN -> Rejection.UNKNOWN;
             default ->
                     LeaderErrors.isLeadershipError(reason) ? Rejection.NOT_LEADER : Rejection.FINAL;

@@ -315,7 +315,8 @@ final class ProduceForwarder implements UpstreamProduceStream.Listener {
                 options.acks(),
                 epoch,
                 options.keepsOffsets(),
-                options.transactionalId());
+                options.transactionalId(),
+                options.condition());
     }
 
     private @Nullable UpstreamProduceStream upstream(int nodeId) {

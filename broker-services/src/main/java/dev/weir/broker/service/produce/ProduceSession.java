@@ -16,6 +16,7 @@ import dev.weir.log.producer.ProducerOwner;
 import dev.weir.record.RecordBatch;
 import dev.weir.record.RecordBatchFormat;
 import dev.weir.replica.core.Acks;
+import dev.weir.replica.core.ProduceCondition;
 
 import org.jspecify.annotations.Nullable;
 
@@ -61,13 +62,32 @@ public final class ProduceSession implements AutoCloseable {
     ///   caller must be allowed to write with; empty for other batches
     /// @param allowsAnyFirstSequence whether the batch need not start at sequence 0 if the
     ///   partition does not know its producer; is not sent to another node
+    /// @param condition what must hold for the batch to be appended, or null
     public record Options(
             Acks acks,
             OptionalInt leaderEpoch,
             long deadlineMs,
             boolean keepsOffsets,
             String transactionalId,
-            boolean allowsAnyFirstSequence) {
+            boolean allowsAnyFirstSequence,
+            @Nullable ProduceCondition condition) {
+
+        public Options(
+                Acks acks,
+                OptionalInt leaderEpoch,
+                long deadlineMs,
+                boolean keepsOffsets,
+                String transactionalId,
+                boolean allowsAnyFirstSequence) {
+            this(
+                    acks,
+                    leaderEpoch,
+                    deadlineMs,
+                    keepsOffsets,
+                    transactionalId,
+                    allowsAnyFirstSequence,
+                    null);
+        }
 
         public Options(
                 Acks acks,

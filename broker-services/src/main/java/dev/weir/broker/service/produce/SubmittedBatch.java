@@ -80,7 +80,8 @@ final class SubmittedBatch implements ProduceListener {
                 options.keepsOffsets(),
                 options.transactionalId(),
                 writer,
-                options.allowsAnyFirstSequence());
+                options.allowsAnyFirstSequence(),
+                options.condition());
     }
 
     @Override

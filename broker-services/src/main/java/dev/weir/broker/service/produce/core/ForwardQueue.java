@@ -38,6 +38,8 @@ public final class ForwardQueue<B extends ForwardedBatch> {
         NOT_LEADER,
         /// Nothing was stored, because of a gap in the producer's sequence numbers.
         GAP,
+        /// The batch's condition does not hold, and none of its attempts is stored.
+        CONFLICT,
         /// The batch may or may not have been stored.
         UNKNOWN,
         /// Nothing was stored, and the batch is not retried.
@@ -128,12 +130,13 @@ public final class ForwardQueue<B extends ForwardedBatch> {
         endAttempt(batch);
         batch.isRejectedForGap = rejection == Rejection.GAP;
         batch.isMaybeStored |= rejection == Rejection.UNKNOWN;
+        batch.isMaybeStored &= rejection != Rejection.CONFLICT;
         boolean isRetried =
                 switch (rejection) {
                     case NOT_LEADER -> true;
                     case GAP -> hasEarlierBatchOfProducer(batch);
                     case UNKNOWN -> batch.producerId >= 0;
-                    case FINAL -> false;
+                    case CONFLICT, FINAL -> false;
                 };
         if (isRetried) {
             state = State.DRAINING;

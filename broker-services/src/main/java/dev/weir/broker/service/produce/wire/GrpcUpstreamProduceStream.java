@@ -67,16 +67,20 @@ final class GrpcUpstreamProduceStream
 
     private static ProduceRequest message(Request request) {
         var partition = request.partition();
-        return ProduceRequest.newBuilder()
-                .setRequestId(request.id())
-                .setTopic(TopicRefs.ref(partition.topicId()))
-                .setPartition(partition.partition())
-                .setAcks(acks(request.acks()))
-                .setLeaderEpoch(request.leaderEpoch())
-                .setKeepOffsets(request.keepsOffsets())
-                .setTransactionalId(request.transactionalId())
-                .setRecordBatch(UnsafeByteOperations.unsafeWrap(request.batch()))
-                .build();
+        var message =
+                ProduceRequest.newBuilder()
+                        .setRequestId(request.id())
+                        .setTopic(TopicRefs.ref(partition.topicId()))
+                        .setPartition(partition.partition())
+                        .setAcks(acks(request.acks()))
+                        .setLeaderEpoch(request.leaderEpoch())
+                        .setKeepOffsets(request.keepsOffsets())
+                        .setTransactionalId(request.transactionalId());
+        var batch = UnsafeByteOperations.unsafeWrap(request.batch());
+        var condition = request.condition();
+        return condition == null
+                ? message.setRecordBatch(batch).build()
+                : message.setConditional(ProduceConditionMessages.encode(condition, batch)).build();
     }
 
     /// Converts `acks`, raising `NONE` to `LEADER`: this node needs a response to release the batch

@@ -6,7 +6,10 @@ import dev.weir.broker.foundation.net.PeerClient;
 import dev.weir.broker.foundation.security.RequestContext;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.replica.core.Acks;
+import dev.weir.replica.core.ProduceCondition;
 import dev.weir.replica.core.ProduceReceipt;
+
+import org.jspecify.annotations.Nullable;
 
 import java.nio.ByteBuffer;
 import java.util.Optional;
@@ -42,6 +45,7 @@ public interface UpstreamProduceStream {
     /// @param leaderEpoch the expected epoch; a leader with a different epoch rejects the batch
     /// @param keepsOffsets whether the offsets in the batch must be preserved
     /// @param transactionalId empty unless the batch is transactional
+    /// @param condition null unless the batch is conditional
     record Request(
             long id,
             TopicIdPartition partition,
@@ -49,7 +53,8 @@ public interface UpstreamProduceStream {
             Acks acks,
             int leaderEpoch,
             boolean keepsOffsets,
-            String transactionalId) {}
+            String transactionalId,
+            @Nullable ProduceCondition condition) {}
 
     /// Opens streams to other nodes. Thread-safe.
     interface Connector {

@@ -35,6 +35,17 @@ class ForwardQueueTest {
     }
 
     @Test
+    void conflictResolvesAnUnknownOutcome() {
+        var batch = add(7);
+        send(batch);
+        queue.onRejected(batch, ForwardQueue.Rejection.UNKNOWN);
+        send(batch);
+
+        assertThat(queue.onRejected(batch, ForwardQueue.Rejection.CONFLICT)).isFalse();
+        assertThat(batch.mayBeStored()).isFalse();
+    }
+
+    @Test
     void responseOfReplacedLeaderDoesNotConfirmNewOne() {
         var first = add(7);
         var second = add(7);
