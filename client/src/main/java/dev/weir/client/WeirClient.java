@@ -82,6 +82,11 @@ public interface WeirClient extends AutoCloseable {
     /// for this partition need not be forwarded.
     OffsetPreservingWriter offsetPreservingWriter(TopicPartition partition);
 
+    /// Creates a writer for conditional appends to a partition. Blocks while it looks up the topic.
+    ///
+    /// @throws ClientException if the topic does not exist, or the lookup times out
+    ConditionalWriter conditionalWriter(TopicPartition partition);
+
     /// Creates a reader for the stored batches of one partition. The caller must close it.
     ///
     /// @param topicId the topic's ID, as 32 hexadecimal digits

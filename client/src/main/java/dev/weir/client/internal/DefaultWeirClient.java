@@ -3,6 +3,7 @@ package dev.weir.client.internal;
 
 import dev.weir.client.Admin;
 import dev.weir.client.ClientException;
+import dev.weir.client.ConditionalWriter;
 import dev.weir.client.ConnectionConfig;
 import dev.weir.client.Consumer;
 import dev.weir.client.ConsumerConfig;
@@ -22,6 +23,7 @@ import dev.weir.client.internal.connection.ClasspathCheck;
 import dev.weir.client.internal.connection.NodeConnections;
 import dev.weir.client.internal.connection.ReachabilityProbe;
 import dev.weir.client.internal.consumer.DefaultConsumer;
+import dev.weir.client.internal.producer.DefaultConditionalWriter;
 import dev.weir.client.internal.producer.DefaultOffsetPreservingWriter;
 import dev.weir.client.internal.producer.DefaultProducer;
 import dev.weir.client.internal.producer.ProducerConnections;
@@ -44,8 +46,8 @@ final class DefaultWeirClient implements WeirClient {
     private final ConnectionConfig config;
     private final NodeConnections nodes;
 
-    /// The client of the readers and writers that copy one partition each.
-    private final RetryingRpcClient copyRpc;
+    /// The client of the readers and writers that use one partition each.
+    private final RetryingRpcClient partitionRpc;
 
     private final AutoCloseable transport;
     private final Function<NodeConnections, ProducerConnections> producerConnections;
@@ -57,7 +59,7 @@ final class DefaultWeirClient implements WeirClient {
             Function<NodeConnections, ProducerConnections> producerConnections) {
         this.config = config;
         this.nodes = new NodeConnections(config, connect, ReachabilityProbe::isUnreachable);
-        this.copyRpc =
+        this.partitionRpc =
                 new RetryingRpcClient(
                         nodes, config.requestTimeout(), new LeaderAddressCache(System::nanoTime));
         this.transport = transport;
@@ -115,12 +117,17 @@ final class DefaultWeirClient implements WeirClient {
     @Override
     public OffsetPreservingWriter offsetPreservingWriter(TopicPartition partition) {
         return new DefaultOffsetPreservingWriter(
-                nodes, config, () -> copyRpc.routeToLeader(partition));
+                nodes, config, () -> partitionRpc.routeToLeader(partition));
+    }
+
+    @Override
+    public ConditionalWriter conditionalWriter(TopicPartition partition) {
+        return new DefaultConditionalWriter(partitionRpc, partition);
     }
 
     @Override
     public StoredBatchReader storedBatchReader(TopicPartition partition, String topicId) {
-        return new DefaultStoredBatchReader(copyRpc, partition, topicId);
+        return new DefaultStoredBatchReader(partitionRpc, partition, topicId);
     }
 
     @Override

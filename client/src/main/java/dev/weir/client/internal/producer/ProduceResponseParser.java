@@ -25,17 +25,7 @@ final class ProduceResponseParser {
     /// Parses a response that contains a receipt or an error.
     static ProduceAttemptResult parse(ProduceResponse response) {
         if (!response.hasError() || GrpcErrorMapper.isOk(response.getError())) {
-            var receipt = response.getReceipts(0);
-            return new ProduceAttemptResult.Accepted(
-                    new ProduceAck(
-                            receipt.getBaseOffset(),
-                            receipt.getLeaderEpoch(),
-                            receipt.getDurabilityValue(),
-                            receipt.getReplicasList(),
-                            receipt.getDurableReplicasList(),
-                            receipt.hasLogAppendTimeMs()
-                                    ? receipt.getLogAppendTimeMs()
-                                    : Receipt.NO_TIME));
+            return new ProduceAttemptResult.Accepted(ack(response.getReceipts(0)));
         }
         var failure = GrpcErrorMapper.toException(response.getError());
         long delayMs = failure.retryDelay().map(Duration::toMillis).orElse(0L);
@@ -57,6 +47,16 @@ final class ProduceResponseParser {
                             ? new ProduceAttemptResult.Retry(false, false, delayMs, failure)
                             : new ProduceAttemptResult.Rejected(failure);
         };
+    }
+
+    static ProduceAck ack(dev.weir.api.v1.Receipt receipt) {
+        return new ProduceAck(
+                receipt.getBaseOffset(),
+                receipt.getLeaderEpoch(),
+                receipt.getDurabilityValue(),
+                receipt.getReplicasList(),
+                receipt.getDurableReplicasList(),
+                receipt.hasLogAppendTimeMs() ? receipt.getLogAppendTimeMs() : Receipt.NO_TIME);
     }
 
     /// Returns the leader epoch reported in a wrong-leader error, or empty if the result has none.

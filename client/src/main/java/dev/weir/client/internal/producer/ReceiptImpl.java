@@ -3,6 +3,8 @@ package dev.weir.client.internal.producer;
 
 import dev.weir.client.Durability;
 import dev.weir.client.Receipt;
+import dev.weir.client.TopicPartition;
+import dev.weir.client.internal.core.ProduceAck;
 
 import java.util.List;
 
@@ -17,6 +19,25 @@ record ReceiptImpl(
         List<Integer> durableReplicas,
         long logAppendTimeMs)
         implements Receipt {
+
+    /// Returns the receipt of the record at `index` of an acknowledged batch.
+    static Receipt of(TopicPartition partition, ProduceAck ack, int index) {
+        var durability =
+                switch (ack.durability()) {
+                    case 3 -> Durability.FSYNC;
+                    case 2 -> Durability.REPLICATED;
+                    default -> Durability.LEADER;
+                };
+        return new ReceiptImpl(
+                partition.topic(),
+                partition.partition(),
+                ack.baseOffset() < 0 ? NO_OFFSET : ack.baseOffset() + index,
+                ack.leaderEpoch(),
+                durability,
+                ack.replicas(),
+                ack.durableReplicas(),
+                ack.logAppendTimeMs());
+    }
 
     @Override
     public String toString() {

@@ -2,7 +2,6 @@
 package dev.weir.client.internal.producer;
 
 import dev.weir.client.ClientException;
-import dev.weir.client.Durability;
 import dev.weir.client.Receipt;
 import dev.weir.client.SendCallback;
 import dev.weir.client.TopicPartition;
@@ -356,29 +355,8 @@ public final class SenderLoop {
 
     private void deliver(
             TopicPartition id, ProducerBatch<SendCallback> batch, ProduceAck acknowledgement) {
-        var durability =
-                switch (acknowledgement.durability()) {
-                    case 3 -> Durability.FSYNC;
-                    case 2 -> Durability.REPLICATED;
-                    default -> Durability.LEADER;
-                };
         for (int i = 0; i < batch.recordCount(); i++) {
-            long offset =
-                    acknowledgement.baseOffset() < 0
-                            ? Receipt.NO_OFFSET
-                            : acknowledgement.baseOffset() + i;
-            invokeCallback(
-                    batch.callback(i),
-                    new ReceiptImpl(
-                            id.topic(),
-                            id.partition(),
-                            offset,
-                            acknowledgement.leaderEpoch(),
-                            durability,
-                            acknowledgement.replicas(),
-                            acknowledgement.durableReplicas(),
-                            acknowledgement.logAppendTimeMs()),
-                    null);
+            invokeCallback(batch.callback(i), ReceiptImpl.of(id, acknowledgement, i), null);
         }
         stats.recordDelivery(batch.recordCount(), batch.sizeBytes(), batch.createdNs());
         if (expectsResponse) {

@@ -323,7 +323,7 @@ public final class RetryingRpcClient {
     }
 
     /// Returns whether a request got no response although it may have been sent.
-    private static boolean mayHaveBeenApplied(ClientException failure) {
+    public static boolean mayHaveBeenApplied(ClientException failure) {
         for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
             if (cause instanceof ConnectException) {
                 return false;
