@@ -13,10 +13,13 @@ import dev.weir.cli.output.JsonBuilder;
 import dev.weir.cli.output.ProgressLine;
 import dev.weir.cli.output.WaitReasonPrinter;
 import dev.weir.client.Acks;
+import dev.weir.client.AppendCondition;
 import dev.weir.client.ClientException;
 import dev.weir.client.Producer;
 import dev.weir.client.ProducerConfig;
+import dev.weir.client.ProducerRecord;
 import dev.weir.client.Receipt;
+import dev.weir.client.TopicPartition;
 import dev.weir.client.WeirClient;
 import dev.weir.record.Compression;
 
@@ -30,6 +33,7 @@ import picocli.CommandLine.Parameters;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
@@ -58,6 +62,9 @@ public final class ProduceCommand extends ClientCommand {
 
     /// The upper bound of `max.message.bytes`. The producer checks the topic's own limit.
     private static final int MAX_RECORD_BYTES = 32 * 1024 * 1024;
+
+    /// Bounds the input that a conditional append holds in memory.
+    private static final int MAX_CONDITIONAL_RECORDS = 10_000;
 
     /// Longer than the producer's delivery timeout, by which every record has succeeded or failed.
     private static final Duration FLUSH_TIMEOUT = Duration.ofMinutes(5);
@@ -126,6 +133,8 @@ public final class ProduceCommand extends ClientCommand {
                             + " records without a key.")
     private @Nullable Integer partition;
 
+    @ArgGroup private @Nullable ConditionOptions conditionOptions;
+
     @Option(
             names = "--compression",
             paramLabel = "CODEC",
@@ -182,6 +191,32 @@ public final class ProduceCommand extends ClientCommand {
         private boolean isWholeFile;
     }
 
+    /// The mutually exclusive conditions of a conditional append.
+    static final class ConditionOptions {
+        @Option(
+                names = "--expected-end-offset",
+                paramLabel = "OFFSET",
+                description =
+                        "Store all input as one batch, and only if the partition ends at OFFSET."
+                            + " Otherwise, fail with OFFSET_MISMATCH.")
+        private @Nullable Long endOffset;
+
+        @Option(
+                names = "--key-unchanged-since",
+                paramLabel = "OFFSET",
+                description =
+                        "Store all input as one batch, and only if none of its keys was written at"
+                            + " or above this offset of the partition. The topic needs"
+                            + " conditional.append.enable=true.")
+        private long unchangedSince;
+
+        AppendCondition condition() {
+            return endOffset == null
+                    ? AppendCondition.keyUnchangedSince(unchangedSince)
+                    : AppendCondition.expectedEndOffset(endOffset);
+        }
+    }
+
     @Override
     protected void run(WeirClient client) throws IOException {
         var startNs = System.nanoTime();
@@ -189,9 +224,22 @@ public final class ProduceCommand extends ClientCommand {
         var inputFormat = inputFormat();
         var description = client.admin().describeTopic(topic).getTopic();
         check(description);
+        if (conditionOptions != null) {
+            var condition = conditionOptions.condition();
+            var writer = client.conditionalWriter(conditionalPartition(description));
+            var batch = readBatch(parser, inputFormat);
+            var receipts = writer.append(condition, batch.records());
+            if (verbose) {
+                receipts.forEach(this::print);
+            }
+            printSummary(receipts.size(), receipts.size(), batch.bytes(), startNs);
+            return;
+        }
         var progress = new ProgressLine(err());
         var config = ProducerConfig.DEFAULT.withAcks(acks).withCompression(compression);
         long bytes;
+        long sent;
+        long acknowledged;
         try (var producer = client.producer(config);
                 var input = new ProduceInputReader(files, inputFormat, err())) {
             var tracker = new ProduceDeliveryTracker(producer, verbose ? this::print : _ -> {});
@@ -207,11 +255,60 @@ public final class ProduceCommand extends ClientCommand {
                 throw earlyFailure(e, input, producer, tracker);
             }
             awaitAcknowledgements(producer, tracker, input);
+            sent = tracker.sent();
+            acknowledged = tracker.acknowledged();
         } finally {
             isDone = !isStopping;
             progress.done();
         }
-        printSummary(bytes, (System.nanoTime() - startNs) / 1e9);
+        printSummary(sent, acknowledged, bytes, startNs);
+    }
+
+    /// Checks the options of a conditional append, and returns its partition.
+    private TopicPartition conditionalPartition(TopicDescription description) {
+        if (acks != Acks.ALL || compression != Compression.NONE) {
+            throw new CommandFailedException(
+                    "a conditional append is uncompressed and uses acks=all: omit --acks and"
+                        + " --compression");
+        }
+        if (partition == null && description.getPartitionsCount() > 1) {
+            throw new CommandFailedException(
+                    "a condition has an offset of one partition, but topic "
+                            + topic
+                            + " has several: specify --partition");
+        }
+        return new TopicPartition(topic, partition == null ? 0 : partition);
+    }
+
+    /// All records of a conditional append, and the size of their input.
+    private record Batch(List<ProducerRecord> records, long bytes) {}
+
+    private Batch readBatch(RecordParser parser, ProduceInputReader.Format format)
+            throws IOException {
+        if (keys != null && !keys.deleted.isEmpty()) {
+            return new Batch(keys.deleted.stream().map(parser::tombstone).toList(), 0);
+        }
+        var records = new ArrayList<ProducerRecord>();
+        long bytes = 0;
+        try (var input = new ProduceInputReader(files, format, err())) {
+            for (var next = input.next(); next != null; next = input.next()) {
+                records.add(parser.parse(next, input::location));
+                bytes += next.length;
+                if (records.size() > MAX_CONDITIONAL_RECORDS || bytes > MAX_RECORD_BYTES) {
+                    throw new CommandFailedException(
+                            "%s: a conditional append can have at most %d records and %d bytes; nothing was stored"
+                                    .formatted(
+                                            input.location(),
+                                            MAX_CONDITIONAL_RECORDS,
+                                            MAX_RECORD_BYTES));
+                }
+            }
+        }
+        if (records.isEmpty()) {
+            throw new CommandFailedException(
+                    "the input is empty: a conditional append needs at least one record");
+        }
+        return new Batch(records, bytes);
     }
 
     private RecordParser recordParser() {
@@ -403,10 +500,8 @@ public final class ProduceCommand extends ClientCommand {
         }
     }
 
-    private void printSummary(long bytes, double seconds) {
-        var tracker = deliveries;
-        var sent = tracker == null ? 0 : tracker.sent();
-        var acknowledged = tracker == null ? 0 : tracker.acknowledged();
+    private void printSummary(long sent, long acknowledged, long bytes, long startNs) {
+        double seconds = (System.nanoTime() - startNs) / 1e9;
         if (isJsonOutput()) {
             out().println(
                             JsonBuilder.object()
