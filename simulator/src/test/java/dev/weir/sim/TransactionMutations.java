@@ -37,8 +37,8 @@ final class TransactionMutations {
                                     "a transactional batch is acknowledged before it is replicated",
                                     "X1",
                                     "replica-engine/src/main/java/dev/weir/replica/shell/LocalPartition.java",
-                                    "command.acks() != Acks.ALL",
-                                    "false")
+                                    "else if (command.acks() != Acks.ALL)",
+                                    "else if (false)")
                             .withLikelySeed(3),
                     // Redpanda 10669.
                     inTransaction(
