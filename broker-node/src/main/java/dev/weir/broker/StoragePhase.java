@@ -8,7 +8,7 @@ import dev.weir.broker.foundation.limits.memory.MemoryBudget;
 import dev.weir.broker.memory.MemoryLimits;
 import dev.weir.log.producer.ProducerStateBudget;
 import dev.weir.metadata.timing.PauseDetector;
-import dev.weir.replica.NodeKeyWindowBudget;
+import dev.weir.replica.KeyHashMemory;
 import dev.weir.replica.PartitionDependencies;
 import dev.weir.replica.storage.DataDirectories;
 import dev.weir.replica.storage.DirectoryDependencies;
@@ -49,7 +49,7 @@ record StoragePhase(
                         throttles,
                         bytes -> onReplicationBytesHeld(produceBudget, bytes),
                         Optional.of(producerState),
-                        new NodeKeyWindowBudget(MemoryLimits.keyWindowBytes()));
+                        new KeyHashMemory(MemoryLimits.keyWindowBytes()));
         var data =
                 DataDirectories.open(
                         ComponentConfigs.dataDirectory(node.config()),

@@ -28,7 +28,7 @@ public final class AppendCondition {
     }
 
     /// Returns the condition that none of the records' keys was written at or above this offset.
-    /// The topic needs `conditional.append.enable=true`.
+    /// The topic needs `conditional.append.enable=true`, and the user needs `READ` on it.
     ///
     /// The condition also fails if the offset precedes the leader's election, or the keys that the
     /// leader still knows. These are at most those of the last 65,536 offsets.

@@ -2,7 +2,6 @@
 package dev.weir.replica;
 
 import dev.weir.log.producer.ProducerStateBudget;
-import dev.weir.replica.core.KeyWindowBudget;
 import dev.weir.replica.throttle.CatchUpThrottles;
 
 import java.util.Optional;
@@ -19,7 +18,7 @@ import java.util.function.LongConsumer;
 ///   followers, and with the negated size when it is released. May be called on any thread; must
 ///   not block or run unrelated work
 /// @param producerBudget the node's limit for producer state, if it has one
-/// @param keyWindowBudget the node's limit for the key hashes of conditional appends
+/// @param keyHashMemory the node's limit for the key hashes of conditional appends
 public record PartitionDependencies(
         ReplicaLinks links,
         ReplicaControllerChannel controller,
@@ -27,7 +26,7 @@ public record PartitionDependencies(
         CatchUpThrottles throttles,
         LongConsumer onBytesHeld,
         Optional<ProducerStateBudget> producerBudget,
-        KeyWindowBudget keyWindowBudget) {
+        KeyHashMemory keyHashMemory) {
 
     /// Ports that discard all messages and are never writable.
     public static final PartitionDependencies NONE =
@@ -47,7 +46,7 @@ public record PartitionDependencies(
                 throttles,
                 onBytesHeld,
                 Optional.empty(),
-                KeyWindowBudget.UNLIMITED);
+                new KeyHashMemory(Long.MAX_VALUE));
     }
 
     /// Creates ports without transactions, a throttle or memory accounting.

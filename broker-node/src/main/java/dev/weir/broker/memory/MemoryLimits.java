@@ -114,7 +114,8 @@ public record MemoryLimits(long heapBytes, long unitBytes) {
         return new ProducerStateBudget(Runtime.getRuntime().maxMemory() / PRODUCER_STATE_DIVISOR);
     }
 
-    /// Returns the limit for the key hashes of conditional appends, which is part of [Share#NODE].
+    /// Returns the limit for the recent key hashes of conditional appends. Those of queued batches
+    /// get half as much again. Both are part of [Share#NODE].
     public static long keyWindowBytes() {
         return Runtime.getRuntime().maxMemory() / KEY_WINDOWS_DIVISOR;
     }

@@ -141,7 +141,8 @@ public final class ProducerOwner {
         return placeholder(tagOf(producerId));
     }
 
-    ResourceOwner owner() {
+    /// Returns the user or client itself.
+    public ResourceOwner owner() {
         return owner;
     }
 

@@ -21,7 +21,8 @@ public final class KeyHashes {
         return Arrays.stream(hashes).noneMatch(hash -> hash == NO_KEY);
     }
 
-    int count() {
+    /// Returns the number of hashes.
+    public int count() {
         return hashes.length;
     }
 

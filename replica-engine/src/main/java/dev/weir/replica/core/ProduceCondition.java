@@ -10,6 +10,9 @@ import org.jspecify.annotations.Nullable;
 /// @param lastRead a record below `offset` that must not have been replaced, or null
 public record ProduceCondition(Kind kind, long offset, @Nullable LastRead lastRead) {
 
+    /// The most records that a batch with a condition on keys may have.
+    public static final int MAX_KEYS = 10_000;
+
     /// Selects the records at or above the offset that conflict with the batch.
     public enum Kind {
         /// Every record and transaction marker.
@@ -21,4 +24,9 @@ public record ProduceCondition(Kind kind, long offset, @Nullable LastRead lastRe
     /// Identifies a record. After an unclean election, another record can have the same offset, but
     /// not the same leader epoch.
     public record LastRead(long offset, int leaderEpoch) {}
+
+    /// Returns whether there is a condition, and it depends on the keys of the batch.
+    public static boolean isOnKeys(@Nullable ProduceCondition condition) {
+        return condition != null && condition.kind == Kind.KEY_UNCHANGED;
+    }
 }

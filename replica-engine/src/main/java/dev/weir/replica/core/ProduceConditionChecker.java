@@ -74,14 +74,17 @@ final class ProduceConditionChecker {
 
     /// Records a batch that was assigned offsets, whether or not it has a condition.
     ///
-    /// @param keys null if they are unknown, so that any key may have changed
-    void onAssigned(long baseOffset, @Nullable KeyHashes keys) {
+    /// If its keys are unknown, any key may have changed. A window stays charged to its first
+    /// writer, so that its size does not change with the sender of each batch.
+    void onAssigned(long baseOffset, ReplicaEvent.Produce produce) {
+        var keys = produce.keys();
         if (keys == null) {
             clear();
             return;
         }
         if (window == null) {
-            window = new KeyWindow(context.log().keyWindowBudget(), baseOffset);
+            var owner = produce.ticket().writer().owner();
+            window = new KeyWindow(context.log().keyWindowBudget(owner), baseOffset);
         }
         window.add(baseOffset, keys);
     }

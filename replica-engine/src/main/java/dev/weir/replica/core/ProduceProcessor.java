@@ -114,7 +114,7 @@ final class ProduceProcessor {
             return;
         }
         var baseOffset = context.ends().assign(batch.recordCount());
-        conditions.onAssigned(baseOffset, produce.keys());
+        conditions.onAssigned(baseOffset, produce);
         boolean usesLogAppendTime = usesLogAppendTime(produce);
         long appendTimeMs =
                 usesLogAppendTime

@@ -2,6 +2,7 @@
 package dev.weir.replica.core;
 
 import dev.weir.common.TopicIdPartition;
+import dev.weir.common.limits.ResourceOwner;
 import dev.weir.log.epoch.LeaderEpochHistory;
 import dev.weir.log.producer.OpenTransaction;
 
@@ -24,8 +25,8 @@ public interface ReplicaLogView extends ProducerStateView {
         return true;
     }
 
-    /// Returns the node's limit for the hashes of recently written keys.
-    default KeyWindowBudget keyWindowBudget() {
+    /// Returns the owner's limit for the hashes of recently written keys.
+    default KeyWindowBudget keyWindowBudget(ResourceOwner owner) {
         return KeyWindowBudget.UNLIMITED;
     }
 

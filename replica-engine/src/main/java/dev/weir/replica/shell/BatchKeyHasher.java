@@ -4,6 +4,7 @@ package dev.weir.replica.shell;
 import dev.weir.record.RecordBatch;
 import dev.weir.record.RecordKeyReader;
 import dev.weir.replica.core.KeyHashes;
+import dev.weir.replica.core.KeyWindowBudget;
 
 import org.jspecify.annotations.Nullable;
 
@@ -12,16 +13,13 @@ import java.util.zip.CRC32C;
 /// Hashes the keys of a produced batch for conditional appends. Stateless.
 final class BatchKeyHasher {
 
-    /// Limits the hashes of a queued batch to 40 KB, however well its records are compressed.
-    static final int MAX_RECORDS = 10_000;
-
     private BatchKeyHasher() {}
 
     /// Reads, and if necessary decompresses, the records of a validated batch.
     ///
-    /// @return null if the batch has more than [#MAX_RECORDS] offsets
+    /// @return null if the batch has more offsets than a leader keeps hashes for
     static @Nullable KeyHashes hash(RecordBatch batch) {
-        if (batch.lastOffsetDelta() >= MAX_RECORDS) {
+        if (batch.lastOffsetDelta() >= KeyWindowBudget.MAX_SIZE) {
             return null;
         }
         var hashes = new int[batch.lastOffsetDelta() + 1];

@@ -110,7 +110,7 @@ public final class LocalPartition implements Partition {
                 new ReplicaStateMachine(
                         services.identity(),
                         state,
-                        new PartitionLogView(log, services.ports().keyWindowBudget()),
+                        new PartitionLogView(log, services.ports().keyHashMemory()),
                         services.limits());
         this.processor = new PartitionEventProcessor(log, replica, services);
         this.mailbox =
@@ -242,8 +242,8 @@ public final class LocalPartition implements Partition {
         if (!tracksKeys) {
             return "a condition on keys requires the topic setting conditional.append.enable=true";
         }
-        if (keys == null) {
-            return "a condition on keys allows at most " + BatchKeyHasher.MAX_RECORDS + " records";
+        if (keys == null || keys.count() > ProduceCondition.MAX_KEYS) {
+            return "a condition on keys allows at most " + ProduceCondition.MAX_KEYS + " records";
         }
         return keys.hasAllKeys() ? null : "a condition on keys requires a key in every record";
     }
@@ -266,6 +266,16 @@ public final class LocalPartition implements Partition {
         if (conditionError != null) {
             queued.complete(new ProduceOutcome.InvalidCondition(conditionError));
             return;
+        }
+        if (keys != null && !queued.tryCharge(services.ports().keyHashMemory(), keys)) {
+            if (ProduceCondition.isOnKeys(command.condition())) {
+                queued.complete(
+                        new ProduceOutcome.Overloaded(
+                                "this client's share of the memory for key hashes"));
+                return;
+            }
+            // Unknown keys can cause conflicts, but no wrong result, so the batch need not fail.
+            keys = null;
         }
         var event =
                 new ReplicaEvent.Produce(

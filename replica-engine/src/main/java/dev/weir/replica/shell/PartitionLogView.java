@@ -2,10 +2,12 @@
 package dev.weir.replica.shell;
 
 import dev.weir.common.TopicIdPartition;
+import dev.weir.common.limits.ResourceOwner;
 import dev.weir.log.PartitionLog;
 import dev.weir.log.epoch.LeaderEpochHistory;
 import dev.weir.log.producer.OpenTransaction;
 import dev.weir.log.producer.SequenceCheck;
+import dev.weir.replica.KeyHashMemory;
 import dev.weir.replica.core.KeyWindowBudget;
 import dev.weir.replica.core.LogResetPoint;
 import dev.weir.replica.core.ReplicaEvent;
@@ -19,8 +21,7 @@ import java.util.OptionalLong;
 /// machine uses.
 ///
 /// Not thread-safe: confined to the partition's mailbox.
-record PartitionLogView(PartitionLog log, KeyWindowBudget keyWindowBudget)
-        implements ReplicaLogView {
+record PartitionLogView(PartitionLog log, KeyHashMemory keyHashMemory) implements ReplicaLogView {
 
     @Override
     public SequenceCheck check(
@@ -35,6 +36,11 @@ record PartitionLogView(PartitionLog log, KeyWindowBudget keyWindowBudget)
                 produce.batch().producerId(),
                 !produce.transactionalId().isEmpty(),
                 produce.wallMs());
+    }
+
+    @Override
+    public KeyWindowBudget keyWindowBudget(ResourceOwner owner) {
+        return keyHashMemory.windowBudget(owner);
     }
 
     @Override

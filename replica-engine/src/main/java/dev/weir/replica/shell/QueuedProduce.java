@@ -5,8 +5,10 @@ import dev.weir.log.producer.ProducerOwner;
 import dev.weir.record.EndMarker;
 import dev.weir.record.RecordBatch;
 import dev.weir.record.TimestampType;
+import dev.weir.replica.KeyHashMemory;
 import dev.weir.replica.ProduceListener;
 import dev.weir.replica.ProduceParams;
+import dev.weir.replica.core.KeyHashes;
 import dev.weir.replica.core.ProduceOutcome;
 import dev.weir.replica.core.ProduceReceipt;
 import dev.weir.replica.core.ProduceTicket;
@@ -31,6 +33,7 @@ final class QueuedProduce implements ProduceTicket {
     private @Nullable ByteBuffer batch;
     private final ProducerOwner writer;
     private final ProduceListener listener;
+    private @Nullable Runnable releaseKeyHashes;
     private boolean released;
     private boolean completed;
 
@@ -77,17 +80,30 @@ final class QueuedProduce implements ProduceTicket {
         }
     }
 
+    /// Charges the batch's key hashes to its writer until [#release], if they fit into its share.
+    boolean tryCharge(KeyHashMemory memory, KeyHashes keys) {
+        int count = keys.count();
+        if (!memory.tryAcquireQueued(writer.owner(), count)) {
+            return false;
+        }
+        releaseKeyHashes = () -> memory.releaseQueued(writer.owner(), count);
+        return true;
+    }
+
     boolean isCompleted() {
         return completed;
     }
 
-    /// Releases the batch's buffer. Idempotent.
+    /// Releases the batch's buffer and key hashes. Idempotent.
     void release() {
         if (released) {
             return;
         }
         released = true;
         batch = null;
+        if (releaseKeyHashes != null) {
+            releaseKeyHashes.run();
+        }
         try {
             listener.onBatchReleased();
         } catch (RuntimeException e) {

@@ -2,6 +2,7 @@
 package dev.weir.replica.core;
 
 import dev.weir.common.TopicIdPartition;
+import dev.weir.common.limits.ResourceOwner;
 import dev.weir.log.epoch.LeaderEpochHistory;
 import dev.weir.log.producer.OpenTransaction;
 import dev.weir.log.producer.ProducerStates;
@@ -69,7 +70,7 @@ final class FakeLogQuery implements ReplicaLogView {
     }
 
     @Override
-    public KeyWindowBudget keyWindowBudget() {
+    public KeyWindowBudget keyWindowBudget(ResourceOwner owner) {
         return keyWindowBudget;
     }
 

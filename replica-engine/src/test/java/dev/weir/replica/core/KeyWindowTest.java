@@ -3,7 +3,8 @@ package dev.weir.replica.core;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.weir.replica.NodeKeyWindowBudget;
+import dev.weir.common.limits.ResourceOwner;
+import dev.weir.replica.KeyHashMemory;
 
 import org.junit.jupiter.api.Test;
 
@@ -48,8 +49,8 @@ class KeyWindowTest {
     }
 
     @Test
-    void partitionsShareTheBudgetEqually() {
-        var budget = new NodeKeyWindowBudget(4_096);
+    void partitionsOfOneOwnerShareEqually() {
+        var budget = new KeyHashMemory(5_200).windowBudget(ResourceOwner.user("alice"));
         var first = new KeyWindow(budget, 0);
         assertThat(sizeAfterBatch(first, 0)).isEqualTo(1_024);
 
@@ -60,6 +61,19 @@ class KeyWindowTest {
 
         first.release();
         assertThat(sizeAfterBatch(second, 2)).isEqualTo(1_024);
+    }
+
+    @Test
+    void idlePartitionsOfOneOwnerLeaveAFullWindowToAnother() {
+        var memory = new KeyHashMemory(4 << 20);
+        var tenant = memory.windowBudget(ResourceOwner.user("tenant"));
+        for (int partition = 0; partition < 10_000; partition++) {
+            var _ = tenant.resize(0, KeyWindowBudget.MAX_SIZE);
+        }
+
+        var window = new KeyWindow(memory.windowBudget(ResourceOwner.user("alice")), 0);
+
+        assertThat(sizeAfterBatch(window, 0)).isEqualTo(KeyWindowBudget.MAX_SIZE);
     }
 
     /// Adds a batch that is larger than any window, and returns the number of known offsets.

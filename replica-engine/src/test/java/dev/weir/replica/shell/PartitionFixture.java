@@ -14,6 +14,7 @@ import dev.weir.replica.CompactionScheduler;
 import dev.weir.replica.FetchOutcome;
 import dev.weir.replica.FetchParams;
 import dev.weir.replica.FlushScheduler;
+import dev.weir.replica.KeyHashMemory;
 import dev.weir.replica.PartitionDependencies;
 import dev.weir.replica.ProduceListener;
 import dev.weir.replica.core.Acks;
@@ -73,6 +74,7 @@ public final class PartitionFixture {
         }
         directory =
                 LogDirectory.open(disk, DIRECTORY, SMALL, Runnable::run, new NonceSequence()::next);
+        var none = PartitionDependencies.NONE;
         var context =
                 new PartitionContext(
                         new ReplicaIdentity(1, INCARNATION, new UUID(5, 6)),
@@ -84,7 +86,14 @@ public final class PartitionFixture {
                                 new CompactionScheduler(Runnable::run),
                                 retries::add),
                         new FlushScheduler(flushes::add, 1),
-                        PartitionDependencies.NONE,
+                        new PartitionDependencies(
+                                none.links(),
+                                none.controller(),
+                                none.transactions(),
+                                none.throttles(),
+                                none.onBytesHeld(),
+                                none.producerBudget(),
+                                new KeyHashMemory(128 << 10)),
                         failures::add,
                         () -> {},
                         new Clocks(Clock.of(() -> nowNs, () -> wallMs))

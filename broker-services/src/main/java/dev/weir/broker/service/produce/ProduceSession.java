@@ -62,7 +62,8 @@ public final class ProduceSession implements AutoCloseable {
     ///   caller must be allowed to write with; empty for other batches
     /// @param allowsAnyFirstSequence whether the batch need not start at sequence 0 if the
     ///   partition does not know its producer; is not sent to another node
-    /// @param condition what must hold for the batch to be appended, or null
+    /// @param condition what must hold for the batch to be appended, or null; for a condition on
+    ///   keys, the caller needs `READ` on the topic
     public record Options(
             Acks acks,
             OptionalInt leaderEpoch,
@@ -137,6 +138,11 @@ public final class ProduceSession implements AutoCloseable {
                 // Such a batch is exempt from the topic's rules for timestamps and keys.
                 var key = new RequestedTopic.ById(topic.topicId());
                 var _ = resolver.topic(key, caller, Operation.ALTER_CONFIGS);
+            }
+            if (ProduceCondition.isOnKeys(options.condition)) {
+                // A conflict reveals that a key was written, and at which offset.
+                var key = new RequestedTopic.ById(topic.topicId());
+                var _ = resolver.topic(key, caller, Operation.READ);
             }
             if (!options.transactionalId.isEmpty()) {
                 resolver.requireTransactionalId(options.transactionalId, caller);

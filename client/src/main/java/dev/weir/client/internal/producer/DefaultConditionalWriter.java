@@ -36,8 +36,8 @@ import java.util.stream.IntStream;
 /// Implements [ConditionalWriter] with one unary call for each batch.
 ///
 /// Every batch has a sequence number, so the leader answers the retry of a stored batch with its
-/// receipt. A rejected batch leaves its number to the next one. If the outcome stays unknown, the
-/// writer takes a new producer id, because the next batch could otherwise be mistaken for a retry.
+/// receipt. A conflict leaves its number to the next batch. After any other failure, the writer
+/// takes a new producer id, because the next batch could otherwise be mistaken for a retry.
 ///
 /// Thread-safe.
 public final class DefaultConditionalWriter implements ConditionalWriter {

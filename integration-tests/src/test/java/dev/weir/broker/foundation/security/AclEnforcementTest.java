@@ -13,6 +13,7 @@ import dev.weir.api.v1.TopicListing;
 import dev.weir.api.v1.WatchMetadataResponse;
 import dev.weir.broker.api.TestApiClient;
 import dev.weir.cli.CliRunResult;
+import dev.weir.client.AppendCondition;
 import dev.weir.client.ConsumerConfig;
 import dev.weir.client.MetadataWatch;
 import dev.weir.client.ProducerConfig;
@@ -162,6 +163,25 @@ class AclEnforcementTest {
             cluster.createAcls(name + " DENY WRITE TOPIC " + name);
             assertThatThrownBy(() -> send(producer, name))
                     .hasCauseInstanceOf(TopicAuthorizationException.class);
+        }
+    }
+
+    @Test
+    void conditionOnKeysNeedsRead() {
+        cluster.createTopics("ledger");
+        cluster.createAcls("ledger ALLOW WRITE TOPIC ledger");
+        var records = List.of(ProducerRecord.of("ledger", new byte[1], new byte[1]));
+        var onKeys = AppendCondition.keyUnchangedSince(0);
+
+        try (var client = cluster.connect("ledger")) {
+            var writer = client.conditionalWriter(new TopicPartition("ledger", 0));
+            assertThat(writer.append(AppendCondition.expectedEndOffset(0), records)).hasSize(1);
+            assertThatThrownBy(() -> writer.append(onKeys, records))
+                    .hasMessageContaining("not authorized");
+
+            cluster.createAcls("ledger ALLOW READ TOPIC ledger");
+            assertThatThrownBy(() -> writer.append(onKeys, records))
+                    .hasMessageContaining("conditional.append.enable");
         }
     }
 

@@ -9,8 +9,9 @@ import java.util.stream.Stream;
 /// The permissions that each public gRPC method and each Kafka API needs. [AuthorizationTableTest]
 /// checks them against a cluster, and writes `docs/reference/permissions.md` from them.
 final class Requirements {
-    private static final String KEEP_OFFSETS =
-            "With `keep_offsets`, also `ALTER_CONFIGS` on the topic.";
+    private static final String PRODUCE_OPTIONS =
+            "With `keep_offsets`, also `ALTER_CONFIGS` on the topic."
+                    + " With `key_unchanged_since`, also `READ`.";
     private static final String ANY_TOPIC =
             "Any one topic is enough, and it need not exist (KIP-679).";
     private static final String OPERATE = "ALTER cluster or OPERATE cluster";
@@ -48,8 +49,8 @@ final class Requirements {
     private static List<Requirement> grpcRecords() {
         return List.of(
                 grpc("ProduceService/Produce", "WRITE topic")
-                        .note("Checked for every request on the stream. " + KEEP_OFFSETS),
-                grpc("ProduceService/Append", "WRITE topic").note(KEEP_OFFSETS),
+                        .note("Checked for every request on the stream. " + PRODUCE_OPTIONS),
+                grpc("ProduceService/Append", "WRITE topic").note(PRODUCE_OPTIONS),
                 grpc("ProduceService/Append", "WRITE topic", "WRITE transactional_id")
                         .variant("in a transaction", "transactional_id")
                         .note("The same applies to `Produce`."),
