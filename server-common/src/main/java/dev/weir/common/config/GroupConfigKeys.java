@@ -1,16 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.common.config;
 
+import java.time.Duration;
+import java.time.format.DateTimeParseException;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 
-/// The configuration keys of a consumer group (KIP-848). All but [#FILTER] have Kafka's names.
-/// Stateless.
+/// The configuration keys of consumer groups (KIP-848) and share groups (KIP-932). Stateless.
 ///
 /// A group's values are part of the cluster metadata. They can be set before the group exists and
-/// outlive its deletion. The keys of share groups and streams groups are stored and returned, but
-/// have no effect, because Weir has no such groups.
+/// outlive its deletion. The keys of streams groups are stored and returned, but have no effect,
+/// because Weir has no such groups.
 public final class GroupConfigKeys {
 
     private static final String UNUSED = "Stored for compatibility with Kafka. It has no effect.";
@@ -58,33 +59,173 @@ public final class GroupConfigKeys {
                     "An expression that selects the records that the group receives. Members that"
                             + " cannot apply it, such as Kafka consumers, are refused.");
 
+    /// Where a share group starts in a topic.
+    public static final ConfigKey SHARE_AUTO_OFFSET_RESET =
+            text(
+                    "share.auto.offset.reset",
+                    new ConfigKey.Type.Regex(
+                            "latest|earliest|by_duration:P[0-9DTHMS.]{1,40}",
+                            "latest, earliest or by_duration:PnDTnHnMnS"),
+                    "latest",
+                    "Where a share group starts in a topic. If it is not set and a "
+                            + "gRPC worker reads first, the group starts at the earliest "
+                            + "record.");
+
+    /// The number of deliveries after which a record is given up.
+    public static final ConfigKey SHARE_DELIVERY_COUNT_LIMIT =
+            number(
+                    "share.delivery.count.limit",
+                    2,
+                    Integer.MAX_VALUE,
+                    5,
+                    "The number of deliveries after which a record is given up.");
+
+    /// The heartbeat interval of the members of a share group.
+    public static final ConfigKey SHARE_HEARTBEAT_INTERVAL_MS =
+            number(
+                    "share.heartbeat.interval.ms",
+                    1,
+                    Integer.MAX_VALUE,
+                    5_000,
+                    "The heartbeat interval of the members of a share group.");
+
+    /// Whether a share group receives the records of open and aborted transactions.
+    public static final ConfigKey SHARE_ISOLATION_LEVEL =
+            text(
+                    "share.isolation.level",
+                    new ConfigKey.Type.Choice(List.of("read_committed", "read_uncommitted")),
+                    "read_uncommitted",
+                    "Whether a share group receives the records of open and aborted "
+                            + "transactions. If it is not set and a gRPC worker reads a topic "
+                            + "first, it does not.");
+
+    /// The most records of a partition that are acquired at once.
+    public static final ConfigKey SHARE_MAX_RECORD_LOCKS =
+            number(
+                    "share.partition.max.record.locks",
+                    100,
+                    Integer.MAX_VALUE,
+                    2_000,
+                    "The most records of a partition that are acquired at once.");
+
+    /// The time after which an acquired record is released unless its lock is renewed.
+    public static final ConfigKey SHARE_LOCK_DURATION_MS =
+            number(
+                    "share.record.lock.duration.ms",
+                    1_000,
+                    Integer.MAX_VALUE,
+                    30_000,
+                    "The time after which an acquired record is released unless its "
+                            + "lock is renewed.");
+
+    /// Whether members may renew their locks.
+    public static final ConfigKey SHARE_RENEW_ENABLE =
+            text(
+                    "share.renew.acknowledge.enable",
+                    new ConfigKey.Type.Choice(List.of("true", "false")),
+                    "true",
+                    "Whether members may renew their locks.");
+
+    /// The time after which a member of a share group is removed if it sends no heartbeat.
+    public static final ConfigKey SHARE_SESSION_TIMEOUT_MS =
+            number(
+                    "share.session.timeout.ms",
+                    1,
+                    Integer.MAX_VALUE,
+                    45_000,
+                    "The time after which a member of a share group is removed if it "
+                            + "sends no heartbeat.");
+
+    /// The number of records that wait for a retry, their key or the dead-letter topic at which a
+    /// share group stops reading further in a partition.
+    public static final ConfigKey SHARE_MAX_PENDING_RECORDS =
+            number(
+                    "share.partition.max.pending.records",
+                    100,
+                    1_000_000,
+                    20_000,
+                    "The number of records that wait for a retry, their key or the "
+                            + "dead-letter topic at which a share group stops reading further "
+                            + "in a partition.");
+
+    /// The delay before a record's second delivery.
+    public static final ConfigKey SHARE_RETRY_BACKOFF_MS =
+            number(
+                    "share.retry.backoff.ms",
+                    0,
+                    43_200_000,
+                    1_000,
+                    "The delay before a record's second delivery. It doubles with "
+                            + "each further one. If it is not set, the records of Kafka "
+                            + "consumers have no delay.");
+
+    /// The delay at which the doubling of `share.retry.backoff.ms` stops.
+    public static final ConfigKey SHARE_RETRY_BACKOFF_MAX_MS =
+            number(
+                    "share.retry.backoff.max.ms",
+                    0,
+                    43_200_000,
+                    300_000,
+                    "The delay at which the doubling of `share.retry.backoff.ms` " + "stops.");
+
+    /// With `key`, a record is delivered only after all earlier records with its key in its
+    /// partition are finished.
+    public static final ConfigKey SHARE_ORDERING =
+            text(
+                    "share.ordering",
+                    new ConfigKey.Type.Choice(List.of("none", "key")),
+                    "none",
+                    "With `key`, a record is delivered only after all earlier records"
+                            + " with its key in its partition are finished.");
+
+    /// The topic for records that are rejected or reach the delivery limit.
+    public static final ConfigKey DEAD_LETTER_TOPIC =
+            text(
+                    "errors.deadletterqueue.topic.name",
+                    new ConfigKey.Type.Regex("[a-zA-Z0-9._-]{0,249}", "a topic name"),
+                    "",
+                    "The topic for records that are rejected or reach the delivery "
+                            + "limit. Without one, they are skipped and counted.");
+
+    /// Whether a dead letter contains the record's key, value and headers.
+    public static final ConfigKey DEAD_LETTER_COPY_RECORD =
+            text(
+                    "errors.deadletterqueue.copy.record.enable",
+                    new ConfigKey.Type.Choice(List.of("true", "false")),
+                    "true",
+                    "Whether a dead letter contains the record's key, value and " + "headers.");
+
+    /// The identity with whose permissions dead letters are copied.
+    public static final ConfigKey DEAD_LETTER_PRINCIPAL =
+            text(
+                    "errors.deadletterqueue.principal",
+                    new ConfigKey.Type.Regex(".{0,1024}", "at most 1,024 characters"),
+                    "",
+                    "The identity with whose permissions dead letters are copied. The"
+                            + " node sets it to the caller that changes a dead-letter setting.");
+
     private static final List<ConfigKey> ALL =
             List.of(
                     SESSION_TIMEOUT_MS,
                     HEARTBEAT_INTERVAL_MS,
                     ASSIGNMENT_INTERVAL_MS,
                     FILTER,
+                    SHARE_AUTO_OFFSET_RESET,
+                    SHARE_DELIVERY_COUNT_LIMIT,
+                    SHARE_HEARTBEAT_INTERVAL_MS,
+                    SHARE_ISOLATION_LEVEL,
+                    SHARE_MAX_RECORD_LOCKS,
+                    SHARE_LOCK_DURATION_MS,
+                    SHARE_RENEW_ENABLE,
+                    SHARE_SESSION_TIMEOUT_MS,
+                    SHARE_MAX_PENDING_RECORDS,
+                    SHARE_RETRY_BACKOFF_MS,
+                    SHARE_RETRY_BACKOFF_MAX_MS,
+                    SHARE_ORDERING,
+                    DEAD_LETTER_TOPIC,
+                    DEAD_LETTER_COPY_RECORD,
+                    DEAD_LETTER_PRINCIPAL,
                     unused("share.assignment.interval.ms", 0, 1_000),
-                    unused(
-                            "share.auto.offset.reset",
-                            new ConfigKey.Type.Regex(
-                                    "latest|earliest|by_duration:P[0-9DTHMS.]{1,40}",
-                                    "latest, earliest or by_duration:PnDTnHnMnS"),
-                            "latest"),
-                    unused("share.delivery.count.limit", 2, 5),
-                    unused("share.heartbeat.interval.ms", 1, 5_000),
-                    unused(
-                            "share.isolation.level",
-                            new ConfigKey.Type.Choice(
-                                    List.of("read_committed", "read_uncommitted")),
-                            "read_uncommitted"),
-                    unused("share.partition.max.record.locks", 100, 2_000),
-                    unused("share.record.lock.duration.ms", 1_000, 30_000),
-                    unused(
-                            "share.renew.acknowledge.enable",
-                            new ConfigKey.Type.Choice(List.of("true", "false")),
-                            "true"),
-                    unused("share.session.timeout.ms", 1, 45_000),
                     unused("streams.assignment.interval.ms", 0, 1_000),
                     unused("streams.heartbeat.interval.ms", 1, 5_000),
                     unused("streams.initial.rebalance.delay.ms", 0, 3_000),
@@ -108,9 +249,28 @@ public final class GroupConfigKeys {
         return number(name, min, Integer.MAX_VALUE, defaultValue, UNUSED);
     }
 
-    private static ConfigKey unused(String name, ConfigKey.Type type, String defaultValue) {
+    private static ConfigKey text(
+            String name, ConfigKey.Type type, String defaultValue, String doc) {
         return new ConfigKey(
-                name, type, "", defaultValue, false, Set.of(ConfigKey.Level.GROUP), UNUSED);
+                name, type, "", defaultValue, false, Set.of(ConfigKey.Level.GROUP), doc);
+    }
+
+    /// Returns the milliseconds in a `by_duration:` value of [#SHARE_AUTO_OFFSET_RESET], or empty
+    /// if it has no valid ISO 8601 duration.
+    public static Optional<Long> parseResetDurationMs(String value) {
+        try {
+            return Optional.of(Duration.parse(value.substring(value.indexOf(':') + 1)).toMillis());
+        } catch (DateTimeParseException | ArithmeticException e) {
+            return Optional.empty();
+        }
+    }
+
+    /// Returns whether a key of a group or topic is unknown to versions without share groups.
+    public static boolean requiresShareGroups(String name) {
+        return name.startsWith("share.retry.")
+                || name.startsWith("errors.deadletterqueue.")
+                || name.equals(SHARE_ORDERING.name())
+                || name.equals(SHARE_MAX_PENDING_RECORDS.name());
     }
 
     /// Returns all keys, starting with those that take effect.

@@ -46,8 +46,12 @@ public final class FeatureLevels {
     /// adds no type of metadata record.
     public static final int GROUP_FILTERS_LEVEL = 10;
 
+    /// The level from which `__consumer_offsets` may contain share groups, and the metadata their
+    /// settings for retries, ordering and dead letters. It adds no type of metadata record.
+    public static final int SHARE_GROUPS_LEVEL = 11;
+
     /// The highest level that this build supports, and the level of a new cluster.
-    public static final int MAX_WEIR_VERSION_LEVEL = GROUP_FILTERS_LEVEL;
+    public static final int MAX_WEIR_VERSION_LEVEL = SHARE_GROUPS_LEVEL;
 
     private FeatureLevels() {}
 }

@@ -84,10 +84,11 @@ record DescribeConfigsHandler(KafkaClusterView node)
     private static List<DescribeConfigsResourceResult> ofGroup(List<EffectiveConfigValue> values) {
         var entries = new ArrayList<DescribeConfigsResourceResult>();
         values.forEach(value -> entries.add(entry(value, "group." + value.name())));
-        // Kafka does not have this key, so it is reported only for the groups that set it.
+        // Kafka does not have these keys, so they are reported only for the groups that set them.
         entries.removeIf(
                 entry ->
-                        entry.name().equals(GroupConfigKeys.FILTER.name())
+                        (entry.name().equals(GroupConfigKeys.FILTER.name())
+                                        || GroupConfigKeys.requiresShareGroups(entry.name()))
                                 && entry.configSource() == sourceId(Source.DEFAULT));
         return entries;
     }

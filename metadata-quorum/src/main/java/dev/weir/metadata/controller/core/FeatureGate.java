@@ -66,6 +66,9 @@ public final class FeatureGate {
         if (key.equals(GroupConfigKeys.FILTER.name())) {
             return require(image, FeatureLevels.GROUP_FILTERS_LEVEL, "a group filter");
         }
+        if (GroupConfigKeys.requiresShareGroups(key)) {
+            return require(image, FeatureLevels.SHARE_GROUPS_LEVEL, "the setting " + key);
+        }
         return ConfigKeys.isClamped(key, value)
                 ? require(image, FeatureLevels.KAFKA_COMPATIBILITY_LEVEL, key + "=" + value)
                 : Optional.empty();

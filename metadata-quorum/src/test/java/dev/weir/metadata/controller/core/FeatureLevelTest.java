@@ -69,6 +69,31 @@ class FeatureLevelTest {
     }
 
     @Test
+    void shareGroupSettingsThatAnOlderNodeDoesNotKnowWaitForFinalization() {
+        var image = cluster(11);
+        var context =
+                ControllerFixtures.allLive(image.with(records(finalizeUpgrade(image, 10, false))));
+        var settings =
+                Map.of(
+                        "share.ordering",
+                        "key",
+                        "share.retry.backoff.ms",
+                        "5",
+                        "share.partition.max.pending.records",
+                        "100",
+                        "errors.deadletterqueue.topic.name",
+                        "dead");
+
+        for (var setting : settings.entrySet()) {
+            var changes = new TreeMap<>(Map.of(setting.getKey(), Optional.of(setting.getValue())));
+            assertThat(AlterConfigsDecider.validate(GROUP, changes, context))
+                    .get()
+                    .asString()
+                    .contains("needs feature level 11");
+        }
+    }
+
+    @Test
     void finalizationIsRejectedWhileAnOlderNodeIsDown() {
         assertThat(finalizeUpgrade(cluster(3, 2, 3), 3, false))
                 .isEqualTo(
