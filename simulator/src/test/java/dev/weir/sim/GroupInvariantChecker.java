@@ -127,7 +127,8 @@ final class GroupInvariantChecker {
                     GroupStateRecord.ClassicMemberSaved _,
                     GroupStateRecord.ClassicMemberRemoved _,
                     GroupStateRecord.GenerationSaved _,
-                    GroupStateRecord.GenerationRemoved _ -> {}
+                    GroupStateRecord.GenerationRemoved _,
+                    GroupStateRecord.Share _ -> {}
             case GroupStateRecord.GroupEmptied(_, long sinceMs) ->
                     committedGroup.emptySinceMs = sinceMs;
             case GroupStateRecord.GroupRemoved _ -> committedGroup.emptySinceMs = 0;

@@ -300,7 +300,8 @@ final class SimGroupConsumer extends SimGroupClient {
             case GroupEffect.StreamEnded _,
                     GroupEffect.MemberLeft _,
                     GroupEffect.Response _,
-                    GroupEffect.SendMessage _ ->
+                    GroupEffect.SendMessage _,
+                    GroupEffect.RunShareTask _ ->
                     throw new IllegalStateException("unexpected effect for a member: " + effect);
         }
     }
@@ -351,6 +352,8 @@ final class SimGroupConsumer extends SimGroupClient {
                     COORDINATOR_FULL,
                     GROUP_NOT_EMPTY,
                     WRONG_GROUP_TYPE,
+                    UNKNOWN_PARTITION,
+                    GROUP_TYPE_MISMATCH,
                     UNKNOWN_GROUP,
                     NOT_OWNER,
                     OFFSETS_PENDING ->

@@ -129,7 +129,8 @@ final class SimGrpcStubMember extends SimGroupClient {
             case GroupEffect.StreamEnded _,
                     GroupEffect.MemberLeft _,
                     GroupEffect.Response _,
-                    GroupEffect.SendMessage _ ->
+                    GroupEffect.SendMessage _,
+                    GroupEffect.RunShareTask _ ->
                     throw new IllegalStateException("unexpected effect for a member: " + effect);
         }
     }
@@ -182,6 +183,8 @@ final class SimGrpcStubMember extends SimGroupClient {
                     COORDINATOR_FULL,
                     GROUP_NOT_EMPTY,
                     WRONG_GROUP_TYPE,
+                    UNKNOWN_PARTITION,
+                    GROUP_TYPE_MISMATCH,
                     UNKNOWN_GROUP,
                     NOT_OWNER,
                     OFFSETS_PENDING,

@@ -147,7 +147,7 @@ final class LocalMemberStream implements MemberStream, CoordinatorListener<Group
                 respond(() -> listener.onEnded(Optional.of(error)));
             }
             case GroupEffect.MemberLeft _ -> respond(() -> listener.onEnded(Optional.empty()));
-            case GroupEffect.Response _, GroupEffect.SendMessage _ ->
+            case GroupEffect.Response _, GroupEffect.SendMessage _, GroupEffect.RunShareTask _ ->
                     throw new IllegalStateException(
                             "unexpected effect for a member stream: " + effect);
         }

@@ -66,6 +66,12 @@ final class CoordinatorResult implements CoordinatorShard.Result<GroupEffect, Gr
         }
     }
 
+    /// Queues a record of a share group. Only the last record for each key is written.
+    void writeShare(GroupStateRecord.Share record) {
+        count(record);
+        records.putLast(record.key(), record);
+    }
+
     /// Writes an offset that is committed outside a transaction. It supersedes the pending ones.
     void writeOffset(
             String group,

@@ -5,6 +5,7 @@ import dev.weir.broker.service.coordinator.runtime.core.CoordinatorTimestamp;
 import dev.weir.broker.service.group.classic.core.ClassicGroup;
 import dev.weir.broker.service.group.classic.core.ClassicGroupError;
 import dev.weir.broker.service.group.classic.core.ClassicGroupState;
+import dev.weir.broker.service.group.classic.core.ClassicRequest;
 import dev.weir.broker.service.group.classic.core.ClassicResponse;
 import dev.weir.broker.service.group.classic.core.Generation;
 import dev.weir.common.TopicIdPartition;
@@ -181,8 +182,8 @@ final class Group {
             }
             case GroupEvent.DescribeGroup(long callId) -> describeCalls.add(callId);
             case GroupEvent.DeleteGroup(long callId) -> delete(callId, result);
-            case GroupEvent.MessageReceived _ ->
-                    throw new IllegalStateException("not an event of one group: " + event);
+            case GroupEvent.MessageReceived _, GroupEvent.Share _ ->
+                    throw new IllegalStateException("not an event of a consumer group: " + event);
         }
         maybeTransitionToEmpty(before, time, result);
         if (hasNoState()) {
@@ -230,6 +231,26 @@ final class Group {
     /// Responds to an event that [GroupDiskBudget] has refused, with an error that clients retry.
     void rejectForDisk(GroupEvent event, CoordinatorTimestamp time, CoordinatorResult result) {
         reject(event, GroupError.DISK_RESERVE_LOW, ClassicGroupError.NOT_COORDINATOR, time, result);
+    }
+
+    /// Returns whether an event can create a consumer group.
+    static boolean canCreateGroup(GroupEvent event) {
+        return event instanceof GroupEvent.Joined
+                || event instanceof GroupEvent.Heartbeat
+                || event instanceof GroupEvent.Classic(ClassicRequest.Join _)
+                || event instanceof GroupEvent.OffsetCommit
+                || event instanceof GroupEvent.TransactionalCommit
+                || event instanceof GroupEvent.AlterOffsets;
+    }
+
+    /// Responds to an event that would create a consumer group with the id of a share group.
+    void rejectForType(GroupEvent event, CoordinatorTimestamp time, CoordinatorResult result) {
+        reject(
+                event,
+                GroupError.GROUP_TYPE_MISMATCH,
+                ClassicGroupError.WRONG_GROUP_TYPE,
+                time,
+                result);
     }
 
     private void reject(

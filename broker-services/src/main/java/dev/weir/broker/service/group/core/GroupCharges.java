@@ -11,7 +11,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.function.ObjLongConsumer;
 
-/// Tracks how much of one consumer group's memory counts against the memory limit of each user.
+/// Tracks how much of one group's memory counts against the memory limit of each user.
 /// Unauthenticated clients are tracked in the same way as users.
 ///
 /// Several users may have access to a group. If all its memory were charged to its creator, another
@@ -22,7 +22,7 @@ import java.util.function.ObjLongConsumer;
 /// the bytes are subtracted from its sender's total. If that total reaches zero, the rest is
 /// subtracted from the other users, starting with the user who added to the group last.
 ///
-/// Not thread-safe: owned by a [GroupMemoryAccount].
+/// Not thread-safe: owned by a [GroupMemoryAccount] or a [ShareGroupTable].
 final class GroupCharges {
 
     /// Bounds the memory for the charges themselves. A further owner takes over the smallest one.

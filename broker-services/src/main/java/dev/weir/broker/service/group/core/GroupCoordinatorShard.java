@@ -6,6 +6,7 @@ import dev.weir.broker.service.coordinator.runtime.core.CoordinatorTimestamp;
 import dev.weir.broker.service.coordinator.runtime.core.DiskReserveShare;
 import dev.weir.broker.service.coordinator.runtime.core.ReferencedTopics;
 import dev.weir.broker.service.group.classic.core.ClassicRequest;
+import dev.weir.broker.service.group.share.core.ShareGroupSnapshot;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.common.limits.ResourceOwner;
 import dev.weir.common.limits.ResourceUsage;
@@ -17,6 +18,8 @@ import dev.weir.replica.core.TransactionMessage;
 import org.jspecify.annotations.Nullable;
 
 import java.util.List;
+import java.util.Optional;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
@@ -26,9 +29,9 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
-/// The deterministic state machine for all consumer groups stored in one `__consumer_offsets`
-/// partition, valid for one leader epoch. It turns events into records to append and responses to
-/// send.
+/// The deterministic state machine for all consumer groups and share groups stored in one
+/// `__consumer_offsets` partition, valid for one leader epoch. It turns events into records to
+/// append and responses to send. A group id belongs to at most one of the two kinds of group.
 public final class GroupCoordinatorShard
         implements CoordinatorShard<GroupCoordinatorShard.Input, GroupEffect, GroupStateRecord> {
 
@@ -39,6 +42,7 @@ public final class GroupCoordinatorShard
     private final int leaderEpoch;
     private final LogConfirmation confirmation;
     private final SortedMap<String, Group> groups = new TreeMap<>();
+    private final ShareGroupTable shareGroups;
     private final GroupTimeouts timeouts = new GroupTimeouts(groups);
     private final ReferencedTopics topicsWithOffsets = new ReferencedTopics();
 
@@ -104,10 +108,22 @@ public final class GroupCoordinatorShard
         this.confirmation = new LogConfirmation(partition, leaderEpoch);
         this.memory = memory;
         this.settings = settings;
+        this.shareGroups =
+                new ShareGroupTable(memory, disk, () -> pending, () -> image, leaderEpoch);
     }
 
     @Override
     public void replay(GroupStateRecord record) {
+        switch (record) {
+            case GroupStateRecord.Share share ->
+                    replayedBytes += shareGroups.replay(share, ResourceOwner.UNKNOWN);
+            case GroupStateRecord.Owned(var owner, GroupStateRecord.Share share) ->
+                    replayedBytes += shareGroups.replay(share, owner);
+            default -> replayConsumerGroup(record);
+        }
+    }
+
+    private void replayConsumerGroup(GroupStateRecord record) {
         var group = group(record.group());
         replayedBytes -= group.replayedBytes();
         group.replay(record);
@@ -148,6 +164,7 @@ public final class GroupCoordinatorShard
     public void close() {
         groups.values().forEach(Group::release);
         groups.clear();
+        shareGroups.close();
     }
 
     @Override
@@ -159,12 +176,13 @@ public final class GroupCoordinatorShard
         groups.values().forEach(group -> group.onLoaded(time, pending));
         dirtyGroups.addAll(groups.keySet());
         onMetadataChanged(current, time);
+        shareGroups.onLoaded(time);
         if (groups.values().stream().anyMatch(Group::hasPendingOffsets)) {
             transactions(time).recover(groups, time);
         }
     }
 
-    /// Returns snapshots of all groups, sorted by name.
+    /// Returns snapshots of all consumer groups, sorted by name.
     public List<GroupSnapshot> groups() {
         return groups(_ -> true, group -> group);
     }
@@ -178,6 +196,12 @@ public final class GroupCoordinatorShard
                 .toList();
     }
 
+    /// Like [#groups(Predicate, Function)], for the share groups.
+    public <T> List<T> shareGroups(
+            Predicate<String> isSelected, Function<ShareGroupSnapshot, T> summarize) {
+        return shareGroups.summarize(isSelected, summarize);
+    }
+
     @Override
     public void setDiskShare(DiskReserveShare share) {
         disk.setShare(share);
@@ -185,7 +209,12 @@ public final class GroupCoordinatorShard
 
     @Override
     public void handle(Input input, CoordinatorTimestamp time) {
-        if (transactions != null
+        if (input.event() instanceof GroupEvent.Share request) {
+            applyToShareGroup(input, request, time);
+        } else if (input.event() instanceof GroupEvent.DeleteGroup(long callId)
+                && shareGroups.contains(input.group())) {
+            shareGroups.delete(input.group(), callId, input.owner(), time);
+        } else if (transactions != null
                 || input.event() instanceof GroupEvent.TransactionalCommit
                 || input.event() instanceof GroupEvent.MessageReceived) {
             transactions(time).handle(input, time);
@@ -208,11 +237,25 @@ public final class GroupCoordinatorShard
         return transactions;
     }
 
+    private void applyToShareGroup(
+            Input input, GroupEvent.Share request, CoordinatorTimestamp time) {
+        var consumerGroup = groups.get(input.group());
+        if (consumerGroup == null || consumerGroup.hasNoState()) {
+            shareGroups.handle(input.group(), request, input.owner(), time);
+        } else {
+            pending.addEffect(
+                    new GroupEffect.StatusResponse(
+                            request.callId(), Optional.of(GroupError.GROUP_TYPE_MISMATCH)));
+        }
+    }
+
     private void apply(Input input, CoordinatorTimestamp time) {
         var name = input.group();
         boolean isNew = !groups.containsKey(name);
         var group = group(name);
-        if (disk.admits(group, input, image)) {
+        if (shareGroups.contains(name) && Group.canCreateGroup(input.event())) {
+            group.rejectForType(input.event(), time, pending);
+        } else if (disk.admits(group, input, image)) {
             disk.charge(
                     group,
                     input.owner(),
@@ -246,15 +289,13 @@ public final class GroupCoordinatorShard
             memory.updateLimit(partition.partition(), current);
         }
         if (brokersChanged) {
-            var incarnations =
-                    current.brokers().all().stream()
-                            .filter(broker -> !broker.isFenced())
-                            .map(BrokerState::incarnation)
-                            .collect(Collectors.toSet());
+            var incarnations = unfencedIncarnations(current);
             dirtyGroups.addAll(groupsWithMembers);
             dirtyGroups.forEach(name -> group(name).onBrokersChanged(incarnations, time));
         }
+        var previous = image;
         image = current;
+        shareGroups.onMetadataChanged(previous, time);
         configs = current.configs();
         long retentionMs = settings.effectiveOffsetsRetentionMs(current);
         if (retentionMs != offsetsRetentionMs) {
@@ -269,9 +310,18 @@ public final class GroupCoordinatorShard
         }
     }
 
+    /// Returns the incarnation ids of the nodes that can have clients.
+    static Set<UUID> unfencedIncarnations(ClusterImage image) {
+        return image.brokers().all().stream()
+                .filter(broker -> !broker.isFenced())
+                .map(BrokerState::incarnation)
+                .collect(Collectors.toSet());
+    }
+
     /// Expires members and offsets whose timeouts have passed.
     @Override
     public void tick(CoordinatorTimestamp time) {
+        shareGroups.tick(time);
         if (transactions != null) {
             transactions.tick(time);
         }
@@ -289,7 +339,7 @@ public final class GroupCoordinatorShard
     public long deadlineMs() {
         long deadlineMs = transactions == null ? MemberSession.NEVER : transactions.deadlineMs();
         timeouts.onChanged(dirtyGroups);
-        return Math.min(deadlineMs, timeouts.deadlineMs());
+        return Math.min(deadlineMs, Math.min(timeouts.deadlineMs(), shareGroups.deadlineMs()));
     }
 
     /// Runs a change of a group that no request causes directly.
@@ -333,6 +383,7 @@ public final class GroupCoordinatorShard
             pending.records().forEach(this::trackTopic);
             dirtyGroups.clear();
         }
+        shareGroups.drain(time);
         var result = pending;
         pending = new CoordinatorResult();
         result.addOwners(this::ownerOf);
@@ -346,7 +397,7 @@ public final class GroupCoordinatorShard
 
     private ResourceOwner ownerOf(String name) {
         var group = groups.get(name);
-        return group == null ? ResourceOwner.UNKNOWN : group.owner();
+        return group == null ? shareGroups.ownerOf(name) : group.owner();
     }
 
     private final class ShardGroups implements GroupTransactions.Groups {

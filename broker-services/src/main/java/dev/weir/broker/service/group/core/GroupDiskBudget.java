@@ -26,6 +26,11 @@ final class GroupDiskBudget {
         share = current;
     }
 
+    /// Returns the current share of the disk, for share groups, which estimate their own writes.
+    DiskReserveShare share() {
+        return share;
+    }
+
     /// Returns whether the owner of an event has room for what the event may write.
     boolean admits(Group group, GroupCoordinatorShard.Input input, ClusterImage image) {
         if (!share.isLimited()) {

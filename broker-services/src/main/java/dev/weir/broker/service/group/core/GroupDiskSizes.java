@@ -4,6 +4,7 @@ package dev.weir.broker.service.group.core;
 import dev.weir.broker.service.group.classic.core.ClassicMember;
 import dev.weir.broker.service.group.classic.core.ClassicRequest;
 import dev.weir.broker.service.group.classic.core.OpaqueBytes;
+import dev.weir.broker.service.group.share.core.ShareSizes;
 
 import java.util.Collection;
 
@@ -69,6 +70,7 @@ final class GroupDiskSizes {
                             ofText(selector.text());
                     case GroupStateRecord.InitialCountRemoved(_, var selector) ->
                             ofText(selector.text());
+                    case GroupStateRecord.Share(_, var change) -> ShareSizes.onDisk(change);
                     default -> 0;
                 };
         return RECORD_BYTES + ofText(record.group()) + bytes;

@@ -4,6 +4,8 @@ package dev.weir.broker.service.group.core;
 import dev.weir.broker.service.coordinator.runtime.core.CoordinatorShard;
 import dev.weir.broker.service.group.classic.core.ClassicGroupError;
 import dev.weir.broker.service.group.classic.core.ClassicResponse;
+import dev.weir.broker.service.group.share.core.ShareResult;
+import dev.weir.broker.service.group.share.core.ShareTask;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.replica.core.TransactionMessage;
 import dev.weir.replica.core.TransactionRejection;
@@ -27,12 +29,12 @@ public sealed interface GroupEffect extends CoordinatorShard.Effect {
     @Override
     default boolean isFinal() {
         return switch (this) {
-            case Assigned _, StreamCommitResponse _, SendMessage _ -> false;
+            case Assigned _, StreamCommitResponse _, SendMessage _, RunShareTask _ -> false;
             case StreamEnded _, MemberLeft _, Response _ -> true;
         };
     }
 
-    /// The single response to a call. All other effects but [SendMessage] go to streams.
+    /// The single response to a call. All other effects with a recipient go to streams.
     sealed interface Response extends GroupEffect {}
 
     /// A member's complete new assignment.
@@ -183,6 +185,17 @@ public sealed interface GroupEffect extends CoordinatorShard.Effect {
 
     /// The response to a describe request.
     record DescribeResponse(long recipient, GroupSnapshot group) implements Response {}
+
+    /// The response to a successful event of a share group.
+    record ShareReply(long recipient, ShareResult result) implements Response {}
+
+    /// Asks the node to execute a task of a share group. It belongs to no call, and may be lost.
+    record RunShareTask(ShareTask task) implements GroupEffect {
+        @Override
+        public long recipient() {
+            return NO_CALL;
+        }
+    }
 
     /// A message to a transaction coordinator. It belongs to no call, and may be lost.
     record SendMessage(TransactionMessage.ToCoordinator message) implements GroupEffect {

@@ -25,6 +25,10 @@ public enum GroupError {
     GROUP_NOT_EMPTY,
     /// The group has members that use the classic protocol and cannot share it with others.
     WRONG_GROUP_TYPE,
+    /// The request is for a share group but the id belongs to a consumer group, or the reverse.
+    GROUP_TYPE_MISMATCH,
+    /// The coordinator's metadata lacks a partition for which a share group was to store an offset.
+    UNKNOWN_PARTITION,
     /// The member does not own a partition whose offset a transaction was to commit.
     NOT_OWNER,
     /// Another transaction has a pending offset for a partition that the request would change.

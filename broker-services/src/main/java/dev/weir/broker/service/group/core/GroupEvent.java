@@ -2,6 +2,7 @@
 package dev.weir.broker.service.group.core;
 
 import dev.weir.broker.service.group.classic.core.ClassicRequest;
+import dev.weir.broker.service.group.share.core.ShareEvent;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.replica.core.ProducerIdentity;
 import dev.weir.replica.core.TransactionMessage;
@@ -11,8 +12,8 @@ import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.function.Predicate;
 
-/// An input to a consumer group's state machine: a client request or a change in a member's stream.
-/// Streams and calls are identified by ids that are never reused.
+/// An input to a group's state machine: a client request or a change in a member's stream. Streams
+/// and calls are identified by ids that are never reused.
 public sealed interface GroupEvent {
 
     /// An event from a member that uses server-side assignment.
@@ -148,6 +149,10 @@ public sealed interface GroupEvent {
             SortedMap<TopicIdPartition, CommittedOffset> offsets,
             SortedSet<TopicIdPartition> removed)
             implements GroupEvent {}
+
+    /// An event of a share group. It gets a [GroupEffect.ShareReply], or a
+    /// [GroupEffect.StatusResponse] with an error.
+    record Share(long callId, ShareEvent event) implements GroupEvent {}
 
     /// A request to describe the group.
     record DescribeGroup(long callId) implements GroupEvent {}

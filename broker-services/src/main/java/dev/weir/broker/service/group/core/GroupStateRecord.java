@@ -3,13 +3,14 @@ package dev.weir.broker.service.group.core;
 
 import dev.weir.broker.service.group.classic.core.ClassicMember;
 import dev.weir.broker.service.group.classic.core.Generation;
+import dev.weir.broker.service.group.share.core.ShareRecord;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.common.limits.ResourceOwner;
 
 import java.util.List;
 import java.util.Optional;
 
-/// A change to a consumer group's state, as stored in `__consumer_offsets`.
+/// A change to a group's state, as stored in `__consumer_offsets`.
 ///
 /// The last record for each [#key] wins, so the log can be compacted. A new coordinator rebuilds
 /// all of its state by applying the records in order.
@@ -49,6 +50,9 @@ public sealed interface GroupStateRecord {
 
         /// The key of the time at which a group became empty.
         record OfEmptiness(String group) implements Key {}
+
+        /// The key of an entry of a share group.
+        record OfShare(String group, ShareRecord.Key entry) implements Key {}
     }
 
     /// Another record, together with the owner that pays for the group after a replay. The owner is
@@ -68,6 +72,14 @@ public sealed interface GroupStateRecord {
         @Override
         public Key key() {
             return change.key();
+        }
+    }
+
+    /// A change to a share group. All following types belong to consumer groups.
+    record Share(String group, ShareRecord change) implements GroupStateRecord {
+        @Override
+        public Key key() {
+            return new Key.OfShare(group, change.key());
         }
     }
 

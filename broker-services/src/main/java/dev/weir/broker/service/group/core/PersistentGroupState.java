@@ -106,6 +106,8 @@ public final class PersistentGroupState {
             }
             case GroupStateRecord.GroupEmptied(_, long sinceMs) -> emptySinceMs = sinceMs;
             case GroupStateRecord.GroupRemoved _ -> emptySinceMs = 0;
+            case GroupStateRecord.Share _ ->
+                    throw new IllegalStateException("not a record of a consumer group: " + record);
             case GroupStateRecord.Owned(_, var change) -> apply(change, onRemoved, onSaved);
         }
     }

@@ -118,7 +118,7 @@ public final class GroupApiErrors {
                             ErrorReason.GROUP_FULL,
                             name
                                     + " has reached the maximum number of members; increase"
-                                    + " group.max.size");
+                                    + " group.max.size, or use fewer members in a share group");
             case COORDINATOR_FULL -> outOfMemory(group, "see 'weir cluster health'");
             // Clients of both protocols retry every group request after this reason.
             case DISK_RESERVE_LOW ->
@@ -138,6 +138,20 @@ public final class GroupApiErrors {
                     ApiError.of(
                             ErrorReason.GROUP_NOT_EMPTY,
                             name + " has members that are using its offsets; stop them first");
+            case GROUP_TYPE_MISMATCH ->
+                    ApiError.of(
+                            ErrorReason.GROUP_TYPE_MISMATCH,
+                            name
+                                    + " is of another type: a share group and a consumer group"
+                                    + " cannot have the same id; choose another id, or delete"
+                                    + " the group");
+            case UNKNOWN_PARTITION ->
+                    ApiError.of(
+                            ErrorReason.UNKNOWN_TOPIC_OR_PARTITION,
+                            "the coordinator of "
+                                    + name
+                                    + " does not know a partition of the request; retry if its"
+                                    + " topic was just created");
             case NOT_OWNER -> notOwner(group);
             case OFFSETS_PENDING ->
                     ApiError.of(

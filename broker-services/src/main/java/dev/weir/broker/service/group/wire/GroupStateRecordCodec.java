@@ -59,6 +59,8 @@ public final class GroupStateRecordCodec implements CoordinatorRecordCodec<Group
             case GroupStateRecord.Key.OfClassicMember(_, var memberId) ->
                     key.setClassicMemberId(memberId);
             case GroupStateRecord.Key.OfGeneration _ -> key.setGeneration(true);
+            case GroupStateRecord.Key.OfShare(_, var entry) ->
+                    key.setShare(ShareRecordCodec.encodeKey(entry));
         }
         return key.build().toByteArray();
     }
@@ -72,6 +74,13 @@ public final class GroupStateRecordCodec implements CoordinatorRecordCodec<Group
         switch (record) {
             case GroupStateRecord.Owned(var owner, var change) -> {
                 return encode(change, value.setResourceOwner(owner.encode()));
+            }
+            case GroupStateRecord.Share(_, var change) -> {
+                var encoded = ShareRecordCodec.encodeValue(change);
+                if (encoded == null) {
+                    return null;
+                }
+                value.setShare(encoded);
             }
             case GroupStateRecord.MemberSaved(_, var member) -> value.setMember(value(member));
             case GroupStateRecord.OffsetSaved(_, _, var offset) -> value.setOffset(value(offset));
@@ -154,6 +163,11 @@ public final class GroupStateRecordCodec implements CoordinatorRecordCodec<Group
                                     : new GroupStateRecord.GenerationSaved(
                                             group,
                                             ClassicRecordCodec.generation(value.getGeneration()));
+                    case SHARE ->
+                            new GroupStateRecord.Share(
+                                    group,
+                                    ShareRecordCodec.decode(
+                                            key.getShare(), isTombstone ? null : value.getShare()));
                     case SUBJECT_NOT_SET ->
                             throw new InvalidProtocolBufferException(
                                     "the key of the group record has no subject");
@@ -315,7 +329,7 @@ public final class GroupStateRecordCodec implements CoordinatorRecordCodec<Group
         return new TopicIdPartition(id(topicId), partition);
     }
 
-    private static UUID id(ByteString topicId) throws InvalidProtocolBufferException {
+    static UUID id(ByteString topicId) throws InvalidProtocolBufferException {
         if (topicId.size() != 2 * Long.BYTES) {
             throw new InvalidProtocolBufferException(
                     "a topic id must have 16 bytes, not " + topicId.size());
@@ -324,7 +338,7 @@ public final class GroupStateRecordCodec implements CoordinatorRecordCodec<Group
         return new UUID(buffer.getLong(), buffer.getLong());
     }
 
-    private static ByteString bytes(UUID id) {
+    static ByteString bytes(UUID id) {
         var buffer = ByteBuffer.allocate(2 * Long.BYTES);
         buffer.putLong(id.getMostSignificantBits()).putLong(id.getLeastSignificantBits());
         return ByteString.copyFrom(buffer.flip());

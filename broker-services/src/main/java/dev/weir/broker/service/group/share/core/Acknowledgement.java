@@ -1,0 +1,46 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.service.group.share.core;
+
+import dev.weir.common.TopicIdPartition;
+
+/// A session's decision about consecutive records that it has acquired.
+///
+/// @param lastOffset inclusive; at least `firstOffset`
+/// @param deliveryCount the delivery that is meant, or 0 for the one that the session holds
+/// @param delayMs for `RELEASE` and `UNDELIVERED`: from 0 to [ShareLimits#MAX_DELAY_MS], or
+///   [#DEFAULT_DELAY]
+/// @param reason for `REJECT`: the message of the dead letter; otherwise empty
+public record Acknowledgement(
+        TopicIdPartition partition,
+        long firstOffset,
+        long lastOffset,
+        Type type,
+        int deliveryCount,
+        int delayMs,
+        String reason) {
+
+    /// Selects the group's retry delay.
+    public static final int DEFAULT_DELAY = -1;
+
+    /// What happens to the records.
+    public enum Type {
+        /// They were processed, and are finished.
+        ACCEPT,
+        /// They are delivered again after a delay, or archived at the delivery limit.
+        RELEASE,
+        /// They are archived without another delivery.
+        REJECT,
+        /// Their locks start again.
+        RENEW,
+        /// Compaction or retention has removed them. They are finished, and counted as removed.
+        GAP,
+        /// The node did not send them, so the delivery does not count. Clients cannot send this.
+        UNDELIVERED
+    }
+
+    /// Creates an acknowledgement of the current delivery, with the default delay and no reason.
+    public static Acknowledgement of(
+            TopicIdPartition partition, long firstOffset, long lastOffset, Type type) {
+        return new Acknowledgement(partition, firstOffset, lastOffset, type, 0, DEFAULT_DELAY, "");
+    }
+}

@@ -1,0 +1,70 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.service.group.share.core;
+
+import java.util.List;
+import java.util.NavigableSet;
+import java.util.TreeSet;
+
+/// The coordinator's view of one session of a share group: its locks, and the last poll that it has
+/// sent. Polls can be delayed or repeated in the network, so only a newer one is accepted.
+///
+/// Not thread-safe.
+final class LockHolder {
+
+    final ShareSessionId id;
+
+    private final NavigableSet<RecordLock> locks = new TreeSet<>(RecordLock.BY_SEQUENCE);
+    private int isolatedLocks;
+    private long lastSequence;
+    private boolean hasEnded;
+
+    LockHolder(ShareSessionId id) {
+        this.id = id;
+    }
+
+    /// Registers a poll. Returns `false` if it is outdated and must have no effect.
+    boolean tryAdvance(ShareEvent.Poll poll) {
+        if (hasEnded || poll.sequence() <= lastSequence) {
+            return false;
+        }
+        lastSequence = poll.sequence();
+        hasEnded = poll.isLast();
+        return true;
+    }
+
+    boolean hasEnded() {
+        return hasEnded;
+    }
+
+    boolean holdsIsolatedRecord() {
+        return isolatedLocks > 0;
+    }
+
+    /// Returns a copy of the list of locks.
+    List<RecordLock> locks() {
+        return List.copyOf(locks);
+    }
+
+    void add(RecordLock lock) {
+        locks.add(lock);
+        isolatedLocks += lock.isIsolated ? 1 : 0;
+        // After a failover, the stored locks are the only evidence of earlier polls.
+        lastSequence = Math.max(lastSequence, lock.status.sequence());
+    }
+
+    void remove(RecordLock lock) {
+        locks.remove(lock);
+        isolatedLocks -= lock.isIsolated ? 1 : 0;
+    }
+
+    /// Takes back what later polls have acquired, because their responses were lost.
+    void undoLocksAfter(long receivedSequence) {
+        while (!locks.isEmpty() && locks.last().status.sequence() > receivedSequence) {
+            locks.last().undo();
+        }
+    }
+
+    void releaseAll() {
+        locks().forEach(RecordLock::release);
+    }
+}

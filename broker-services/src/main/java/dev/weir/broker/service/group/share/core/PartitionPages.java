@@ -1,0 +1,115 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.service.group.share.core;
+
+import dev.weir.common.TopicIdPartition;
+
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.List;
+import java.util.Map;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+
+/// Stores a share group's unfinished records of one partition in pages of 128 offsets, so that a
+/// poll rewrites only the pages that it has changed.
+///
+/// A page's key is a *slot* number, which a later page uses again. If the key were the offset, a
+/// busy group would leave millions of tombstones per day, and each new coordinator would read them.
+///
+/// Not thread-safe.
+final class PartitionPages {
+
+    private final ShareContext context;
+    private final TopicIdPartition id;
+    private final int stateEpoch;
+    private final SortedSet<Long> dirtyPages = new TreeSet<>();
+    private final Map<Long, Integer> slotsByPage = new TreeMap<>();
+    private final BitSet usedSlots = new BitSet();
+
+    PartitionPages(ShareContext context, TopicIdPartition id, int stateEpoch) {
+        this.context = context;
+        this.id = id;
+        this.stateEpoch = stateEpoch;
+    }
+
+    void onRecordChanged(long offset) {
+        if (dirtyPages.add(offset / ShareRecord.PAGE_OFFSETS)) {
+            context.dirtyPartitions.add(id);
+        }
+    }
+
+    /// Registers a stored page after its records below `nextOffset` were restored. Any others are
+    /// from an interrupted append. They are erased, or a later header would make them valid.
+    void onLoaded(ShareRecord.Page stored, long nextOffset) {
+        long page = stored.firstOffset() / ShareRecord.PAGE_OFFSETS;
+        slotsByPage.put(page, stored.slot());
+        usedSlots.set(stored.slot());
+        dirtyPages.remove(page);
+        var last = stored.ranges().getLast().run();
+        if (last.firstOffset() + last.count() > nextOffset) {
+            onRecordChanged(stored.firstOffset());
+        }
+    }
+
+    /// Writes the changed pages in ascending order. No prefix of the log then has a record as
+    /// acquired while an earlier one with its key is unfinished.
+    void write(UnfinishedRecords records) {
+        // A slot that was reused at once would move the removal of its old page out of that order.
+        var freedSlots = new BitSet();
+        for (long page : dirtyPages) {
+            long firstOffset = page * ShareRecord.PAGE_OFFSETS;
+            var content = records.between(firstOffset, firstOffset + ShareRecord.PAGE_OFFSETS - 1);
+            if (content.isEmpty()) {
+                var slot = slotsByPage.remove(page);
+                if (slot != null) {
+                    freedSlots.set(slot);
+                    context.writeTombstone(new ShareRecord.Key.OfPage(id, slot));
+                }
+            } else {
+                int slot = slotsByPage.computeIfAbsent(page, _ -> usedSlots.nextClearBit(0));
+                usedSlots.set(slot);
+                context.host.write(new ShareRecord.Page(id, slot, stateEpoch, toRanges(content)));
+            }
+        }
+        usedSlots.andNot(freedSlots);
+        dirtyPages.clear();
+    }
+
+    private static List<ShareRecord.Range> toRanges(List<UnfinishedRecord> records) {
+        var ranges = new ArrayList<ShareRecord.Range>();
+        int start = 0;
+        for (int end = 1; end <= records.size(); end++) {
+            if (end == records.size() || !areInOneRange(records.get(end - 1), records.get(end))) {
+                ranges.add(toRange(records.subList(start, end)));
+                start = end;
+            }
+        }
+        return ranges;
+    }
+
+    private static boolean areInOneRange(UnfinishedRecord previous, UnfinishedRecord next) {
+        return !previous.endsBatch
+                && next.offset == previous.offset + 1
+                && next.sizeBytes == previous.sizeBytes
+                && next.deliveryCount == previous.deliveryCount
+                && (next.keyHash == 0) == (previous.keyHash == 0)
+                && next.status.equals(previous.status);
+    }
+
+    private static ShareRecord.Range toRange(List<UnfinishedRecord> records) {
+        var first = records.getFirst();
+        List<Long> hashes =
+                first.keyHash == 0
+                        ? List.of()
+                        : records.stream().map(each -> each.keyHash).toList();
+        var run =
+                new ScanOutcome.Run(
+                        first.offset,
+                        records.size(),
+                        first.sizeBytes,
+                        records.getLast().endsBatch,
+                        hashes);
+        return new ShareRecord.Range(run, first.deliveryCount, first.status);
+    }
+}

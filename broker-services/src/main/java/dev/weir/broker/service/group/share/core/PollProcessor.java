@@ -1,0 +1,165 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.service.group.share.core;
+
+import dev.weir.broker.service.group.share.core.ShareRecord.Status;
+import dev.weir.common.TopicIdPartition;
+
+import org.jspecify.annotations.Nullable;
+
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.List;
+import java.util.stream.IntStream;
+
+/// Executes the polls of a share group. A poll applies a session's acknowledgements and then
+/// acquires its next records, so that both share one commit.
+///
+/// Not thread-safe.
+final class PollProcessor {
+
+    private final ShareContext context;
+    private final SubscribedTopics topics;
+    private final LockHolders holders;
+    private final ShareWaiters waiters;
+    private long acquisitionCount;
+
+    PollProcessor(
+            ShareContext context,
+            SubscribedTopics topics,
+            LockHolders holders,
+            ShareWaiters waiters) {
+        this.context = context;
+        this.topics = topics;
+        this.holders = holders;
+        this.waiters = waiters;
+    }
+
+    void onPoll(long callId, ShareEvent.Poll poll) {
+        var host = context.host;
+        if (!poll.isLast() && !host.admitsWrite(ShareSizes.WRITE_BYTES, false)) {
+            host.reject(callId, ShareGroupError.DISK_RESERVE_LOW);
+        } else if (holders.admits(poll.session())) {
+            var holder = holders.use(poll.session());
+            host.respond(callId, holder.tryAdvance(poll) ? execute(holder, poll) : refuseAll(poll));
+        } else if (poll.isLast()) {
+            host.respond(callId, refuseAll(poll));
+        } else {
+            host.reject(callId, ShareGroupError.COORDINATOR_FULL);
+        }
+    }
+
+    /// Returns the result of a poll that has no effect.
+    ShareResult.Polled refuseAll(ShareEvent.Poll poll) {
+        return result(
+                poll,
+                IntStream.range(0, poll.acknowledgements().size()).boxed().toList(),
+                List.of());
+    }
+
+    private ShareResult.Polled execute(LockHolder holder, ShareEvent.Poll poll) {
+        holder.undoLocksAfter(poll.receivedSequence());
+        var refused = acknowledge(holder, poll.acknowledgements());
+        if (poll.isLast()) {
+            holder.releaseAll();
+        } else if (!poll.abandoned().isEmpty()) {
+            holder.locks().stream()
+                    .filter(lock -> poll.abandoned().contains(lock.partition.id))
+                    .forEach(RecordLock::release);
+        }
+        waiters.end(holder.id, false);
+        return result(poll, refused, acquire(holder, poll));
+    }
+
+    private ShareResult.Polled result(
+            ShareEvent.Poll poll, List<Integer> refused, List<ShareResult.Acquisition> acquired) {
+        if (!poll.acknowledgements().isEmpty()) {
+            // Renewals and refusals write nothing, but a replaced coordinator must not report them.
+            context.host.confirmLeadership();
+        }
+        return new ShareResult.Polled(refused, acquired, context.config.lockDurationMs);
+    }
+
+    /// Returns the indexes of the refused acknowledgements.
+    private List<Integer> acknowledge(LockHolder holder, List<Acknowledgement> acknowledgements) {
+        // Kafka's protocol has only one error code for each partition.
+        var refusedPartitions = new HashSet<TopicIdPartition>();
+        if (holder.id.isKafka()) {
+            for (var each : acknowledgements) {
+                if (findPermitted(holder, each) == null) {
+                    refusedPartitions.add(each.partition());
+                }
+            }
+        }
+        var refused = new ArrayList<Integer>();
+        for (int i = 0; i < acknowledgements.size(); i++) {
+            var each = acknowledgements.get(i);
+            var deliveries = findPermitted(holder, each);
+            if (deliveries == null || refusedPartitions.contains(each.partition())) {
+                refused.add(i);
+            } else {
+                deliveries.acknowledge(holder, each);
+            }
+        }
+        return refused;
+    }
+
+    private @Nullable PartitionDeliveries findPermitted(
+            LockHolder holder, Acknowledgement acknowledgement) {
+        var partition = topics.find(acknowledgement.partition());
+        return partition != null && partition.deliveries.permits(holder, acknowledgement)
+                ? partition.deliveries
+                : null;
+    }
+
+    private List<ShareResult.Acquisition> acquire(LockHolder holder, ShareEvent.Poll poll) {
+        // Isolated records come first, then the partition that has waited longest. Unlike a common
+        // cursor, this is also fair if the sessions ask for different partitions.
+        var order =
+                Comparator.comparing(
+                                (SharePartition each) ->
+                                        !each.deliveries.hasIsolatedRecordFor(holder))
+                        .thenComparingLong(each -> each.lastAcquisition);
+        var candidates =
+                topics.want(poll.demand(), holder.id.isKafka()).stream()
+                        .filter(each -> each.hasRecordFor(holder))
+                        .sorted(order)
+                        .toList();
+        var status = new Status.Acquired(holder.id, poll.memberId(), poll.sequence());
+        var allowance = new PollAllowance(poll.demand());
+        var acquired = new ArrayList<ShareResult.Acquisition>();
+        for (var partition : candidates) {
+            if (allowance.isUsedUp()) {
+                break;
+            }
+            var records = partition.deliveries.acquire(holder, status, allowance);
+            if (!records.isEmpty()) {
+                partition.lastAcquisition = ++acquisitionCount;
+                acquired.add(toAcquisition(partition, records));
+            }
+        }
+        return acquired;
+    }
+
+    private static ShareResult.Acquisition toAcquisition(
+            SharePartition partition, List<UnfinishedRecord> records) {
+        var ranges = new ArrayList<AcquiredRange>();
+        long sizeBytes = 0;
+        var first = records.getFirst();
+        long lastOffset = first.offset - 1;
+        for (var record : records) {
+            if (record.offset != lastOffset + 1 || record.deliveryCount != first.deliveryCount) {
+                ranges.add(new AcquiredRange(first.offset, lastOffset, first.deliveryCount));
+                first = record;
+            }
+            lastOffset = record.offset;
+            sizeBytes += record.sizeBytes;
+        }
+        ranges.add(new AcquiredRange(first.offset, lastOffset, first.deliveryCount));
+        return new ShareResult.Acquisition(
+                partition.id,
+                partition.validatedEpoch(),
+                Math.clamp(sizeBytes, 0, Integer.MAX_VALUE),
+                ranges);
+    }
+}

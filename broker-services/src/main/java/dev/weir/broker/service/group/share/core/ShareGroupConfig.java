@@ -1,0 +1,117 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.service.group.share.core;
+
+import dev.weir.common.config.ConfigKey;
+import dev.weir.common.config.GroupConfigKeys;
+import dev.weir.replica.core.IsolationLevel;
+import dev.weir.replica.core.OffsetQuery;
+
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/// The effective settings of one share group; see [GroupConfigKeys]. Three defaults depend on the
+/// protocol, because Kafka's clients expect Kafka's values. Immutable.
+final class ShareGroupConfig {
+
+    final int deliveryLimit;
+    final int lockDurationMs;
+    final int maxLocks;
+    final int maxPendingRecords;
+    final boolean isOrdered;
+    final boolean hasDeadLetterTopic;
+
+    private final Map<String, String> overrides;
+
+    ShareGroupConfig(Map<String, String> overrides) {
+        this.overrides = overrides;
+        deliveryLimit = number(GroupConfigKeys.SHARE_DELIVERY_COUNT_LIMIT);
+        lockDurationMs = number(GroupConfigKeys.SHARE_LOCK_DURATION_MS);
+        maxLocks = number(GroupConfigKeys.SHARE_MAX_RECORD_LOCKS);
+        maxPendingRecords = number(GroupConfigKeys.SHARE_MAX_PENDING_RECORDS);
+        isOrdered = text(GroupConfigKeys.SHARE_ORDERING).equals("key");
+        hasDeadLetterTopic = !text(GroupConfigKeys.DEAD_LETTER_TOPIC).isEmpty();
+    }
+
+    boolean isBasedOn(Map<String, String> values) {
+        return overrides.equals(values);
+    }
+
+    /// Returns whether the outcome of a scan under `other` is also valid under these settings.
+    boolean scansLike(ShareGroupConfig other) {
+        return Stream.of(
+                        GroupConfigKeys.FILTER,
+                        GroupConfigKeys.SHARE_ISOLATION_LEVEL,
+                        GroupConfigKeys.SHARE_ORDERING,
+                        GroupConfigKeys.SHARE_AUTO_OFFSET_RESET)
+                .map(ConfigKey::name)
+                .allMatch(key -> Objects.equals(overrides.get(key), other.overrides.get(key)));
+    }
+
+    int sessionTimeoutMs() {
+        return number(GroupConfigKeys.SHARE_SESSION_TIMEOUT_MS);
+    }
+
+    int heartbeatIntervalMs() {
+        return Math.clamp(
+                sessionTimeoutMs() / 3, 1, number(GroupConfigKeys.SHARE_HEARTBEAT_INTERVAL_MS));
+    }
+
+    boolean allowsRenewal() {
+        return Boolean.parseBoolean(text(GroupConfigKeys.SHARE_RENEW_ENABLE));
+    }
+
+    String filter() {
+        return text(GroupConfigKeys.FILTER);
+    }
+
+    /// Returns whether a record is delivered alone after this many deliveries. If it crashes its
+    /// consumer, it then does not use up the last attempts of other records.
+    boolean isIsolatedAfter(int deliveryCount) {
+        return deliveryCount >= Math.max(1, deliveryLimit - 2);
+    }
+
+    /// Returns the delay after the failure of a delivery, which is counted from 1.
+    int retryDelayMs(int deliveryCount, boolean isKafka) {
+        var key = GroupConfigKeys.SHARE_RETRY_BACKOFF_MS;
+        long firstMs = isKafka && !overrides.containsKey(key.name()) ? 0 : number(key);
+        long maxMs = Math.max(firstMs, number(GroupConfigKeys.SHARE_RETRY_BACKOFF_MAX_MS));
+        return (int) Math.min(firstMs << Math.min(deliveryCount - 1, 31), maxMs);
+    }
+
+    IsolationLevel isolation(boolean isKafka) {
+        var value = overrides.get(GroupConfigKeys.SHARE_ISOLATION_LEVEL.name());
+        boolean isCommitted = value == null ? !isKafka : value.equals("read_committed");
+        return isCommitted ? IsolationLevel.READ_COMMITTED : IsolationLevel.READ_UNCOMMITTED;
+    }
+
+    String offsetReset(boolean isKafka) {
+        return overrides.getOrDefault(
+                GroupConfigKeys.SHARE_AUTO_OFFSET_RESET.name(), isKafka ? "latest" : "earliest");
+    }
+
+    /// Returns where the group starts in a partition, or empty if the setting is invalid.
+    Optional<OffsetQuery> start(boolean isKafka, long wallMs) {
+        var value = offsetReset(isKafka);
+        var isolation = isolation(isKafka);
+        return switch (value) {
+            case "earliest" -> Optional.of(new OffsetQuery.Earliest());
+            case "latest" -> Optional.of(new OffsetQuery.Latest(isolation));
+            default ->
+                    GroupConfigKeys.parseResetDurationMs(value)
+                            .map(
+                                    ageMs ->
+                                            new OffsetQuery.ForTimestamp(
+                                                    Math.max(0, wallMs - ageMs), isolation));
+        };
+    }
+
+    private String text(ConfigKey key) {
+        return overrides.getOrDefault(key.name(), key.defaultText());
+    }
+
+    private int number(ConfigKey key) {
+        return Integer.parseInt(text(key));
+    }
+}

@@ -1,0 +1,426 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.service.group.share.core;
+
+import dev.weir.broker.service.group.share.core.ShareGroupSnapshot.Limit;
+import dev.weir.broker.service.group.share.core.ShareRecord.Status;
+import dev.weir.broker.service.group.share.core.ShareResult.RecordState;
+import dev.weir.common.TopicIdPartition;
+import dev.weir.metadata.record.PartitionState;
+import dev.weir.replica.core.OffsetQuery;
+
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.function.Supplier;
+
+/// A share group's position in one partition: the next offset to examine, and the unfinished
+/// records below it.
+///
+/// The coordinator does not have the partition's log. While sessions ask for records, this class
+/// requests *scans* from the leader, and *admits* the reported records to [PartitionDeliveries]
+/// until a limit is reached. It also requests the copies to the dead-letter topic.
+///
+/// After an unclean election, an offset can belong to another record. Nothing is therefore acquired
+/// or copied until a scan has validated the position with the current leader.
+///
+/// Not thread-safe.
+final class SharePartition {
+
+    /// The next offset of a partition in which the group has not started.
+    static final long NO_POSITION = -1;
+
+    /// How long scans continue after a demand. It exceeds [ShareLimits#MAX_WAIT_MS].
+    private static final int DEMAND_LIFETIME_MS = 60_000;
+
+    private static final int RETENTION_CHECK_INTERVAL_MS = 60_000;
+    private static final int MEMORY_RETRY_MS = 1_000;
+    private static final int SCAN_TIMEOUT_MARGIN_MS = 15_000;
+    private static final int COPY_TIMEOUT_MS = 45_000;
+    private static final int MAX_DEAD_LETTERS_PER_TASK = 500;
+
+    final TopicIdPartition id;
+    final int stateEpoch;
+    final PartitionDeliveries deliveries;
+
+    /// Orders the partitions of a group by their last acquisition.
+    long lastAcquisition;
+
+    private final ShareContext context;
+    private final Supplier<ShareRecord.Topic> topic;
+    private final UnfinishedRecords records;
+    private final PartitionPages pages;
+    private final TaskAttempts scans;
+    private final TaskAttempts copies;
+    private final ShareTimers.Timer revisit;
+
+    private ShareRecord.Header storedHeader;
+    private long nextOffset;
+    private int validatedEpoch;
+    private int currentLeaderEpoch;
+    private boolean hasLeader;
+    private long wantedUntilMs = Long.MIN_VALUE;
+    private int wantedRecords;
+    private long lastScanMs;
+
+    /// @param topic supplies the group's current entry for the topic
+    SharePartition(
+            ShareContext context, ShareRecord.Header header, Supplier<ShareRecord.Topic> topic) {
+        this.context = context;
+        this.topic = topic;
+        id = header.partition();
+        stateEpoch = header.stateEpoch();
+        storedHeader = header;
+        nextOffset = header.nextOffset();
+        validatedEpoch = header.leaderEpoch();
+        lastScanMs = context.nowMs();
+        pages = new PartitionPages(context, id, stateEpoch);
+        records =
+                new UnfinishedRecords(
+                        context,
+                        header.isOrdered() && context.config.isOrdered,
+                        pages::onRecordChanged);
+        deliveries = new PartitionDeliveries(context, header, records);
+        scans = new TaskAttempts(context, 100, 5_000, this::markDirty);
+        copies = new TaskAttempts(context, 1_000, 10_000, this::markDirty);
+        revisit = context.timers.create(this::markDirty);
+    }
+
+    /// Restores a stored page. Pages must be restored in ascending order.
+    void restore(ShareRecord.Page page, LockHolders holders) {
+        deliveries.restore(page, nextOffset, holders);
+        pages.onLoaded(page, nextOffset);
+    }
+
+    void markDirty() {
+        context.dirtyPartitions.add(id);
+    }
+
+    /// Has the group visit this partition again after at most `delayMs`.
+    void revisitIn(long delayMs) {
+        revisit.setAtLatest(context.nowMs() + delayMs);
+    }
+
+    void updateLeader(PartitionState state) {
+        if (state.leaderEpoch() != currentLeaderEpoch || state.leader().isPresent() != hasLeader) {
+            currentLeaderEpoch = state.leaderEpoch();
+            hasLeader = state.leader().isPresent();
+            scans.abandon();
+            markDirty();
+        }
+    }
+
+    void onConfigChanged(ShareGroupConfig previous) {
+        if (!context.config.scansLike(previous)) {
+            scans.abandon();
+        }
+        records.onConfigChanged();
+        markDirty();
+    }
+
+    /// Notes that a session asks for records. With 0, the partition only finds its start offset.
+    void want(int maxRecords) {
+        if (!isWanted() || maxRecords > wantedRecords) {
+            markDirty();
+        }
+        wantedUntilMs = context.nowMs() + DEMAND_LIFETIME_MS;
+        wantedRecords = maxRecords;
+    }
+
+    private boolean isWanted() {
+        return context.nowMs() < wantedUntilMs;
+    }
+
+    private boolean isReadable() {
+        return hasLeader && validatedEpoch >= currentLeaderEpoch;
+    }
+
+    /// Returns how many records all sessions together could acquire now.
+    int acquirableCount() {
+        return isReadable() ? Math.min(records.availableCount(), records.freeLocks()) : 0;
+    }
+
+    /// Returns whether a poll of this session would acquire a record.
+    boolean hasRecordFor(LockHolder holder) {
+        return acquirableCount() > 0
+                && !holder.hasEnded()
+                && (!records.ordinary.isEmpty() || deliveries.hasIsolatedRecordFor(holder));
+    }
+
+    int validatedEpoch() {
+        return validatedEpoch;
+    }
+
+    void onScanned(ShareTask.Scan task, ScanOutcome outcome) {
+        if (!scans.isOutstanding(task)) {
+            return;
+        }
+        markDirty();
+        int minEpoch = Math.max(currentLeaderEpoch, validatedEpoch);
+        var outdated = "a former leader of the partition responded";
+        switch (outcome) {
+            case ScanOutcome.Failed(var cause) -> scans.fail(cause);
+            case ScanOutcome.Truncated(_, int epoch) when epoch < minEpoch -> scans.fail(outdated);
+            case ScanOutcome.Truncated(long offset, int epoch) -> truncate(offset, epoch);
+            case ScanOutcome.Summary summary when summary.leaderEpoch() < minEpoch ->
+                    scans.fail(outdated);
+            case ScanOutcome.Summary summary -> onSummary(summary);
+        }
+    }
+
+    private void onSummary(ScanOutcome.Summary summary) {
+        long storedBytes = summary.runs().stream().mapToLong(ShareSizes::ofStoredRun).sum();
+        // Pages are removed again, and the memory budget bounds their total size.
+        if (!context.host.admitsWrite(storedBytes, false)) {
+            scans.fail("the disk of the group's coordinator is nearly full; free space on it");
+            return;
+        }
+        // A position that was never validated may have been below the log start from the beginning.
+        long unscanned =
+                validatedEpoch < 0 ? 0 : Math.max(0, summary.logStartOffset() - nextOffset);
+        deliveries.removeBelow(summary.logStartOffset(), unscanned);
+        nextOffset = Math.max(nextOffset, admit(summary));
+        deliveries.updateCharge();
+        onValidated(summary.leaderEpoch());
+    }
+
+    /// Admits the records that fit, and returns the offset at which the next scan starts.
+    private long admit(ScanOutcome.Summary summary) {
+        int capacity = summary.runs().stream().mapToInt(ScanOutcome.Run::count).sum();
+        while (!deliveries.hasMemoryFor(capacity)) {
+            capacity = capacity * 3 / 4;
+        }
+        for (var run : summary.runs()) {
+            for (int i = 0; i < run.count(); i++) {
+                if (capacity == 0 || records.isAtPendingLimit()) {
+                    return run.firstOffset() + i;
+                }
+                records.add(UnfinishedRecord.of(run, i));
+                capacity--;
+            }
+        }
+        return summary.nextOffset();
+    }
+
+    private void truncate(long offset, int leaderEpoch) {
+        nextOffset = Math.min(nextOffset, offset);
+        deliveries.removeFrom(nextOffset);
+        copies.abandon();
+        onValidated(leaderEpoch);
+        // Without the lower next offset, records that are missing from the pages count as finished.
+        writeHeader();
+        pages.write(records);
+        context.host.keepOrder();
+    }
+
+    private void onValidated(int leaderEpoch) {
+        validatedEpoch = leaderEpoch;
+        lastScanMs = context.nowMs();
+        scans.clear();
+    }
+
+    void onDeadLettersCopied(ShareEvent.DeadLettersCopied outcome) {
+        if (!copies.isOutstanding(outcome.task())) {
+            return;
+        }
+        markDirty();
+        outcome.copied().forEach(deliveries::onDeadLetterCommitted);
+        if (outcome.failure().isEmpty()) {
+            copies.clear();
+        } else {
+            copies.fail(outcome.failure());
+        }
+    }
+
+    /// Drops all records and timers. The caller must first write a record that invalidates the
+    /// stored pages: the header's tombstone, or a header with a higher state epoch.
+    void discard() {
+        deliveries.removeFrom(0);
+        deliveries.updateCharge();
+        pages.write(records);
+        context.host.keepOrder();
+        scans.clear();
+        copies.clear();
+        revisit.cancel();
+    }
+
+    /// Writes the changes since the last call.
+    void persist() {
+        deliveries.discardWithoutDeadLetterTopic();
+        records.maybeStartOrdering();
+        deliveries.updateCharge();
+        // A header that was stored without its pages would skip the newly admitted records.
+        pages.write(records);
+        writeHeader();
+    }
+
+    private void writeHeader() {
+        var header =
+                new ShareRecord.Header(
+                        id,
+                        stateEpoch,
+                        nextOffset,
+                        validatedEpoch,
+                        records.isOrdered(),
+                        deliveries.totals(),
+                        deliveries.lastRemovalMs());
+        if (nextOffset != NO_POSITION && !header.equals(storedHeader)) {
+            storedHeader = header;
+            context.host.write(header);
+        }
+    }
+
+    /// Starts the scan and the copy that are due. Must follow [#persist], so that a task never
+    /// depends on state that could be lost.
+    ///
+    /// @param readAhead the number of available records to aim for
+    void startTasks(int readAhead) {
+        if (scans.isReady()) {
+            maybeScan(Math.max(readAhead, wantedRecords));
+        }
+        if (records.archiving.isEmpty()) {
+            copies.clear();
+        } else if (copies.isReady() && isReadable()) {
+            var letters =
+                    records.archiving.stream()
+                            .limit(MAX_DEAD_LETTERS_PER_TASK)
+                            .map(SharePartition::toDeadLetter)
+                            .toList();
+            copies.start(
+                    new ShareTask.CopyDeadLetters(
+                            context.group, context.host.nextTaskId(), id, letters),
+                    COPY_TIMEOUT_MS);
+        }
+    }
+
+    private static ShareTask.DeadLetter toDeadLetter(UnfinishedRecord record) {
+        var reason = ((Status.Archiving) record.status).reason();
+        return new ShareTask.DeadLetter(record.offset, record.deliveryCount, reason);
+    }
+
+    private void maybeScan(int target) {
+        if (!isWanted() && records.isEmpty()) {
+            scans.clear();
+            revisit.cancel();
+            return;
+        }
+        if (nextOffset == NO_POSITION) {
+            findStart();
+            return;
+        }
+        int available = records.availableCount();
+        if (isWanted()
+                && wantedRecords > 0
+                && available < Math.max(target / 2, wantedRecords)
+                && admissionLimit() == Limit.NONE) {
+            // When memory is short, one scan for each finished record would waste the leader's
+            // time.
+            if (deliveries.hasMemoryFor(Math.max(1, available))) {
+                scan(Optional.empty(), target);
+                return;
+            }
+            revisitIn(MEMORY_RETRY_MS);
+        }
+        boolean needsValidation =
+                validatedEpoch < currentLeaderEpoch && (isWanted() || !records.archiving.isEmpty());
+        long untilCheckMs = lastScanMs + RETENTION_CHECK_INTERVAL_MS - context.nowMs();
+        if (needsValidation || untilCheckMs <= 0) {
+            scan(Optional.empty(), 0);
+        } else {
+            revisitIn(untilCheckMs);
+        }
+    }
+
+    private void findStart() {
+        boolean isKafka = topic.get().hasKafkaDefaults();
+        // All records of a later partition were written after the subscription (KAFKA-20742).
+        Optional<OffsetQuery> start =
+                topic.get().includes(id)
+                        ? context.config.start(isKafka, context.wallMs())
+                        : Optional.of(new OffsetQuery.Earliest());
+        if (start.isPresent()) {
+            scan(start, 0);
+        } else {
+            scans.fail(
+                    "share.auto.offset.reset="
+                            + context.config.offsetReset(isKafka)
+                            + " has no valid duration; use a value such as by_duration:PT1H");
+        }
+    }
+
+    private void scan(Optional<OffsetQuery> start, int maxRecords) {
+        int maxWaitMs = maxRecords == 0 ? 0 : ShareLimits.MAX_WAIT_MS;
+        var query =
+                new ScanQuery(
+                        id,
+                        start,
+                        Math.max(0, nextOffset),
+                        validatedEpoch,
+                        maxRecords,
+                        maxWaitMs,
+                        context.config.isolation(topic.get().hasKafkaDefaults()),
+                        records.isOrdered(),
+                        context.config.filter());
+        var host = context.host;
+        scans.start(
+                new ShareTask.Scan(context.group, host.nextTaskId(), host.owner(), query),
+                maxWaitMs + SCAN_TIMEOUT_MARGIN_MS);
+    }
+
+    /// Returns the setting that pauses admission, if any.
+    private Limit admissionLimit() {
+        if (records.isAtPendingLimit()) {
+            return Limit.PENDING_RECORDS;
+        }
+        return context.config.isOrdered && !records.isOrdered() && !records.isEmpty()
+                ? Limit.ORDERING_CHANGE
+                : Limit.NONE;
+    }
+
+    private Limit limit() {
+        if (records.freeLocks() == 0) {
+            return Limit.LOCKS;
+        }
+        var limit = admissionLimit();
+        return limit == Limit.NONE && records.availableCount() == 0 && !deliveries.hasMemoryFor(1)
+                ? Limit.MEMORY
+                : limit;
+    }
+
+    ShareGroupSnapshot.PartitionState snapshot() {
+        return new ShareGroupSnapshot.PartitionState(
+                topic.get().name(),
+                id,
+                records.isEmpty() ? nextOffset : records.byOffset.firstKey(),
+                nextOffset,
+                records.counts(),
+                deliveries.totals(),
+                limit(),
+                scans.failure(),
+                copies.failure(),
+                deliveries.lastRemovalMs());
+    }
+
+    ShareResult.Inspected inspect(long offset) {
+        if (nextOffset == NO_POSITION) {
+            return withoutRecord(RecordState.NOT_STARTED);
+        }
+        var record = records.byOffset.get(offset);
+        if (record == null) {
+            return withoutRecord(
+                    offset < nextOffset ? RecordState.FINISHED : RecordState.NOT_ADMITTED);
+        }
+        var lock = record.lock;
+        long delayMs = record.state == RecordState.DELAYED ? record.dueMs - context.nowMs() : 0;
+        return new ShareResult.Inspected(
+                record.state,
+                record.deliveryCount,
+                lock == null ? "" : lock.status.memberId(),
+                lock == null ? delayMs : lock.expiryMs() - context.nowMs(),
+                record.state == RecordState.BLOCKED
+                        ? OptionalLong.of(records.blockingOffset(record))
+                        : OptionalLong.empty());
+    }
+
+    static ShareResult.Inspected withoutRecord(RecordState state) {
+        return new ShareResult.Inspected(state, 0, "", 0, OptionalLong.empty());
+    }
+}

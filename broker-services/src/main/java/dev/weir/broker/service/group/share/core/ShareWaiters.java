@@ -1,0 +1,110 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.service.group.share.core;
+
+import dev.weir.common.TopicIdPartition;
+
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+
+/// The sessions of a share group that wait for records, in order of arrival.
+///
+/// A session that is woken has to poll for the records, so nothing is locked for a client that has
+/// died while waiting. Only as many sessions are woken as the records can occupy. If records remain
+/// a little later, the next sessions are woken.
+///
+/// Not thread-safe.
+final class ShareWaiters {
+
+    private static final int WAKE_INTERVAL_MS = 100;
+
+    private record Waiter(
+            long callId, LockHolder holder, ShareDemand demand, ShareTimers.Timer timeout) {
+
+        boolean wants(TopicIdPartition id) {
+            return demand.maxRecords() > 0
+                    && (demand.topics().contains(id.topicId()) || demand.partitions().contains(id));
+        }
+    }
+
+    private final ShareContext context;
+    private final SubscribedTopics topics;
+    private final LockHolders holders;
+    private final Map<ShareSessionId, Waiter> waiters = new LinkedHashMap<>();
+
+    ShareWaiters(ShareContext context, SubscribedTopics topics, LockHolders holders) {
+        this.context = context;
+        this.topics = topics;
+        this.holders = holders;
+    }
+
+    void onAwait(long callId, ShareEvent.Await request) {
+        var session = request.session();
+        end(session, false);
+        long bytes = ShareSizes.ofWaiter(request.demand());
+        if (!holders.admits(session)) {
+            context.host.reject(callId, ShareGroupError.COORDINATOR_FULL);
+            return;
+        }
+        var holder = holders.use(session);
+        var partitions = topics.want(request.demand(), session.isKafka());
+        boolean hasRecords = partitions.stream().anyMatch(each -> each.hasRecordFor(holder));
+        if (hasRecords || request.maxWaitMs() == 0) {
+            context.host.respond(callId, new ShareResult.Awaited(hasRecords));
+        } else if (context.host.admitsState(bytes)) {
+            var timeout = context.timers.create(() -> end(session, false));
+            timeout.set(context.nowMs() + request.maxWaitMs());
+            waiters.put(session, new Waiter(callId, holder, request.demand(), timeout));
+            context.host.chargeState(bytes);
+            // These have isolated records, which the session may take when its own lock expires.
+            partitions.stream()
+                    .filter(each -> each.acquirableCount() > 0)
+                    .forEach(SharePartition::markDirty);
+        } else {
+            context.host.reject(callId, ShareGroupError.COORDINATOR_FULL);
+        }
+    }
+
+    /// Responds to a session's waiting call, if it has one.
+    void end(ShareSessionId session, boolean hasRecords) {
+        var waiter = waiters.remove(session);
+        if (waiter != null) {
+            waiter.timeout.cancel();
+            context.host.chargeState(-ShareSizes.ofWaiter(waiter.demand));
+            context.host.respond(waiter.callId, new ShareResult.Awaited(hasRecords));
+        }
+    }
+
+    void endAll() {
+        List.copyOf(waiters.keySet()).forEach(session -> end(session, false));
+    }
+
+    /// Extends the waiting demands to partitions that the group did not have when they arrived.
+    void onPartitionsAdded() {
+        waiters.forEach((session, waiter) -> topics.want(waiter.demand, session.isKafka()));
+    }
+
+    /// Wakes enough sessions to take the records that a partition can deliver.
+    void wakeFor(SharePartition partition) {
+        int uncovered = partition.acquirableCount();
+        if (uncovered == 0 || waiters.isEmpty()) {
+            return;
+        }
+        partition.revisitIn(WAKE_INTERVAL_MS);
+        var woken = new ArrayList<ShareSessionId>();
+        for (var waiter : waiters.values()) {
+            if (uncovered <= 0) {
+                break;
+            }
+            if (waiter.wants(partition.id) && partition.hasRecordFor(waiter.holder)) {
+                woken.add(waiter.holder.id);
+                uncovered -=
+                        partition.deliveries.hasIsolatedRecordFor(waiter.holder)
+                                ? 1
+                                : waiter.demand.maxRecords();
+            }
+        }
+        woken.forEach(session -> end(session, true));
+    }
+}

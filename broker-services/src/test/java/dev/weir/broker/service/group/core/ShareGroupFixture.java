@@ -1,0 +1,290 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.service.group.core;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.weir.broker.service.group.share.core.Acknowledgement;
+import dev.weir.broker.service.group.share.core.AcquiredRange;
+import dev.weir.broker.service.group.share.core.ScanOutcome;
+import dev.weir.broker.service.group.share.core.ScanQuery;
+import dev.weir.broker.service.group.share.core.ShareDemand;
+import dev.weir.broker.service.group.share.core.ShareEvent;
+import dev.weir.broker.service.group.share.core.ShareGroupSnapshot;
+import dev.weir.broker.service.group.share.core.ShareLimits;
+import dev.weir.broker.service.group.share.core.ShareResult;
+import dev.weir.broker.service.group.share.core.ShareSessionId;
+import dev.weir.broker.service.group.share.core.ShareTask;
+import dev.weir.broker.service.group.wire.GroupStateRecordCodec;
+import dev.weir.common.TopicIdPartition;
+import dev.weir.common.config.ConfigScope;
+import dev.weir.metadata.record.ConfigSet;
+import dev.weir.metadata.record.MetadataRecord;
+import dev.weir.metadata.record.PartitionChanged;
+import dev.weir.metadata.record.PartitionCreated;
+import dev.weir.metadata.record.PartitionState;
+import dev.weir.metadata.record.TopicCreated;
+import dev.weir.replica.core.OffsetQuery;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.UUID;
+
+/// Drives a share group in a real [GroupCoordinatorShard]. It acts as the leader of the topic `t`,
+/// whose partitions all have the same records, and as the nodes that hold the sessions.
+final class ShareGroupFixture {
+
+    static final TopicIdPartition PARTITION = GroupFixture.partition("t", 0);
+    static final UUID NODE = new UUID(1, 1);
+    static final int LOCK_MS = 30_000;
+    private static final int BATCH_RECORDS = 50;
+
+    final GroupFixture coordinator = new GroupFixture();
+
+    /// The key hash of the record at each offset.
+    final List<Long> keys = new ArrayList<>();
+
+    final List<ShareTask.CopyDeadLetters> copies = new ArrayList<>();
+
+    /// The scans that have no outcome yet.
+    final Map<TopicIdPartition, ShareTask.Scan> scans = new TreeMap<>();
+
+    long logStartOffset;
+    boolean answersScans = true;
+
+    private int leaderEpoch;
+    private int seenEffects;
+    private long sessionCount;
+
+    /// Sends the polls of one session.
+    final class Session {
+        final ShareSessionId id;
+        long sequence;
+        long receivedSequence;
+
+        private Session(boolean isKafka) {
+            id = new ShareSessionId(NODE, ++sessionCount, isKafka);
+        }
+
+        ShareResult.Polled poll(
+                ShareDemand demand, boolean isLast, Acknowledgement... acknowledgements) {
+            sequence++;
+            var poll =
+                    new ShareEvent.Poll(
+                            id,
+                            "m",
+                            sequence,
+                            receivedSequence,
+                            List.of(acknowledgements),
+                            new TreeSet<>(),
+                            demand,
+                            isLast);
+            receivedSequence = sequence;
+            return (ShareResult.Polled) call(poll);
+        }
+
+        /// Lets the group read ahead, and then acquires records.
+        List<AcquiredRange> acquire(int maxRecords) {
+            call(new ShareEvent.Await(id, demand(maxRecords, false), 0));
+            return poll(demand(maxRecords, false), false).acquired().stream()
+                    .flatMap(each -> each.ranges().stream())
+                    .toList();
+        }
+
+        boolean tryAcknowledge(Acknowledgement.Type type, long first, long last) {
+            return poll(ShareDemand.NONE, false, Acknowledgement.of(PARTITION, first, last, type))
+                    .refused()
+                    .isEmpty();
+        }
+
+        void acknowledge(Acknowledgement.Type type, long first, long last) {
+            assertThat(tryAcknowledge(type, first, last)).as("%s of %d", type, first).isTrue();
+        }
+
+        /// Starts to wait for one record, and returns the id of the call.
+        long await() {
+            return send(new ShareEvent.Await(id, demand(1, false), ShareLimits.MAX_WAIT_MS));
+        }
+
+        void close() {
+            poll(ShareDemand.NONE, true);
+        }
+    }
+
+    ShareGroupFixture() {
+        coordinator.addNode(1, NODE);
+        apply(new TopicCreated(PARTITION.topicId(), "t"), newPartition(0));
+        call(heartbeat(0));
+    }
+
+    static PartitionCreated newPartition(int number) {
+        var state =
+                PartitionState.builder(List.of(1), List.of(new UUID(0, 1)))
+                        .isr(List.of(1))
+                        .leader(OptionalInt.of(1))
+                        .build();
+        return new PartitionCreated(PARTITION.topicId(), number, state);
+    }
+
+    static ShareEvent heartbeat(int epoch) {
+        return new ShareEvent.Heartbeat(
+                "m",
+                epoch,
+                "client",
+                "host",
+                "rack",
+                Optional.of(new TreeSet<>(List.of("t", "absent"))));
+    }
+
+    static ShareDemand demand(int maxRecords, boolean completesBatch) {
+        return new ShareDemand(
+                new TreeSet<>(List.of(PARTITION.topicId())),
+                new TreeSet<>(),
+                maxRecords,
+                Integer.MAX_VALUE,
+                completesBatch);
+    }
+
+    Session grpcSession() {
+        return new Session(false);
+    }
+
+    Session kafkaSession() {
+        return new Session(true);
+    }
+
+    /// Appends records whose keys repeat after `keyCount` offsets.
+    void append(int count, int keyCount) {
+        for (int i = 0; i < count; i++) {
+            keys.add(1L + keys.size() % keyCount);
+        }
+        runTasks();
+    }
+
+    void configure(String key, Object value) {
+        apply(new ConfigSet(new ConfigScope.Group(GroupFixture.GROUP), key, value.toString()));
+    }
+
+    void changeLeader() {
+        leaderEpoch++;
+        var state =
+                newPartition(0).state().toBuilder()
+                        .leaderEpoch(leaderEpoch)
+                        .partitionEpoch(leaderEpoch)
+                        .build();
+        apply(PartitionChanged.to(PARTITION.topicId(), 0, state));
+    }
+
+    void apply(MetadataRecord... records) {
+        coordinator.image = coordinator.image.with(List.of(records));
+        coordinator.shard.onMetadataChanged(coordinator.image, coordinator.time());
+        advance(0);
+    }
+
+    void advance(long ms) {
+        coordinator.advanceTime(ms);
+        runTasks();
+    }
+
+    /// Loads a new coordinator from the encoded form of the log.
+    void failOver() {
+        coordinator.log.replaceAll(ShareGroupFixture::roundTrip);
+        coordinator.failOver();
+        runTasks();
+    }
+
+    private static GroupStateRecord roundTrip(GroupStateRecord record) {
+        var codec = new GroupStateRecordCodec();
+        var value = codec.value(record, 0);
+        try {
+            var decoded =
+                    codec.decode(
+                                    ByteBuffer.wrap(codec.key(record)),
+                                    value == null ? null : ByteBuffer.wrap(value))
+                            .record();
+            assertThat(decoded).isEqualTo(record);
+            return decoded;
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    /// Returns the id of the call.
+    long send(ShareEvent event) {
+        long callId = coordinator.nextCallId();
+        coordinator.handle(new GroupEvent.Share(callId, event));
+        runTasks();
+        return callId;
+    }
+
+    ShareResult call(ShareEvent event) {
+        return ((GroupEffect.ShareReply) coordinator.responseTo(send(event))).result();
+    }
+
+    GroupError errorOf(ShareEvent event) {
+        return ((GroupEffect.StatusResponse) coordinator.responseTo(send(event)))
+                .error()
+                .orElseThrow();
+    }
+
+    ShareGroupSnapshot snapshot() {
+        return ((ShareResult.Described) call(new ShareEvent.Describe())).group();
+    }
+
+    ShareGroupSnapshot.PartitionState state() {
+        return snapshot().partitions().getFirst();
+    }
+
+    ShareResult.Inspected inspect(long offset) {
+        return (ShareResult.Inspected) call(new ShareEvent.Inspect(PARTITION, offset));
+    }
+
+    private void runTasks() {
+        while (seenEffects < coordinator.effects.size()) {
+            if (coordinator.effects.get(seenEffects++)
+                    instanceof GroupEffect.RunShareTask(var task)) {
+                switch (task) {
+                    case ShareTask.Scan scan -> scans.put(scan.query().partition(), scan);
+                    case ShareTask.CopyDeadLetters copy -> copies.add(copy);
+                }
+            }
+        }
+        var due = scans.values().stream().filter(scan -> isDue(scan.query())).findFirst();
+        if (answersScans && due.isPresent()) {
+            var query = due.get().query();
+            scans.remove(query.partition());
+            send(new ShareEvent.Scanned(due.get(), scan(query)));
+        }
+    }
+
+    private boolean isDue(ScanQuery query) {
+        return query.maxWaitMs() == 0
+                || query.leaderEpoch() != leaderEpoch
+                || query.offset() != keys.size();
+    }
+
+    private ScanOutcome scan(ScanQuery query) {
+        if (query.offset() > keys.size()) {
+            return new ScanOutcome.Truncated(keys.size(), leaderEpoch);
+        }
+        boolean isLatest = query.start().orElse(null) instanceof OffsetQuery.Latest;
+        int offset = isLatest ? keys.size() : (int) Math.max(query.offset(), logStartOffset);
+        int limit = Math.min(keys.size(), offset + query.maxRecords());
+        var runs = new ArrayList<ScanOutcome.Run>();
+        while (offset < limit) {
+            int end = Math.min(keys.size(), (offset / BATCH_RECORDS + 1) * BATCH_RECORDS);
+            List<Long> hashes =
+                    query.hashesKeys() ? List.copyOf(keys.subList(offset, end)) : List.of();
+            runs.add(new ScanOutcome.Run(offset, end - offset, 10, true, hashes));
+            offset = end;
+        }
+        return new ScanOutcome.Summary(runs, offset, logStartOffset, leaderEpoch);
+    }
+}
