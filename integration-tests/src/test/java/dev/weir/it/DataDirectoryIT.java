@@ -120,6 +120,9 @@ class DataDirectoryIT {
                             .extracting(ConfigEntry::getName, ConfigEntry::getValue)
                             .contains(tuple("filter", DataDirectoryWriter.GROUP_FILTER));
                 }
+                if (archive.featureLevel() >= FeatureLevels.SHARE_GROUPS_LEVEL) {
+                    assertShareGroup(admin);
+                }
                 assertSecurityMetadata(admin);
                 assertLoginsAndAcls(node);
             }
@@ -183,6 +186,23 @@ class DataDirectoryIT {
                 .containsOnly(entry(orders, 2L));
         assertThat(AdminResults.offsets(admin.listGroupOffsets("transactional", List.of())))
                 .containsOnly(entry(orders, 3L));
+    }
+
+    /// The restart releases the acquired record. Whether a delay has ended depends on the time.
+    private static void assertShareGroup(Admin admin) {
+        var state =
+                await("the release of the old node's lock")
+                        .until(
+                                () ->
+                                        admin.shareGroups()
+                                                .describe(DataDirectoryWriter.SHARE_GROUP)
+                                                .getPartitions(0),
+                                found -> found.getAcquired() == 0);
+        assertThat(state.getStartOffset()).isOne();
+        assertThat(state.getNextOffset()).isEqualTo(5);
+        assertThat(state.getTotalAccepted()).isEqualTo(2);
+        assertThat(state.getArchiving()).isOne();
+        assertThat(state.getAvailable() + state.getDelayed()).isEqualTo(2);
     }
 
     /// These transactions have no records, so only their pending offsets show that they are open.

@@ -19,6 +19,8 @@ import dev.weir.client.ConsumerConfig;
 import dev.weir.client.NewTopic;
 import dev.weir.client.StartPosition;
 import dev.weir.client.WeirClient;
+import dev.weir.client.Worker;
+import dev.weir.client.WorkerConfig;
 
 import org.apache.kafka.clients.consumer.ConsumerGroupMetadata;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
@@ -37,6 +39,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import java.util.concurrent.CountDownLatch;
 import java.util.zip.CRC32C;
 
 /// Generates a sample data directory by running a given `weir` binary. One such directory per
@@ -69,6 +72,7 @@ final class DataDirectoryWriter {
 
     static final ConfigResource FILTERED_GROUP = new ConfigResource.Group("filtered");
     static final String GROUP_FILTER = "key == 'gzip'";
+    static final String SHARE_GROUP = "queue";
 
     private static final Duration POLL_TIMEOUT = Duration.ofMillis(100);
 
@@ -132,13 +136,18 @@ final class DataDirectoryWriter {
         }
         var open = new ArrayList<>(List.of(writeTransactions()));
         open.addAll(writeOverlappingOffsets());
-        try (var producer = node.kafkaProducer(Map.of("linger.ms", 0))) {
+        var killed = new CountDownLatch(1);
+        try (var client = node.connect();
+                var producer = node.kafkaProducer(Map.of("linger.ms", 0))) {
+            var worker = startShareGroup(client, killed);
             // The first append flushes the new segment. The second goes to the journal, and the
             // node is killed before it flushes the segment again, about a second later.
             send(producer, "outbox", "key", "flushed");
             send(producer, "outbox", "key", JOURNALED_VALUE);
             node.process().kill();
+            worker.close(Duration.ZERO);
         } finally {
+            killed.countDown();
             open.forEach(producer -> producer.close(Duration.ZERO));
         }
         discardJournaledBatch();
@@ -203,6 +212,31 @@ final class DataDirectoryWriter {
                     .until(() -> !consumer.poll(POLL_TIMEOUT).isEmpty());
             consumer.commitSync(Map.of(new dev.weir.client.TopicPartition("orders", 0), 1L));
         }
+    }
+
+    /// Leaves a delayed, a rejected and an acquired record between two accepted ones. The rejected
+    /// one stays, because its dead-letter topic does not exist.
+    private static Worker startShareGroup(WeirClient client, CountDownLatch killed) {
+        var settings = Map.of("share.ordering", "key", "errors.deadletterqueue.topic.name", "none");
+        client.admin().alterConfigs(new ConfigResource.Group(SHARE_GROUP), settings, List.of());
+        var worker =
+                client.worker(
+                        WorkerConfig.of(SHARE_GROUP, "orders").withConcurrency(5),
+                        delivery -> {
+                            switch ((int) delivery.record().offset()) {
+                                case 1 -> delivery.release(Duration.ofHours(1)).get();
+                                case 2 -> delivery.reject("invalid").get();
+                                case 3 -> killed.await();
+                                default -> delivery.accept().get();
+                            }
+                        });
+        await("the acknowledgements of the share group")
+                // The group exists once the worker has joined.
+                .ignoreExceptions()
+                .until(
+                        () -> client.admin().shareGroups().describe(SHARE_GROUP).getPartitions(0),
+                        state -> state.getTotalAccepted() == 2 && state.getAcquired() == 1);
+        return worker;
     }
 
     /// Writes a committed, an aborted and an open transaction. Each has a record, and an offset of
