@@ -267,6 +267,17 @@ public final class ConfigKeys {
                             + " value above 32 MiB is treated as 32 MiB. In a node's configuration"
                             + " file, the key is `message.max.bytes`.");
 
+    /// Whether share groups may use a topic for their dead letters (KIP-1191).
+    public static final ConfigKey DEAD_LETTER_ENABLE =
+            new ConfigKey(
+                    "errors.deadletterqueue.group.enable",
+                    new ConfigKey.Type.Choice(List.of("true", "false")),
+                    "",
+                    "false",
+                    false,
+                    Set.of(ConfigKey.Level.TOPIC),
+                    "Whether share groups may write their dead letters to the topic.");
+
     /// Bounds how long the committed offsets of an empty group are kept.
     public static final ConfigKey OFFSETS_RETENTION_MS =
             new ConfigKey(
@@ -412,6 +423,7 @@ public final class ConfigKeys {
                         TIMESTAMP_AFTER_MAX_MS,
                         TIMESTAMP_BEFORE_MAX_MS,
                         MAX_MESSAGE_BYTES,
+                        DEAD_LETTER_ENABLE,
                         OFFSETS_RETENTION_MS,
                         GROUP_CONFIGS_MAX,
                         REPLICA_BALANCE_ON_JOIN_ENABLE,

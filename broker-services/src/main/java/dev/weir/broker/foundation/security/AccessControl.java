@@ -84,7 +84,8 @@ public final class AccessControl {
         }
     }
 
-    private boolean isSuperUser(RequestContext caller) {
+    /// Returns whether the caller is a super user, a node, or a client of an open listener.
+    public boolean isSuperUser(RequestContext caller) {
         return !(caller.principal() instanceof Principal.User) || authorizer.isTrusted(caller);
     }
 

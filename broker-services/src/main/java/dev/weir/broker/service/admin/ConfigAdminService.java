@@ -90,7 +90,8 @@ public final class ConfigAdminService {
 
     /// Alters configuration values atomically. Requires `ALTER_CONFIGS` on the topic or group, or
     /// otherwise on the cluster. For [operational][ConfigKeys#isOperational] keys, `OPERATE` on the
-    /// cluster is enough.
+    /// cluster is enough. A group's dead-letter settings also require `WRITE` on its dead-letter
+    /// topic; see [DeadLetterPrincipal].
     ///
     /// A group's filter is compiled on the calling thread, which must not be an event loop.
     ///
@@ -102,16 +103,20 @@ public final class ConfigAdminService {
             boolean validateOnly,
             RequestContext caller) {
         var resolved = resolveScope(scope, values.keySet(), caller);
+        var image = metadata.image();
+        var changes = values;
         if (resolved instanceof ConfigScope.Group) {
             values.getOrDefault(GroupConfigKeys.FILTER.name(), Optional.empty())
                     .ifPresent(ConfigAdminService::requireValidFilter);
+            changes = DeadLetterPrincipal.addTo(values, resolved, image, access, caller);
         }
         var command =
                 new ControllerCommand.AlterConfigs(
-                        new ControllerCommand.ConfigTarget.OfScope(resolved), values, validateOnly);
-        var image = metadata.image();
+                        new ControllerCommand.ConfigTarget.OfScope(resolved),
+                        changes,
+                        validateOnly);
         if (resolved instanceof ConfigScope.Group group
-                && GroupConfigPolicy.addsGroup(image.configs(), group, values)) {
+                && GroupConfigPolicy.addsGroup(image.configs(), group, changes)) {
             return groupShare.addGroup(
                     image, caller, () -> submitter.submit(command, Done.class, caller));
         }

@@ -1,0 +1,90 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.service.share.deadletter;
+
+import dev.weir.broker.foundation.error.ApiError;
+import dev.weir.broker.foundation.error.ApiException;
+import dev.weir.broker.foundation.error.Failures;
+import dev.weir.broker.foundation.limits.request.RequestResources;
+import dev.weir.broker.foundation.metadata.MetadataSource;
+import dev.weir.broker.foundation.security.AccessControl;
+import dev.weir.broker.foundation.security.Authorizer.Operation;
+import dev.weir.broker.foundation.security.RequestContext;
+import dev.weir.broker.service.admin.EffectiveConfigs;
+import dev.weir.broker.service.fetch.FetchService;
+import dev.weir.broker.service.group.share.core.ShareEvent;
+import dev.weir.broker.service.group.share.core.ShareTask;
+import dev.weir.broker.service.produce.ProduceService;
+import dev.weir.broker.service.share.model.DeadLetterService;
+import dev.weir.broker.service.share.model.ShareAdminService;
+import dev.weir.broker.service.share.model.ShareCoordinator;
+
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+
+/// Runs each copy of dead letters, and each step of resending, on a virtual thread. A share group
+/// has at most one copy per partition in progress. Thread-safe; never blocks.
+public final class DefaultDeadLetterService implements DeadLetterService {
+
+    private final RecordTransfer.Services services;
+    private final ShareCoordinator coordinator;
+    private final ShareAdminService admin;
+
+    /// Creates the service, which holds no resources between calls.
+    public DefaultDeadLetterService(
+            MetadataSource metadata,
+            AccessControl access,
+            FetchService fetch,
+            ProduceService produce,
+            RequestResources resources,
+            ShareCoordinator coordinator,
+            ShareAdminService admin,
+            EffectiveConfigs configs) {
+        this.services =
+                new RecordTransfer.Services(metadata, access, configs, fetch, produce, resources);
+        this.coordinator = coordinator;
+        this.admin = admin;
+    }
+
+    @Override
+    public CompletableFuture<ShareEvent.DeadLettersCopied> copy(ShareTask.CopyDeadLetters task) {
+        return start(() -> new DeadLetterCopy(services, task).run())
+                .exceptionally(
+                        failure -> {
+                            var error = Failures.toError("the copy of dead letters", failure);
+                            return new ShareEvent.DeadLettersCopied(
+                                    task, List.of(), error.message());
+                        });
+    }
+
+    @Override
+    public CompletableFuture<ResendStep> resend(
+            String group, int maxRecords, List<Long> endOffsets, RequestContext caller) {
+        return start(
+                () -> {
+                    services.access().requireGroup(caller, Operation.READ, group);
+                    int limit = recordLimit(maxRecords);
+                    try (var transfer = new RecordTransfer(services, caller)) {
+                        var details =
+                                transfer.await(admin.describe(group, false, transfer.caller()));
+                        return new DeadLetterResend(services, coordinator, transfer, details, limit)
+                                .run(endOffsets);
+                    }
+                });
+    }
+
+    private static int recordLimit(int requested) {
+        int max = DeadLetterResend.MAX_RECORDS;
+        if (requested < 0 || requested > max) {
+            throw new ApiException(
+                    ApiError.badField(
+                            "max_records", "must be from 0 to " + max + ", not " + requested));
+        }
+        return requested == 0 ? max : requested;
+    }
+
+    private static <T> CompletableFuture<T> start(Supplier<T> work) {
+        return CompletableFuture.supplyAsync(
+                work, task -> Thread.ofVirtual().name("weir-dead-letters").start(task));
+    }
+}

@@ -1,0 +1,243 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.service.share.deadletter;
+
+import dev.weir.broker.cluster.routing.model.ReadStartPosition;
+import dev.weir.broker.foundation.error.ApiError;
+import dev.weir.broker.foundation.error.ApiException;
+import dev.weir.broker.foundation.error.ErrorReason;
+import dev.weir.broker.foundation.error.Failures;
+import dev.weir.broker.foundation.limits.memory.FetchMemoryLimiter;
+import dev.weir.broker.foundation.limits.request.RequestResources;
+import dev.weir.broker.foundation.metadata.MetadataSource;
+import dev.weir.broker.foundation.security.AccessControl;
+import dev.weir.broker.foundation.security.RequestContext;
+import dev.weir.broker.foundation.security.RequestedTopic;
+import dev.weir.broker.service.admin.EffectiveConfigs;
+import dev.weir.broker.service.fetch.FetchService;
+import dev.weir.broker.service.fetch.filter.FilterSpec;
+import dev.weir.broker.service.fetch.model.ReadQuery;
+import dev.weir.broker.service.fetch.model.ReadTarget;
+import dev.weir.broker.service.fetch.model.RecordCopies;
+import dev.weir.broker.service.produce.ProduceBatchListener;
+import dev.weir.broker.service.produce.ProduceService;
+import dev.weir.broker.service.produce.ProduceSession;
+import dev.weir.common.TopicIdPartition;
+import dev.weir.common.config.ConfigKey;
+import dev.weir.common.security.QuotaKey;
+import dev.weir.metadata.image.ClusterImage;
+import dev.weir.record.Compression;
+import dev.weir.record.Record;
+import dev.weir.record.RecordBatchBuilder;
+import dev.weir.record.RecordBatchFormat;
+import dev.weir.replica.core.Acks;
+import dev.weir.replica.core.IsolationLevel;
+import dev.weir.replica.core.OffsetQuery;
+import dev.weir.replica.core.ProduceReceipt;
+import dev.weir.time.Clock;
+
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+
+/// Reads and appends records on any node with the permissions, memory and quotas of one caller.
+///
+/// Its methods block, so it is meant for a virtual thread. They throw an [ApiException] if they
+/// fail or if the transfer has lasted for 15 seconds. Not thread-safe.
+final class RecordTransfer implements AutoCloseable {
+
+    /// The most bytes of one read, unless its first record is larger.
+    private static final int MAX_READ_BYTES = 512 << 10;
+
+    private static final long TIMEOUT_MS = 15_000;
+
+    /// The node's components that transfers use.
+    record Services(
+            MetadataSource metadata,
+            AccessControl access,
+            EffectiveConfigs configs,
+            FetchService fetch,
+            ProduceService produce,
+            RequestResources resources) {
+
+        String groupSetting(ClusterImage image, String group, ConfigKey key) {
+            return configs.resolver(image).forGroup(key, group).value();
+        }
+    }
+
+    /// The result of a read. An offset below `nextOffset` that has no record will never have one.
+    record Range(List<Record> records, long nextOffset) {
+
+        Optional<Record> at(long offset) {
+            return records.stream().filter(record -> record.offset() == offset).findFirst();
+        }
+    }
+
+    private final Services services;
+    private final RequestContext caller;
+
+    /// Holds the records that were read, and the batches that are built from them.
+    private final FetchMemoryLimiter.Lease memory;
+
+    RecordTransfer(Services services, RequestContext caller) {
+        this.services = services;
+        this.caller = caller.withTimeout(Clock.SYSTEM.monotonicMs(), TIMEOUT_MS);
+        this.memory = services.resources().memory(caller).fetch().lease(caller.owner());
+    }
+
+    /// Returns the caller, with the deadline of the transfer.
+    RequestContext caller() {
+        return caller;
+    }
+
+    /// Returns the high watermark of a partition.
+    long endOffset(TopicIdPartition partition) {
+        var latest = new OffsetQuery.Latest(IsolationLevel.READ_UNCOMMITTED);
+        return await(services.fetch().listOffsets(caller, target(partition), latest)).offset();
+    }
+
+    /// Reads from `offset`, and returns a range that ends above it.
+    Range read(TopicIdPartition partition, long offset, int maxRecords) {
+        var query =
+                new ReadQuery(
+                        new ReadStartPosition.At(offset),
+                        maxRecords,
+                        MAX_READ_BYTES,
+                        0,
+                        IsolationLevel.READ_UNCOMMITTED,
+                        FilterSpec.NONE);
+        ReadQuery.Result result;
+        try (var batches = services.resources().memory(caller).fetch().lease(caller.owner())) {
+            result = await(services.fetch().read(caller, target(partition), query, batches));
+            memory.add(result.records().stream().mapToLong(RecordCopies::sizeOf).sum());
+        } catch (ApiException e) {
+            var logStart = e.error().metadata().get("log_start");
+            if (e.error().reason() == ErrorReason.OFFSET_OUT_OF_RANGE
+                    && logStart != null
+                    && offset < Long.parseLong(logStart)) {
+                return new Range(List.of(), Long.parseLong(logStart));
+            }
+            throw e;
+        }
+        if (result.nextOffset() <= offset) {
+            throw new ApiException(
+                    ApiError.of(
+                            ErrorReason.HIGH_WATERMARK_NOT_READY,
+                            "offset " + offset + " is not readable yet; retry"));
+        }
+        return new Range(result.records(), result.nextOffset());
+    }
+
+    /// Returns whether the records that were read must be appended before more are read.
+    boolean isMemoryFull() {
+        return memory.heldBytes() > MAX_READ_BYTES;
+    }
+
+    /// Returns whether a topic accepts a record of this size without compression.
+    boolean fits(UUID topicId, Record record) {
+        return batchBytes(record) <= maxBatchBytes(topicId);
+    }
+
+    /// Appends records in order with new timestamps, and waits until all in-sync replicas have
+    /// them. After a failure, some may be stored. Releases the memory of the preceding reads.
+    void append(Map<TopicIdPartition, List<Record>> records) {
+        var quotas = services.resources().quotas();
+        var throttle = quotas.throttle(QuotaKey.PRODUCER_BYTE_RATE, caller, "");
+        var _ = await(quotas.delay(throttle, caller));
+        try (var session = services.produce().openSession(caller)) {
+            var appends = new ArrayList<CompletableFuture<ProduceReceipt>>();
+            records.forEach(
+                    (partition, each) -> {
+                        for (var batch : batches(each, maxBatchBytes(partition.topicId()))) {
+                            memory.add(batch.capacity());
+                            throttle.charge(batch.limit());
+                            appends.add(submit(session, partition, batch));
+                        }
+                    });
+            appends.forEach(this::await);
+        }
+        memory.release();
+    }
+
+    private static List<ByteBuffer> batches(List<Record> records, int maxBytes) {
+        long nowMs = System.currentTimeMillis();
+        var builders = new ArrayList<RecordBatchBuilder>();
+        for (var record : records) {
+            while (builders.isEmpty()
+                    || !builders.getLast()
+                            .tryAppend(nowMs, record.key(), record.value(), record.headers())) {
+                // A record above the limit can have been accepted in a compressed batch.
+                int neededBytes = batchBytes(record);
+                var compression = neededBytes > maxBytes ? Compression.ZSTD : Compression.NONE;
+                builders.add(new RecordBatchBuilder(compression, Math.max(neededBytes, maxBytes)));
+            }
+        }
+        return builders.stream().map(RecordBatchBuilder::build).toList();
+    }
+
+    /// Returns an upper bound for the size of a batch that contains only this record.
+    private static int batchBytes(Record record) {
+        return Math.toIntExact(RecordBatchFormat.HEADER_BYTES + RecordCopies.sizeOf(record));
+    }
+
+    private int maxBatchBytes(UUID topicId) {
+        return services.configs().maxMessageBytes(services.metadata().image(), topicId);
+    }
+
+    private CompletableFuture<ProduceReceipt> submit(
+            ProduceSession session, TopicIdPartition partition, ByteBuffer batch) {
+        var stored = new CompletableFuture<ProduceReceipt>();
+        long deadlineMs = caller.withTimeout(Clock.SYSTEM.monotonicMs(), TIMEOUT_MS).deadlineMs();
+        session.append(
+                session.topic(new RequestedTopic.ById(partition.topicId())),
+                partition.partition(),
+                batch,
+                new ProduceSession.Options(Acks.ALL, OptionalInt.empty(), deadlineMs),
+                new ProduceBatchListener() {
+                    @Override
+                    public void onStored(ProduceReceipt receipt) {
+                        stored.complete(receipt);
+                    }
+
+                    @Override
+                    public void onRejected(ApiError error) {
+                        stored.completeExceptionally(new ApiException(error));
+                    }
+                });
+        return stored;
+    }
+
+    /// Waits for the result of a call until the deadline of the transfer.
+    <T> T await(CompletableFuture<T> call) {
+        try {
+            long remainingMs = caller.deadlineMs() - Clock.SYSTEM.monotonicMs();
+            return call.orTimeout(remainingMs, TimeUnit.MILLISECONDS).join();
+        } catch (CompletionException e) {
+            throw new ApiException(
+                    e.getCause() instanceof TimeoutException
+                            ? ApiError.of(
+                                    ErrorReason.NODE_OVERLOADED,
+                                    "reading or writing dead letters timed out; retry")
+                            : Failures.toError("the transfer of dead letters", e));
+        }
+    }
+
+    private static ReadTarget target(TopicIdPartition partition) {
+        return new ReadTarget(
+                new RequestedTopic.ById(partition.topicId()),
+                partition.partition(),
+                OptionalInt.empty());
+    }
+
+    @Override
+    public void close() {
+        memory.close();
+    }
+}

@@ -1,0 +1,280 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.api;
+
+import static dev.weir.testkit.Await.await;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import dev.weir.api.v1.ResendDeadLettersResponse;
+import dev.weir.api.v1.ShareGroupPartition;
+import dev.weir.api.v1.StoredRecord;
+import dev.weir.broker.TestCluster;
+import dev.weir.broker.foundation.security.Authorizer;
+import dev.weir.broker.foundation.security.Authorizer.Operation;
+import dev.weir.broker.foundation.security.Authorizer.Resource;
+import dev.weir.client.ClientException;
+import dev.weir.client.ConfigResource;
+import dev.weir.client.ProducerConfig;
+import dev.weir.client.ProducerRecord;
+import dev.weir.client.StartPosition;
+import dev.weir.client.TopicPartition;
+import dev.weir.client.WeirClient;
+import dev.weir.client.Worker;
+import dev.weir.client.WorkerConfig;
+import dev.weir.record.RecordHeader;
+
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Predicate;
+
+/// Tests dead letters on one node. Each test uses one name for its group and its source topic.
+class DeadLettersTest {
+
+    private static final String ENABLE = "errors.deadletterqueue.group.enable";
+    private static final Set<Authorizer.Action> DENIED = ConcurrentHashMap.newKeySet();
+
+    private static TestCluster cluster;
+    private static WeirClient client;
+
+    @BeforeAll
+    static void start(@TempDir Path directory) {
+        cluster =
+                TestCluster.builder(directory)
+                        .settings(Map.of("share.groups.enable", "true"))
+                        .authorizer((_, action) -> !DENIED.contains(action))
+                        .start();
+        client = WeirClient.connect(cluster.bootstrap());
+    }
+
+    @AfterAll
+    static void stop() {
+        client.close();
+        cluster.close();
+    }
+
+    @Test
+    void headersDoNotAccumulateWhenRecordIsRejectedAndResent() {
+        create("again", Map.of(ENABLE, "true"));
+        append("again", "job", Map.of("trace", "7", "__dlq.errors.message", "stale"));
+
+        try (var _ = rejectAll("again")) {
+            for (int round = 1; round <= 3; round++) {
+                awaitDeadLetters("again", round);
+                assertThat(resend("again").getResent()).isEqualTo(1);
+            }
+            awaitDeadLetters("again", 4);
+        }
+
+        var letters = read("again-dead");
+        assertThat(headers(letters.getFirst())).doesNotContain("__dlq.errors.message=stale");
+        assertThat(headers(letters.getLast()))
+                .containsExactly(
+                        "trace=7",
+                        "__dlq.errors.topic=again",
+                        "__dlq.errors.partition=0",
+                        "__dlq.errors.offset=3",
+                        "__dlq.errors.group=again",
+                        "__dlq.errors.delivery.count=1",
+                        "__dlq.errors.message=invalid");
+        var resent = read("again").getLast();
+        assertThat(headers(resent)).containsExactly("trace=7");
+        assertThat(resent.getKey().toStringUtf8()).isEqualTo("key");
+        assertThat(resent.getValue().toStringUtf8()).isEqualTo("job");
+    }
+
+    @Test
+    void recordThatIsTooLargeBecomesHeadersAndIsResentFromItsSource() {
+        create("large", Map.of(ENABLE, "true", "max.message.bytes", "10100"));
+        append("large", "a".repeat(10_000), Map.of());
+        append("large", "b".repeat(10_000), Map.of());
+        try (var _ = rejectAll("large")) {
+            awaitDeadLetters("large", 2);
+        }
+        deleteFirstRecord("large");
+
+        var response = resend("large");
+
+        assertThat(read("large-dead"))
+                .hasSize(2)
+                .allSatisfy(
+                        letter -> {
+                            assertThat(letter.hasValue()).isFalse();
+                            assertThat(headers(letter)).contains("__dlq.errors.omitted=too_large");
+                        });
+        assertThat(response.getSkipped()).isEqualTo(1);
+        assertThat(read("large")).extracting(StoredRecord::getOffset).containsExactly(1L, 2L);
+        assertThat(read("large").getLast().getValue().toStringUtf8()).isEqualTo("b".repeat(10_000));
+    }
+
+    @Test
+    void resendsOnlyOwnLettersToOwnTopicsThatTheCallerMayWrite() {
+        create("forged", Map.of(ENABLE, "true"));
+        cluster.createTopic("payments", 1);
+        client.admin()
+                .shareGroups()
+                .resetShareOffsets("forged", Map.of(new TopicPartition("forged", 0), 0L));
+        append("forged-dead", "no headers", Map.of());
+        append("forged-dead", "other group", origin("other", "forged"));
+        append("forged-dead", "other topic", origin("forged", "payments"));
+        append("forged-dead", "own", origin("forged", "forged"));
+
+        DENIED.add(write("forged"));
+        assertThatThrownBy(() -> resend("forged")).hasMessageContaining("WRITE");
+        DENIED.remove(write("forged"));
+
+        assertThat(resend("forged").getResent()).isEqualTo(1);
+        assertThat(resend("forged").getResent()).isZero();
+        assertThat(read("forged"))
+                .extracting(record -> record.getValue().toStringUtf8())
+                .containsExactly("own");
+        assertThat(read("payments")).isEmpty();
+    }
+
+    @Test
+    @Tag("long")
+    void recordIsKeptUntilPrincipalAndTopicAllowTheCopy() {
+        create("kept", Map.of());
+        append("kept", "job", Map.of());
+        DENIED.add(write("kept-dead"));
+        try (var _ = rejectAll("kept")) {
+            awaitState("kept", state -> state.getDeadLetterFailure().contains("lacks WRITE"));
+        }
+        DENIED.remove(write("kept-dead"));
+        awaitState("kept", state -> state.getDeadLetterFailure().contains(ENABLE));
+        assertThat(read("kept-dead")).isEmpty();
+        deleteFirstRecord("kept");
+
+        client.admin()
+                .alterConfigs(
+                        new ConfigResource.Topic("kept-dead"), Map.of(ENABLE, "true"), List.of());
+
+        awaitDeadLetters("kept", 1);
+        assertThat(headers(read("kept-dead").getFirst())).contains("__dlq.errors.omitted=removed");
+    }
+
+    @Test
+    void recordIsKeptWhileTheLeaderRefusesItsDeadLetter() {
+        create("refused", Map.of(ENABLE, "true", "max.message.bytes", "70"));
+        append("refused", "job", Map.of());
+
+        try (var _ = rejectAll("refused")) {
+            awaitState(
+                    "refused",
+                    state ->
+                            state.getTotalDeadLettered() > 0
+                                    || !state.getDeadLetterFailure().isEmpty());
+        }
+
+        var explanation =
+                client.admin().explainRecord(new TopicPartition("refused", 0), 0, "refused");
+        assertThat(explanation.toString())
+                .containsSubsequence(
+                        "SHARE_RECORD_ARCHIVING", "MESSAGE_TOO_LARGE", "RECORD_READABLE");
+    }
+
+    private static void create(String name, Map<String, String> deadLetterConfigs) {
+        cluster.createTopic(name, 1);
+        cluster.createTopic(name + "-dead", 1, deadLetterConfigs);
+        client.admin()
+                .alterConfigs(
+                        new ConfigResource.Group(name),
+                        Map.of("errors.deadletterqueue.topic.name", name + "-dead"),
+                        List.of());
+    }
+
+    private static Authorizer.Action write(String topic) {
+        return new Authorizer.Action(Operation.WRITE, new Resource.Topic(topic));
+    }
+
+    private static Map<String, String> origin(String group, String topic) {
+        return Map.of(
+                "__dlq.errors.group",
+                group,
+                "__dlq.errors.topic",
+                topic,
+                "__dlq.errors.partition",
+                "0",
+                "__dlq.errors.offset",
+                "0");
+    }
+
+    private static Worker rejectAll(String name) {
+        return client.worker(
+                WorkerConfig.of(name, name), delivery -> delivery.reject("invalid").join());
+    }
+
+    /// Returns the totals of all steps.
+    private static ResendDeadLettersResponse resend(String group) {
+        var total = ResendDeadLettersResponse.getDefaultInstance();
+        while (!total.getDone()) {
+            var step =
+                    client.admin()
+                            .shareGroups()
+                            .resendDeadLetters(group, 1, total.getEndOffsetsList());
+            total =
+                    step.toBuilder()
+                            .setResent(total.getResent() + step.getResent())
+                            .setSkipped(total.getSkipped() + step.getSkipped())
+                            .build();
+        }
+        return total;
+    }
+
+    private static void awaitDeadLetters(String group, long count) {
+        awaitState(group, state -> state.getTotalDeadLettered() == count);
+    }
+
+    private static void awaitState(String group, Predicate<ShareGroupPartition> condition) {
+        await("the state of " + group)
+                .ignoreExceptionsInstanceOf(ClientException.class)
+                .until(
+                        () -> client.admin().shareGroups().describe(group).getPartitionsList(),
+                        partitions -> partitions.stream().anyMatch(condition));
+    }
+
+    private static void deleteFirstRecord(String topic) {
+        client.admin().deleteRecords(Map.of(new TopicPartition(topic, 0), StartPosition.at(1)));
+    }
+
+    private static void append(String topic, String value, Map<String, String> headers) {
+        var list =
+                headers.entrySet().stream()
+                        .map(each -> RecordHeader.ofUtf8(each.getKey(), each.getValue()))
+                        .toList();
+        try (var producer = client.producer(ProducerConfig.DEFAULT)) {
+            producer.send(
+                            new ProducerRecord(
+                                    topic,
+                                    0,
+                                    "key".getBytes(UTF_8),
+                                    value.getBytes(UTF_8),
+                                    list,
+                                    null))
+                    .join();
+        }
+    }
+
+    private static List<StoredRecord> read(String topic) {
+        return new TestApiClient(cluster.channel(1))
+                .readAll(TestApiClient.topic(topic))
+                .getRecordsList();
+    }
+
+    private static List<String> headers(StoredRecord record) {
+        return record.getHeadersList().stream()
+                .map(each -> each.getKey() + "=" + each.getValue().toStringUtf8())
+                .toList();
+    }
+}
