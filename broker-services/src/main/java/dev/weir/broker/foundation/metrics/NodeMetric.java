@@ -87,6 +87,32 @@ public enum NodeMetric {
             "Limit on the heap usage of the consumer groups that this node coordinates. It is"
                     + " divided equally among the partitions of `__consumer_offsets` that the node"
                     + " leads."),
+    SHARE_GROUPS(
+            "weir_share_groups",
+            "gauge",
+            "Share groups that this node coordinates. All `weir_share_*` metrics need"
+                    + " `share.groups.enable`, cover these groups, and are NaN while unknown."),
+    SHARE_UNFINISHED(
+            "weir_share_unfinished_records",
+            "gauge",
+            "Records that share groups have examined and not finished, by `state`: "
+                    + "`available`, `blocked`, `acquired`, `delayed` or `archiving`."),
+    SHARE_FINISHED(
+            "weir_share_finished_records",
+            "gauge",
+            "Records that share groups have finished, by `outcome`: `accepted`, "
+                    + "`dead_lettered`, `discarded` or `removed`. It falls when a group is "
+                    + "reset, is deleted or moves to another node."),
+    SHARE_LAG(
+            "weir_share_lag_records",
+            "gauge",
+            "Records that share groups have yet to finish, including those not "
+                    + "examined yet. Measured every 30 seconds."),
+    SHARE_MAX_LAG(
+            "weir_share_max_lag_seconds",
+            "gauge",
+            "Age of the oldest record that a share group has yet to finish. Measured "
+                    + "every 30 seconds."),
     TRANSACTION_COMMITS(
             "weir_transaction_commits_total",
             "counter",

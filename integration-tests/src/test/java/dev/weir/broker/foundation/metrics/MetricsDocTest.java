@@ -50,7 +50,8 @@ class MetricsDocTest {
     @Test
     void nodeExportsExactlyTheListedMetrics(@TempDir Path directory) throws Exception {
         var address = "127.0.0.1:" + FreePorts.next();
-        try (var node = TestCluster.singleNode(directory, Map.of("metrics.address", address));
+        var settings = Map.of("metrics.address", address, "share.groups.enable", "true");
+        try (var node = TestCluster.singleNode(directory, settings);
                 var http = HttpClient.newHttpClient()) {
             causeRequestError(node);
 

@@ -73,6 +73,11 @@ public enum HealthCode {
     GROUP_LAGGING,
     GROUP_WITHOUT_MEMBERS,
 
+    // Share groups.
+    DEAD_LETTERS_FAILING,
+    SHARE_GROUP_STALLED,
+    SHARE_RECORDS_REMOVED,
+
     // Transactions.
     TRANSACTION_LONG_OPEN,
     TRANSACTIONAL_IDS_AT_LIMIT,

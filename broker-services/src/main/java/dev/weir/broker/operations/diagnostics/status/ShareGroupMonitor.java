@@ -1,0 +1,156 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.operations.diagnostics.status;
+
+import dev.weir.broker.foundation.error.MessageSanitizer;
+import dev.weir.broker.foundation.metrics.NodeMetrics;
+import dev.weir.broker.foundation.problem.NodeProblemRegistry;
+import dev.weir.broker.operations.diagnostics.status.core.ShareProblemTracker;
+import dev.weir.broker.service.group.GroupCoordinator;
+import dev.weir.broker.service.group.share.core.ShareGroupSnapshot;
+import dev.weir.broker.service.share.model.ShareAdminService;
+import dev.weir.common.limits.ResourceOwner;
+import dev.weir.common.text.DisplayText;
+import dev.weir.metadata.image.ClusterImage;
+import dev.weir.metadata.image.ImageDelta;
+import dev.weir.metadata.watch.ImageListener;
+import dev.weir.time.Clock;
+import dev.weir.time.Scheduler;
+
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SortedSet;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.atomic.AtomicBoolean;
+
+/// Reports the share groups that this node coordinates in its metrics, its log and the cluster's
+/// health.
+///
+/// It samples the groups every five seconds, and stops when there are none. It starts again when a
+/// group is active, or when the node becomes the leader of a partition that may store groups. It
+/// must be subscribed to metadata changes for that. Thread-safe; never blocks.
+public final class ShareGroupMonitor implements ImageListener {
+
+    private static final Logger LOG = LoggerFactory.getLogger(ShareGroupMonitor.class);
+    private static final long FIRST_DELAY_MS = 1_000;
+    private static final long PERIOD_MS = 5_000;
+
+    private final int nodeId;
+    private final GroupCoordinator coordinator;
+    private final NodeProblemRegistry problems;
+    private final Scheduler timers;
+    private final ShareGroupGauges gauges;
+    private final ShareProblemTracker tracker = new ShareProblemTracker();
+    private final AtomicBoolean isRunning = new AtomicBoolean();
+
+    /// Whether a group may have appeared since the latest sample began.
+    private volatile boolean hasActivity;
+
+    /// Used only by the timer thread, like the tracker.
+    private Map<ShareProblemTracker.Kind, SortedSet<String>> reported = Map.of();
+
+    /// Registers the metrics.
+    public ShareGroupMonitor(
+            int nodeId,
+            GroupCoordinator coordinator,
+            ShareAdminService admin,
+            NodeProblemRegistry problems,
+            NodeMetrics metrics,
+            Scheduler timers) {
+        this.nodeId = nodeId;
+        this.coordinator = coordinator;
+        this.problems = problems;
+        this.timers = timers;
+        this.gauges = new ShareGroupGauges(nodeId, admin, metrics);
+    }
+
+    /// Starts sampling, unless it is running. Cheap enough to call for every task of a group.
+    public void onActivity() {
+        hasActivity = true;
+        if (isRunning.compareAndSet(false, true)) {
+            gauges.invalidate();
+            schedule(FIRST_DELAY_MS, this::sample);
+        }
+    }
+
+    @Override
+    public void onSnapshot(ClusterImage image) {
+        if (GroupCoordinator.OFFSETS_TOPIC.partitions(image).stream()
+                .anyMatch(partition -> partition.leader().orElse(-1) == nodeId)) {
+            onActivity();
+        }
+    }
+
+    @Override
+    public void onDelta(ClusterImage image, ImageDelta delta) {
+        var topic = GroupCoordinator.OFFSETS_TOPIC.find(image).orElse(null);
+        if (topic != null
+                && delta.changedPartitions().stream()
+                        .anyMatch(id -> id.topicId().equals(topic.topicId()))) {
+            onSnapshot(image);
+        }
+    }
+
+    private void sample() {
+        hasActivity = false;
+        var _ =
+                coordinator
+                        .shareGroups(ResourceOwner.SYSTEM, _ -> true, group -> group)
+                        .exceptionally(_ -> Optional.empty())
+                        .thenAccept(
+                                groups ->
+                                        schedule(
+                                                0,
+                                                () ->
+                                                        groups.ifPresentOrElse(
+                                                                this::onSample, this::onLoading)));
+    }
+
+    /// The reported problems stay, because nothing shows that they have ended.
+    private void onLoading() {
+        gauges.invalidate();
+        schedule(PERIOD_MS, this::sample);
+    }
+
+    private void onSample(List<ShareGroupSnapshot> groups) {
+        gauges.update(groups);
+        report(tracker.update(groups, Clock.SYSTEM.monotonicMs(), System.currentTimeMillis()));
+        if (!groups.isEmpty()) {
+            schedule(PERIOD_MS, this::sample);
+            return;
+        }
+        isRunning.set(false);
+        if (hasActivity) {
+            onActivity();
+        }
+    }
+
+    private void report(Map<ShareProblemTracker.Kind, SortedSet<String>> found) {
+        for (var kind : ShareProblemTracker.Kind.values()) {
+            var groups = found.get(kind);
+            if (groups == null) {
+                problems.clear(kind.code());
+            } else if (!groups.equals(reported.get(kind))) {
+                var problem = kind.problem(groups.size());
+                problems.raise(problem);
+                var names = groups.stream().map(MessageSanitizer::quote).toList();
+                LOG.atWarn()
+                        .addKeyValue("code", kind.code())
+                        .addKeyValue("groups", DisplayText.abbreviatedList(names))
+                        .log(problem.message());
+            }
+        }
+        reported = found;
+    }
+
+    private void schedule(long delayMs, Runnable task) {
+        try {
+            var _ = timers.schedule(delayMs, task);
+        } catch (RejectedExecutionException _) {
+            // The node is shutting down.
+        }
+    }
+}

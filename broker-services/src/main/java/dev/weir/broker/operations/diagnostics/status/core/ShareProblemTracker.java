@@ -1,0 +1,114 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.operations.diagnostics.status.core;
+
+import dev.weir.broker.foundation.problem.core.HealthCode;
+import dev.weir.broker.foundation.problem.core.NodeProblem;
+import dev.weir.broker.foundation.problem.core.Severity;
+import dev.weir.broker.service.group.share.core.ShareGroupSnapshot;
+import dev.weir.common.TopicIdPartition;
+
+import java.util.EnumMap;
+import java.util.EnumSet;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.SortedSet;
+import java.util.TreeSet;
+
+/// Decides from periodic samples which share groups need an operator. Not thread-safe.
+///
+/// A busy group often reaches a limit, and a read fails at every change of leader. Either is a
+/// problem only if the partition also finishes no record for a minute.
+public final class ShareProblemTracker {
+
+    private static final long STALLED_MS = 60_000;
+    private static final long REMOVAL_REPORTED_MS = 3_600_000;
+
+    /// The problems of share groups.
+    public enum Kind {
+        DEAD_LETTERS(
+                HealthCode.DEAD_LETTERS_FAILING, "cannot write dead letters; the records are kept"),
+        STALLED(
+                HealthCode.SHARE_GROUP_STALLED,
+                "made no progress for a minute in a partition that is unreadable or at a limit"),
+        REMOVED(
+                HealthCode.SHARE_RECORDS_REMOVED,
+                "lost unfinished records to retention or truncation within the last hour");
+
+        private final HealthCode code;
+        private final String text;
+
+        Kind(HealthCode code, String text) {
+            this.code = code;
+            this.text = text;
+        }
+
+        public HealthCode code() {
+            return code;
+        }
+
+        /// Describes the problem without naming groups, because ACLs do not filter the text.
+        public NodeProblem problem(int groupCount) {
+            return new NodeProblem(
+                    code,
+                    Severity.DEGRADED,
+                    groupCount + (groupCount == 1 ? " share group " : " share groups ") + text,
+                    "The node's log names the groups, and 'weir explain group' shows the cause.");
+        }
+    }
+
+    private record Key(String group, TopicIdPartition partition) {}
+
+    private record Stall(long finished, long sinceMs) {}
+
+    private Map<Key, Stall> stalls = Map.of();
+
+    /// Takes a sample of all groups, and returns the ids of the groups with each current problem.
+    ///
+    /// @param nowMs the monotonic time
+    /// @param wallMs the time in milliseconds since the Unix epoch
+    public Map<Kind, SortedSet<String>> update(
+            List<ShareGroupSnapshot> groups, long nowMs, long wallMs) {
+        var found = new EnumMap<Kind, SortedSet<String>>(Kind.class);
+        var current = new HashMap<Key, Stall>();
+        for (var group : groups) {
+            var kinds = EnumSet.noneOf(Kind.class);
+            for (var partition : group.partitions()) {
+                if (partition.counts().archiving() > 0
+                        && !partition.deadLetterFailure().isEmpty()) {
+                    kinds.add(Kind.DEAD_LETTERS);
+                }
+                if (partition.lastRemovalMs() > 0
+                        && wallMs - partition.lastRemovalMs() < REMOVAL_REPORTED_MS) {
+                    kinds.add(Kind.REMOVED);
+                }
+                // Without members, nothing retries a failed read or works off a limit.
+                if (!group.members().isEmpty() && isPaused(partition)) {
+                    var key = new Key(group.name(), partition.id());
+                    var stall = stall(key, partition.totals(), nowMs);
+                    current.put(key, stall);
+                    if (nowMs - stall.sinceMs() >= STALLED_MS) {
+                        kinds.add(Kind.STALLED);
+                    }
+                }
+            }
+            kinds.forEach(
+                    kind -> found.computeIfAbsent(kind, _ -> new TreeSet<>()).add(group.name()));
+        }
+        stalls = current;
+        return found;
+    }
+
+    private static boolean isPaused(ShareGroupSnapshot.PartitionState partition) {
+        return partition.limit() != ShareGroupSnapshot.Limit.NONE
+                || !partition.scanFailure().isEmpty();
+    }
+
+    private Stall stall(Key key, ShareGroupSnapshot.Totals totals, long nowMs) {
+        long finished = totals.accepted() + totals.deadLettered() + totals.discarded();
+        var before = stalls.get(key);
+        return before != null && before.finished() == finished
+                ? before
+                : new Stall(finished, nowMs);
+    }
+}
