@@ -11,6 +11,7 @@ import dev.weir.client.TopicPartition;
 import dev.weir.client.WeirClient;
 
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 import java.util.List;
@@ -114,12 +115,18 @@ public final class ExplainCommand extends Subcommand.Group {
         @Parameters(index = "2", paramLabel = "OFFSET")
         private long offset;
 
+        @Option(
+                names = "--group",
+                paramLabel = "GROUP",
+                description = "Also show the record's delivery state in this share group.")
+        private String group = "";
+
         @Override
         protected void run(WeirClient client) {
             if (offset < 0) {
                 throw new CommandFailedException("offset " + offset + ": use 0 or more");
             }
-            var response = client.admin().explainRecord(partition(), offset);
+            var response = client.admin().explainRecord(partition(), offset, group);
             print(this, response, () -> ExplainFormatter.record(partition(), response));
         }
     }
@@ -130,7 +137,8 @@ public final class ExplainCommand extends Subcommand.Group {
             description =
                     "Shows why a consumer group is not consuming, is lagging or is still"
                         + " rebalancing: which members are missing, which are being waited for and"
-                        + " until when, and the lag.",
+                        + " until when, and the lag. For a share group, shows what holds up its"
+                        + " records.",
             footer = {
                 "",
                 "Examples:",

@@ -161,6 +161,7 @@ class UnreachableLeaderTest {
         return new ExplainService(
                 resolver,
                 new GroupRouter(SELF, groups, source, router, access),
+                /* shareGroups= */ null,
                 new OffsetLookupService(resolver, router, peers),
                 _ -> CompletableFuture.completedFuture(Set.of()),
                 peers,

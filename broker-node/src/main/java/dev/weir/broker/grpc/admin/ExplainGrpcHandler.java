@@ -12,17 +12,14 @@ import dev.weir.api.v1.ExplainRecordResponse;
 import dev.weir.api.v1.ExplainServiceGrpc;
 import dev.weir.api.v1.TopicRef;
 import dev.weir.broker.foundation.net.TopicRefs;
-import dev.weir.broker.foundation.security.RequestContext;
 import dev.weir.broker.foundation.security.RequestedPartition;
 import dev.weir.broker.grpc.UnaryCallExecutor;
 import dev.weir.broker.operations.diagnostics.explain.ExplainService;
-import dev.weir.broker.operations.diagnostics.explain.model.PartitionExplanation;
 import dev.weir.broker.operations.diagnostics.health.HealthService;
 
 import io.grpc.stub.StreamObserver;
 
 import java.util.OptionalLong;
-import java.util.concurrent.CompletionStage;
 
 /// Implements the `weir.v1.ExplainService` gRPC API, which diagnoses a partition, a record, a group
 /// or the cluster.
@@ -44,9 +41,8 @@ public final class ExplainGrpcHandler extends ExplainServiceGrpc.ExplainServiceI
         calls.execute(
                 observer,
                 caller ->
-                        explain(
-                                request.getTopic(),
-                                request.getPartition(),
+                        service.partition(
+                                key(request.getTopic(), request.getPartition()),
                                 OptionalLong.empty(),
                                 caller),
                 ExplainMessages::partition);
@@ -55,17 +51,19 @@ public final class ExplainGrpcHandler extends ExplainServiceGrpc.ExplainServiceI
     @Override
     public void explainRecord(
             ExplainRecordRequest request, StreamObserver<ExplainRecordResponse> observer) {
-        var offset = OptionalLong.of(request.getOffset());
         calls.execute(
                 observer,
-                caller -> explain(request.getTopic(), request.getPartition(), offset, caller),
+                caller ->
+                        service.record(
+                                key(request.getTopic(), request.getPartition()),
+                                request.getOffset(),
+                                request.getGroup(),
+                                caller),
                 ExplainMessages::record);
     }
 
-    private CompletionStage<PartitionExplanation> explain(
-            TopicRef topic, int partition, OptionalLong offset, RequestContext caller) {
-        return service.partition(
-                new RequestedPartition(TopicRefs.key(topic), partition), offset, caller);
+    private static RequestedPartition key(TopicRef topic, int partition) {
+        return new RequestedPartition(TopicRefs.key(topic), partition);
     }
 
     @Override

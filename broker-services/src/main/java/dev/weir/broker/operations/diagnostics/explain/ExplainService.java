@@ -66,9 +66,9 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /// Serves `weir explain`, which tells an operator the state and the problems of a partition, a
-/// record or a consumer group. The diagnosis runs on the partition's leader or the group's
-/// coordinator. If there is none, or it does not respond in time, this node answers from the
-/// cluster metadata alone.
+/// record or a group. The diagnosis runs on the partition's leader or the group's coordinator. If
+/// there is none, or it does not respond in time, this node answers from the cluster metadata
+/// alone.
 ///
 /// Thread-safe; never blocks. A rejected request throws, or fails its result with, an
 /// [ApiException].
@@ -82,6 +82,7 @@ import java.util.function.Supplier;
 public record ExplainService(
         RequestPartitionResolver resolver,
         GroupRouter groups,
+        ShareGroupExplainer shareGroups,
         OffsetLookupService offsets,
         Function<Map<TopicIdPartition, Long>, CompletableFuture<Set<TopicIdPartition>>>
                 withoutUnreadRecords,
@@ -100,12 +101,7 @@ public record ExplainService(
     /// @param offset the record's offset; empty for the partition
     public CompletableFuture<PartitionExplanation> partition(
             RequestedPartition key, OptionalLong offset, RequestContext caller) {
-        if (offset.orElse(0) < 0) {
-            throw new ApiException(
-                    ApiError.badField("offset", "must be 0 or more, not " + offset.getAsLong()));
-        }
-        var topic = resolver.topic(key.topic(), caller, Operation.DESCRIBE);
-        var target = RouteTarget.of(topic, key.number(), OptionalInt.empty());
+        var target = authorize(key, offset.orElse(0), caller);
         var id = target.partition();
         var state = image().topics().partition(id);
         if (!caller.isForwarded() && state.filter(it -> it.leader().isEmpty()).isPresent()) {
@@ -125,6 +121,50 @@ public record ExplainService(
                 failure -> withoutLeader(id, describe(failure)));
     }
 
+    private RouteTarget authorize(RequestedPartition key, long offset, RequestContext caller) {
+        if (offset < 0) {
+            throw new ApiException(ApiError.badField("offset", "must be 0 or more, not " + offset));
+        }
+        var topic = resolver.topic(key.topic(), caller, Operation.DESCRIBE);
+        return RouteTarget.of(topic, key.number(), OptionalInt.empty());
+    }
+
+    /// Diagnoses a record, starting with its delivery state in a share group. Requires `DESCRIBE`
+    /// on the topic and the group. A forwarded request gets only the findings of the coordinator.
+    ///
+    /// @param group empty for no group
+    public CompletableFuture<PartitionExplanation> record(
+            RequestedPartition key, long offset, String group, RequestContext caller) {
+        if (group.isEmpty()) {
+            return partition(key, OptionalLong.of(offset), caller);
+        }
+        var id = authorize(key, offset, caller).partition();
+        GroupApiErrors.requireNameOrEmpty(group);
+        groups.access().requireGroup(caller, Operation.DESCRIBE, group);
+        CompletableFuture<List<Finding>> delivery =
+                route(
+                        caller,
+                        groups.targetOfExisting(group),
+                        LeaderRequest.of(
+                                () -> shareGroups.record(group, id, offset, caller),
+                                (node, context) ->
+                                        ExplainCodec.call(peers, node, context, id, offset, group)),
+                        failure -> {
+                            if (Failures.unwrap(failure) instanceof ApiException rejection
+                                    && rejection.error().reason().retry()
+                                            != ErrorReason.Retry.YES) {
+                                throw rejection;
+                            }
+                            return withoutCoordinator(group, failure);
+                        });
+        if (caller.isForwarded()) {
+            var facts = facts(id, new LeaderReport.Unavailable("it was not asked"));
+            return delivery.thenApply(findings -> explanation(facts, findings, Optional.empty()));
+        }
+        return partition(key, OptionalLong.of(offset), caller)
+                .thenCombine(delivery, PartitionExplanation::startingWith);
+    }
+
     /// Diagnoses a group, without its hidden topics. Requires `DESCRIBE` on the group.
     public CompletableFuture<GroupExplanation> group(String group, RequestContext caller) {
         GroupApiErrors.requireNameOrEmpty(group);
@@ -138,10 +178,7 @@ public record ExplainService(
                 caller,
                 groups.targetOfExisting(group),
                 LeaderRequest.of(
-                        () ->
-                                groups.snapshot(group, caller)
-                                        .thenComposeAsync(
-                                                found -> atCoordinator(found, caller), pool),
+                        () -> localGroup(group, caller),
                         (node, context) -> ExplainCodec.call(peers, node, context, group)),
                 failure -> withoutGroup(withoutCoordinator(group, failure)));
     }
@@ -268,6 +305,23 @@ public record ExplainService(
                 Optional.empty());
     }
 
+    private CompletableFuture<GroupExplanation> localGroup(String group, RequestContext caller) {
+        return groups.snapshot(group, caller)
+                .thenComposeAsync(found -> atCoordinator(found, caller), pool)
+                .exceptionallyCompose(
+                        failure ->
+                                isUnknownGroup(failure) && shareGroups.isEnabled()
+                                        ? shareGroups
+                                                .group(group, caller)
+                                                .thenApply(this::withoutGroup)
+                                        : CompletableFuture.failedFuture(failure));
+    }
+
+    private static boolean isUnknownGroup(Throwable failure) {
+        return Failures.unwrap(failure) instanceof ApiException rejection
+                && rejection.error().reason() == ErrorReason.UNKNOWN_GROUP;
+    }
+
     private CompletableFuture<GroupExplanation> atCoordinator(
             GroupSnapshot group, RequestContext caller) {
         var now = new CoordinatorTimestamp(Clock.SYSTEM.monotonicMs(), System.currentTimeMillis());
@@ -316,8 +370,7 @@ public record ExplainService(
     }
 
     private List<Finding> withoutCoordinator(String group, Throwable failure) {
-        if (Failures.unwrap(failure) instanceof ApiException rejection
-                && rejection.error().reason() == ErrorReason.UNKNOWN_GROUP) {
+        if (isUnknownGroup(failure)) {
             return GroupFindings.unknown(group, offsetsRetention());
         }
         var id = CoordinatorTopic.partitionOf(group, OFFSETS_TOPIC.find(image()).orElseThrow());

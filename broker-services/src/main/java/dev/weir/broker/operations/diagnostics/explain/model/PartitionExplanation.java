@@ -9,6 +9,7 @@ import dev.weir.replica.core.ReplicaProgress;
 
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /// A diagnostic report for operators about a partition, or about the record at a requested offset
 /// of that partition.
@@ -47,6 +48,20 @@ public record PartitionExplanation(
                 nodeId,
                 metadataOffset,
                 Optional.of(preview));
+    }
+
+    /// Returns a copy that has `first` before its own findings.
+    public PartitionExplanation startingWith(List<Finding> first) {
+        return new PartitionExplanation(
+                Stream.concat(first.stream(), findings.stream()).toList(),
+                partition,
+                state,
+                leaderAddress,
+                log,
+                content,
+                nodeId,
+                metadataOffset,
+                uncleanElection);
     }
 
     /// The leader's offsets, and its view of the replicas.

@@ -67,6 +67,26 @@ public final class ExplainCodec {
         return peers.call(nodeId, caller, method, request.build(), ExplainCodec::record);
     }
 
+    /// Asks a share group's coordinator about the delivery of a record.
+    public static CompletableFuture<List<Finding>> call(
+            PeerClient peers,
+            int nodeId,
+            RequestContext caller,
+            TopicIdPartition id,
+            long offset,
+            String group) {
+        var request =
+                ExplainRecordRequest.newBuilder()
+                        .setTopic(TopicRefs.ref(id.topicId()))
+                        .setPartition(id.partition())
+                        .setOffset(offset)
+                        .setGroup(group)
+                        .build();
+        var method = ExplainServiceGrpc.getExplainRecordMethod();
+        return peers.call(
+                nodeId, caller, method, request, response -> findings(response.getFindingsList()));
+    }
+
     /// Asks about a group.
     public static CompletableFuture<GroupExplanation> call(
             PeerClient peers, int nodeId, RequestContext caller, String group) {

@@ -1,0 +1,66 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.operations.diagnostics.explain;
+
+import dev.weir.broker.foundation.security.RequestContext;
+import dev.weir.broker.operations.diagnostics.explain.core.Finding;
+import dev.weir.broker.operations.diagnostics.explain.core.ShareGroupFindings;
+import dev.weir.broker.operations.diagnostics.explain.core.ShareGroupFindings.Backlog;
+import dev.weir.broker.service.group.share.core.ShareEvent;
+import dev.weir.broker.service.group.share.core.ShareResult;
+import dev.weir.broker.service.share.model.ShareCoordinator;
+import dev.weir.broker.service.share.model.ShareGroupDetails;
+import dev.weir.broker.service.share.model.ShareServices;
+import dev.weir.common.TopicIdPartition;
+import dev.weir.time.Clock;
+
+import java.util.HashMap;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+
+/// Collects the state of a share group that this node coordinates, and diagnoses it for
+/// [ExplainService]. Thread-safe; never blocks.
+///
+/// @param pool runs the diagnoses, to keep the threads of coordinators free
+public record ShareGroupExplainer(
+        ShareServices shares, ShareCoordinator coordinator, Executor pool) {
+
+    /// Shorter than the wait for the coordinator, so that a slow partition leader is not reported
+    /// as a slow coordinator.
+    private static final long BACKLOG_TIMEOUT_MS = 2_000;
+
+    boolean isEnabled() {
+        return shares.members().isEnabled();
+    }
+
+    CompletableFuture<List<Finding>> group(String group, RequestContext caller) {
+        var bounded = caller.withTimeout(Clock.SYSTEM.monotonicMs(), BACKLOG_TIMEOUT_MS);
+        return shares.admin()
+                .describe(group, true, bounded)
+                .thenApplyAsync(details -> findings(details).ofGroup(), pool);
+    }
+
+    /// The caller must already be authorized to describe the record's topic.
+    CompletableFuture<List<Finding>> record(
+            String group, TopicIdPartition partition, long offset, RequestContext caller) {
+        var inspect = new ShareEvent.Inspect(partition, offset);
+        var described = shares.admin().describe(group, false, caller);
+        return described
+                .thenCompose(_ -> coordinator.submitLocal(group, inspect, caller))
+                .thenApply(ShareResult.Inspected.class::cast)
+                .thenCombineAsync(
+                        described,
+                        (state, details) -> findings(details).ofRecord(partition, state),
+                        pool);
+    }
+
+    private static ShareGroupFindings findings(ShareGroupDetails details) {
+        var backlogs = new HashMap<TopicIdPartition, Backlog>();
+        details.backlogs()
+                .forEach(
+                        (id, each) ->
+                                backlogs.put(id, new Backlog(each.logStartOffset(), each.lag())));
+        return new ShareGroupFindings(
+                details.group(), details.hasHiddenTopics(), details.deadLetterTopic(), backlogs);
+    }
+}
