@@ -7,17 +7,14 @@ import dev.weir.api.v1.GroupKind;
 import dev.weir.api.v1.GroupMember;
 import dev.weir.api.v1.GroupPartition;
 import dev.weir.api.v1.GroupState;
-import dev.weir.cli.argument.OffsetConverter;
-import dev.weir.cli.argument.TimestampParser;
+import dev.weir.cli.argument.OffsetResetTarget;
+import dev.weir.cli.argument.PartitionArgumentResolver;
 import dev.weir.cli.command.ClientCommand;
-import dev.weir.cli.command.CommandFailedException;
 import dev.weir.cli.command.Subcommand;
 import dev.weir.cli.output.JsonBuilder;
 import dev.weir.cli.output.TextTable;
 import dev.weir.client.AdminResults;
 import dev.weir.client.OffsetReset;
-import dev.weir.client.StartPosition;
-import dev.weir.client.TopicPartition;
 import dev.weir.client.WeirClient;
 
 import org.jspecify.annotations.Nullable;
@@ -27,7 +24,6 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalLong;
 
@@ -261,73 +257,20 @@ public final class GroupCommand extends Subcommand.Group {
 
         @ArgGroup(multiplicity = "1")
         @SuppressWarnings("NullAway.Init") // set by picocli
-        private Target target;
+        private OffsetResetTarget target;
 
         @Option(names = "--dry-run", description = "Show the new offsets, and change nothing.")
         private boolean dryRun;
-
-        /// The mutually exclusive options that select the new offset.
-        static final class Target {
-            @Option(names = "--to-earliest", description = "Reset to the earliest offset.")
-            private boolean earliest;
-
-            @Option(
-                    names = "--to-latest",
-                    description = "Reset to the end, so that only new records are consumed.")
-            private boolean latest;
-
-            @Option(
-                    names = "--to-offset",
-                    converter = OffsetConverter.class,
-                    paramLabel = "N",
-                    description = "Reset to this offset, or to the nearest valid one.")
-            private long offset;
-
-            @Option(
-                    names = "--to-timestamp",
-                    paramLabel = "T",
-                    description =
-                            "Reset to the first record at or after T, or to the end if there is"
-                                    + " none: "
-                                    + TimestampParser.SYNTAX_HELP)
-            private @Nullable String timestamp;
-
-            @Option(
-                    names = "--shift-by",
-                    paramLabel = "N",
-                    description = "Move the offsets forward by N, or backward if N is negative.")
-            private @Nullable Long records;
-
-            private StartPosition position() {
-                if (earliest) {
-                    return StartPosition.EARLIEST;
-                }
-                if (latest) {
-                    return StartPosition.LATEST;
-                }
-                return timestamp == null
-                        ? StartPosition.at(offset)
-                        : StartPosition.atTimestamp(
-                                TimestampParser.parse(
-                                        "--to-timestamp", timestamp, System.currentTimeMillis()));
-            }
-        }
 
         @Override
         protected void run(WeirClient client) {
             var position = target.position();
             var admin = client.admin();
-            var partitions = new ArrayList<TopicPartition>();
-            for (var each : topics) {
-                var parts = each.split(":", 2);
-                partitions.addAll(
-                        parts.length == 1
-                                ? admin.partitionsFor(each)
-                                : partitions(parts[0], parts[1]));
-            }
+            var partitions = PartitionArgumentResolver.partitions(client, topics);
+            var shift = target.shift();
             var resets =
-                    target.records != null
-                            ? admin.shiftOffsets(group, partitions, target.records, dryRun)
+                    shift != null
+                            ? admin.shiftOffsets(group, partitions, shift, dryRun)
                             : admin.resetOffsets(group, partitions, position, dryRun);
             if (isJsonOutput()) {
                 out().println(
@@ -350,21 +293,6 @@ public final class GroupCommand extends Subcommand.Group {
             }
             if (dryRun) {
                 explainDryRun(resets);
-            }
-        }
-
-        private static List<TopicPartition> partitions(String topic, String numbers) {
-            try {
-                var partitions = new ArrayList<TopicPartition>();
-                for (var number : numbers.split(",", -1)) {
-                    partitions.add(new TopicPartition(topic, Integer.parseInt(number)));
-                }
-                return partitions;
-            } catch (IllegalArgumentException e) {
-                throw new CommandFailedException(
-                        "--topic %s:%s: use TOPIC, or TOPIC:P[,P..] with partition numbers"
-                                .formatted(topic, numbers),
-                        e);
             }
         }
 
