@@ -4,7 +4,6 @@ package dev.weir.broker.grpc;
 import com.google.protobuf.MessageLite;
 
 import dev.weir.api.v1.FetchServiceGrpc;
-import dev.weir.api.v1.GroupServiceGrpc;
 import dev.weir.api.v1.ProduceServiceGrpc;
 import dev.weir.broker.foundation.limits.OverloadErrors;
 import dev.weir.broker.foundation.limits.memory.ResponseMemoryLimiter;
@@ -28,7 +27,7 @@ import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 
 /// A gRPC interceptor that limits the memory held by large responses until they are sent. It fails
-/// a call with `NODE_OVERLOADED` if its response does not fit. Produce, fetch and consume calls are
+/// a call with `NODE_OVERLOADED` if its response does not fit. The calls that transfer records are
 /// exempt, because their handlers account for their own memory.
 ///
 /// Thread-safe.
@@ -43,9 +42,7 @@ public record ResponseSizeLimiter(ResponseMemoryLimiter memory) implements Serve
         boolean hasRecords =
                 ProduceServiceGrpc.SERVICE_NAME.equals(method.getServiceName())
                         || FetchServiceGrpc.SERVICE_NAME.equals(method.getServiceName())
-                        || GroupServiceGrpc.getConsumeMethod()
-                                .getFullMethodName()
-                                .equals(method.getFullMethodName());
+                        || DeliveryStreams.contains(method);
         if (hasRecords) {
             return next.startCall(call, headers);
         }

@@ -3,7 +3,6 @@ package dev.weir.broker.grpc;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 
-import dev.weir.api.v1.GroupServiceGrpc;
 import dev.weir.client.net.KeepaliveHeaders;
 import dev.weir.time.Clock;
 import dev.weir.time.Scheduler;
@@ -28,16 +27,14 @@ import java.util.concurrent.Future;
 /// for `intervalMs`.
 ///
 /// A client could mistake an empty response for a real one, so it must request keepalive messages
-/// with a header ([KeepaliveHeaders]). Only `Consume` always gets them, because there the message
-/// is a delivery without records. The stream's handler does not see them, so they affect none of
-/// its timeouts and limits.
+/// with a header ([KeepaliveHeaders]). Only [DeliveryStreams] always get them, because there the
+/// message is a response without records. The stream's handler does not see them, so they affect
+/// none of its timeouts and limits.
 ///
 /// Thread-safe. It works only on the client listener, which starts each call on its event loop.
 ///
 /// @param intervalMs 0 disables keepalive messages
 public record StreamKeepaliveInterceptor(int intervalMs) implements ServerInterceptor {
-
-    private static final String CONSUME = GroupServiceGrpc.getConsumeMethod().getFullMethodName();
 
     @Override
     public <Q, A> ServerCall.Listener<Q> interceptCall(
@@ -47,7 +44,7 @@ public record StreamKeepaliveInterceptor(int intervalMs) implements ServerInterc
             return next.startCall(call, headers);
         }
         boolean isRequested = KeepaliveHeaders.isRequested(headers);
-        if (!isRequested && !CONSUME.equals(method.getFullMethodName())) {
+        if (!isRequested && !DeliveryStreams.contains(method)) {
             return next.startCall(call, headers);
         }
         var stream = new KeepaliveCall<>(call, intervalMs);

@@ -4,6 +4,7 @@ package dev.weir.broker.service.consume;
 import dev.weir.broker.foundation.error.ApiError;
 import dev.weir.broker.foundation.error.ApiException;
 import dev.weir.broker.foundation.limits.core.BoundedRegex;
+import dev.weir.broker.service.group.MemberLiveness;
 import dev.weir.broker.service.group.core.GroupSubscription;
 import dev.weir.broker.service.group.model.GroupApiErrors;
 import dev.weir.client.Assignor;
@@ -24,9 +25,6 @@ public final class ConsumeOptions {
     private static final int MAX_RECORDS = 10_000;
     private static final int DEFAULT_DELIVERIES = 4;
     private static final int MAX_DELIVERIES = 1_000;
-    private static final int DEFAULT_PROCESSING_TIMEOUT_MS = 5 * 60 * 1000;
-    private static final int MIN_PROCESSING_TIMEOUT_MS = 1000;
-    private static final int MAX_PROCESSING_TIMEOUT_MS = 24 * 60 * 60 * 1000;
 
     private final ConsumerConfig config;
     private final int maxRecords;
@@ -88,7 +86,7 @@ public final class ConsumeOptions {
         private int maxRecords = DEFAULT_RECORDS;
         private int maxDeliveries = DEFAULT_DELIVERIES;
         private boolean untilEnd;
-        private int processingTimeoutMs = DEFAULT_PROCESSING_TIMEOUT_MS;
+        private int processingTimeoutMs = MemberLiveness.processingTimeoutMs(0);
 
         private Builder(String group, GroupSubscription subscription) {
             config =
@@ -170,19 +168,7 @@ public final class ConsumeOptions {
         ///
         /// @param timeoutMs from one second to 24 hours, or 0 for the default of five minutes
         public Builder processingTimeoutMs(int timeoutMs) {
-            if (timeoutMs != 0
-                    && (timeoutMs < MIN_PROCESSING_TIMEOUT_MS
-                            || timeoutMs > MAX_PROCESSING_TIMEOUT_MS)) {
-                throw new ApiException(
-                        ApiError.badField(
-                                "processing_timeout_ms",
-                                "must be between %d and %d, or 0 for the default, not %d"
-                                        .formatted(
-                                                MIN_PROCESSING_TIMEOUT_MS,
-                                                MAX_PROCESSING_TIMEOUT_MS,
-                                                timeoutMs)));
-            }
-            processingTimeoutMs = timeoutMs == 0 ? DEFAULT_PROCESSING_TIMEOUT_MS : timeoutMs;
+            processingTimeoutMs = MemberLiveness.processingTimeoutMs(timeoutMs);
             return this;
         }
 

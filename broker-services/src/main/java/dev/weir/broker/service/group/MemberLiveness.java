@@ -2,6 +2,7 @@
 package dev.weir.broker.service.group;
 
 import dev.weir.broker.foundation.error.ApiError;
+import dev.weir.broker.foundation.error.ApiException;
 import dev.weir.broker.foundation.error.ErrorReason;
 import dev.weir.broker.foundation.limits.SilenceTimer;
 import dev.weir.broker.foundation.security.RequestContext;
@@ -11,9 +12,9 @@ import org.slf4j.LoggerFactory;
 
 import java.util.Optional;
 
-/// Decides when the client of a `Join` or `Consume` stream has hung, so that its member must be
-/// removed from the consumer group. HTTP/2 pings cannot show that behind a proxy, which answers
-/// them itself.
+/// Decides when the client of a `Join`, `Consume` or `Receive` stream has hung, so that its member
+/// must be removed from the group. HTTP/2 pings cannot show that behind a proxy, which answers them
+/// itself.
 ///
 /// - From its first heartbeat on, a client must send a request within every session timeout. If a
 ///   `Join` client has promised heartbeats, its first assignment counts as the first one.
@@ -33,6 +34,10 @@ public final class MemberLiveness {
     /// also has to precede the ping timeout, which expires one second before the session timeout.
     /// That only disconnects a member, and a static one would then get another session timeout.
     private static final long REMOVAL_MARGIN_MS = 1_500;
+
+    private static final int DEFAULT_PROCESSING_TIMEOUT_MS = 5 * 60 * 1000;
+    private static final int MIN_PROCESSING_TIMEOUT_MS = 1000;
+    private static final int MAX_PROCESSING_TIMEOUT_MS = 24 * 60 * 60 * 1000;
 
     private static final Logger LOG = LoggerFactory.getLogger(MemberLiveness.class);
 
@@ -66,6 +71,26 @@ public final class MemberLiveness {
     /// Returns 0 for a node, which needs none.
     public static int heartbeatIntervalMs(RequestContext caller) {
         return caller.source() == RequestContext.Source.CLIENT ? HEARTBEAT_INTERVAL_MS : 0;
+    }
+
+    /// Returns the processing timeout that applies to a client.
+    ///
+    /// @param timeoutMs the client's value: from one second to 24 hours, or 0 for five minutes
+    /// @throws ApiException `INVALID_REQUEST` if it is out of range
+    public static int processingTimeoutMs(int timeoutMs) {
+        if (timeoutMs != 0
+                && (timeoutMs < MIN_PROCESSING_TIMEOUT_MS
+                        || timeoutMs > MAX_PROCESSING_TIMEOUT_MS)) {
+            throw new ApiException(
+                    ApiError.badField(
+                            "processing_timeout_ms",
+                            "must be between %d and %d, or 0 for the default, not %d"
+                                    .formatted(
+                                            MIN_PROCESSING_TIMEOUT_MS,
+                                            MAX_PROCESSING_TIMEOUT_MS,
+                                            timeoutMs)));
+        }
+        return timeoutMs == 0 ? DEFAULT_PROCESSING_TIMEOUT_MS : timeoutMs;
     }
 
     /// Records a heartbeat, which replaces the processing timeout with the session timeout.

@@ -219,6 +219,11 @@ public final class FetchMemoryLimiter {
             }
         }
 
+        /// Returns an empty lease of the same limiter and owner, which is never revoked.
+        public Lease newSibling() {
+            return lease(owner);
+        }
+
         /// Returns a lease that counts nothing, for work whose memory this lease already holds.
         public Lease uncounted() {
             var closed = new Lease(owner, null);

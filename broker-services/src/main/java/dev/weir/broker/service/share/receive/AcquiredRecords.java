@@ -1,0 +1,188 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.service.share.receive;
+
+import dev.weir.broker.service.fetch.model.RecordCopies;
+import dev.weir.broker.service.group.share.core.Acknowledgement;
+import dev.weir.broker.service.group.share.core.AcquiredRange;
+import dev.weir.broker.service.share.model.ShareSession;
+import dev.weir.common.TopicIdPartition;
+import dev.weir.record.Compression;
+import dev.weir.record.Record;
+import dev.weir.record.RecordBatch;
+import dev.weir.record.RecordFormatException;
+import dev.weir.record.RecordReader;
+
+import java.nio.ByteBuffer;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
+
+/// Decodes the records that one fetch of a [ReceiveStream] has locked, as far as they fit into one
+/// response.
+///
+/// The coordinator knows only the stored size of records, which can be thousands of times less than
+/// their decompressed size. The records that do not fit are therefore returned to the group, and
+/// this delivery does not count for them. Every locked offset ends up in either [#entries] or
+/// [#omitted].
+///
+/// Not thread-safe.
+final class AcquiredRecords {
+
+    /// The most record bytes in one response; a larger record is sent alone.
+    static final int MAX_BYTES = 1024 * 1024;
+
+    /// No further batch is opened after this many bytes, including those of skipped records.
+    private static final int MAX_DECODED_BYTES = 16 * MAX_BYTES;
+
+    /// The approximate heap of the objects for one record or header, and for its message.
+    private static final int OBJECT_BYTES = 256;
+
+    /// The size of a delivery's fields, other than its record and topic.
+    private static final int ENVELOPE_BYTES = 32;
+
+    /// A record to deliver, which shares no memory with its batch.
+    record Entry(String topic, TopicIdPartition partition, Record record, int deliveryCount) {}
+
+    private final List<Entry> entries = new ArrayList<>();
+    private final List<Acknowledgement> omitted = new ArrayList<>();
+    private long responseBytes;
+    private long objectBytes;
+    private long decodedBytes;
+    private boolean isFull;
+
+    private AcquiredRecords(List<ShareSession.Delivery> fetched, boolean isFull) {
+        this.isFull = isFull;
+        fetched.forEach(partition -> new PartitionDecoder(partition).decode());
+    }
+
+    /// Decodes the partitions in the given order.
+    static AcquiredRecords decode(List<ShareSession.Delivery> fetched) {
+        return new AcquiredRecords(fetched, false);
+    }
+
+    /// Returns all records to the group without decoding them.
+    static AcquiredRecords omitAll(List<ShareSession.Delivery> fetched) {
+        return new AcquiredRecords(fetched, true);
+    }
+
+    static boolean hasCompressedBatch(List<ShareSession.Delivery> fetched) {
+        return fetched.stream()
+                .flatMap(partition -> partition.batches().stream())
+                .anyMatch(bytes -> batchOf(bytes).compression() != Compression.NONE);
+    }
+
+    private static RecordBatch batchOf(ByteBuffer bytes) {
+        return RecordBatch.at(bytes, bytes.position());
+    }
+
+    List<Entry> entries() {
+        return entries;
+    }
+
+    /// Returns the acknowledgements that the node must send for the other offsets.
+    List<Acknowledgement> omitted() {
+        return omitted;
+    }
+
+    /// Returns the approximate memory of the entries.
+    long memoryBytes() {
+        return responseBytes + objectBytes;
+    }
+
+    private final class PartitionDecoder {
+
+        private final ShareSession.Delivery fetched;
+
+        /// The offsets that are neither delivered nor omitted yet.
+        private final ArrayDeque<AcquiredRange> remaining;
+
+        PartitionDecoder(ShareSession.Delivery fetched) {
+            this.fetched = fetched;
+            this.remaining = new ArrayDeque<>(fetched.ranges());
+        }
+
+        void decode() {
+            for (var bytes : fetched.batches()) {
+                isFull |= decodedBytes >= MAX_DECODED_BYTES;
+                var batch = batchOf(bytes);
+                if (needs(batch)) {
+                    decodeBatch(batch);
+                }
+            }
+            omitBelow(
+                    Long.MAX_VALUE,
+                    isFull ? Acknowledgement.Type.UNDELIVERED : Acknowledgement.Type.GAP);
+        }
+
+        private boolean needs(RecordBatch batch) {
+            return !isFull && hasOffsetBelow(batch.nextOffset());
+        }
+
+        private void decodeBatch(RecordBatch batch) {
+            try (var reader = RecordReader.open(batch)) {
+                while (needs(batch) && reader.hasNext()) {
+                    offer(reader.next());
+                }
+            } catch (RecordFormatException _) {
+                // These attempts count, so the records become dead letters unless they are
+                // repaired.
+                omitBelow(batch.nextOffset(), Acknowledgement.Type.RELEASE);
+                return;
+            }
+            if (!isFull) {
+                omitBelow(batch.nextOffset(), Acknowledgement.Type.GAP);
+            }
+        }
+
+        private void offer(Record record) {
+            long bytes = RecordCopies.sizeOf(record) + fetched.topic().length() + ENVELOPE_BYTES;
+            decodedBytes += bytes;
+            omitBelow(record.offset(), Acknowledgement.Type.GAP);
+            if (!hasOffsetBelow(record.offset() + 1)) {
+                return;
+            }
+            if (entries.isEmpty() || responseBytes + bytes <= MAX_BYTES) {
+                int deliveryCount = removeBelow(record.offset() + 1).deliveryCount();
+                var copy = RecordCopies.copy(record, Integer.MAX_VALUE);
+                entries.add(new Entry(fetched.topic(), fetched.partition(), copy, deliveryCount));
+                responseBytes += bytes;
+                objectBytes += (1L + record.headers().size()) * OBJECT_BYTES;
+                isFull = responseBytes >= MAX_BYTES;
+            } else {
+                isFull = true;
+            }
+        }
+
+        private boolean hasOffsetBelow(long endOffset) {
+            return !remaining.isEmpty() && remaining.getFirst().firstOffset() < endOffset;
+        }
+
+        /// Removes the part of the first range that is below `endOffset`, which must not be empty.
+        private AcquiredRange removeBelow(long endOffset) {
+            var range = remaining.removeFirst();
+            if (range.lastOffset() < endOffset) {
+                return range;
+            }
+            remaining.addFirst(
+                    new AcquiredRange(endOffset, range.lastOffset(), range.deliveryCount()));
+            return new AcquiredRange(range.firstOffset(), endOffset - 1, range.deliveryCount());
+        }
+
+        private void omitBelow(long endOffset, Acknowledgement.Type type) {
+            int delayMs =
+                    type == Acknowledgement.Type.UNDELIVERED ? 0 : Acknowledgement.DEFAULT_DELAY;
+            while (hasOffsetBelow(endOffset)) {
+                var range = removeBelow(endOffset);
+                omitted.add(
+                        new Acknowledgement(
+                                fetched.partition(),
+                                range.firstOffset(),
+                                range.lastOffset(),
+                                type,
+                                range.deliveryCount(),
+                                delayMs,
+                                ""));
+            }
+        }
+    }
+}

@@ -1,0 +1,199 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.service.share.receive;
+
+import dev.weir.broker.foundation.error.ApiError;
+import dev.weir.broker.foundation.error.ApiException;
+import dev.weir.broker.foundation.error.ErrorReason;
+import dev.weir.broker.service.group.share.core.Acknowledgement;
+import dev.weir.common.TopicIdPartition;
+
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.NavigableMap;
+import java.util.Optional;
+import java.util.Queue;
+import java.util.TreeMap;
+import java.util.function.IntFunction;
+
+/// Tracks the deliveries of one [ReceiveStream] until the client has learned the result of their
+/// acknowledgements, and translates delivery ids into the offset ranges that the coordinator knows.
+///
+/// A delivery counts against the client's limit until the client accepts, releases or rejects it,
+/// even after its lock has expired. A hung client would otherwise keep receiving records, and use
+/// up their delivery attempts.
+///
+/// Repeated renewals and their results replace each other, so the memory is proportional to the
+/// limit even if the client reads no responses. Thread-safe.
+final class DeliveryWindow {
+
+    /// The results for unknown ids that may wait to be sent, in addition to one per delivery.
+    private static final int SPARE_OUTCOMES = 100;
+
+    private static final ApiError UNKNOWN_DELIVERY =
+            ApiError.of(
+                    ErrorReason.INVALID_RECORD_STATE,
+                    "the delivery was not sent on this stream, or is already acknowledged");
+
+    /// Records whose locks expire together. Only those may share an acknowledgement, because the
+    /// coordinator refuses a whole range if one of its locks is lost.
+    ///
+    /// @param firstId the first delivery id of the fetch that acquired them
+    /// @param renewal identifies their last renewal; 0 if there was none
+    private record LockGroup(
+            TopicIdPartition partition, int deliveryCount, long firstId, long renewal) {
+
+        LockGroup withRenewal(long next) {
+            return new LockGroup(partition, deliveryCount, firstId, next);
+        }
+    }
+
+    private record RecordLock(LockGroup group, long offset) {}
+
+    private record Queued(RecordLock lock, DeliveryAcknowledgement decision) {
+
+        boolean continues(Queued previous) {
+            return lock.offset == previous.lock.offset + 1
+                    && lock.group.equals(previous.lock.group)
+                    && decision.type() == previous.decision.type()
+                    && decision.delayMs() == previous.decision.delayMs()
+                    && decision.reason().equals(previous.decision.reason());
+        }
+    }
+
+    /// Sorts renewals first, in which order they are applied.
+    private record Key(long deliveryId, boolean isRenewal) implements Comparable<Key> {
+        @Override
+        public int compareTo(Key other) {
+            int order = Boolean.compare(other.isRenewal, isRenewal);
+            return order != 0 ? order : Long.compare(deliveryId, other.deliveryId);
+        }
+    }
+
+    /// The input for one fetch.
+    ///
+    /// @param capacity the number of records that the client can take after the acknowledgements
+    record Submission(List<Acknowledgement> acknowledgements, int capacity) {}
+
+    private final int limit;
+    private final NavigableMap<Long, RecordLock> held = new TreeMap<>();
+    private final NavigableMap<Key, Queued> queued = new TreeMap<>();
+
+    /// The deliveries of each acknowledgement of the last [#submit].
+    private final List<List<Queued>> submitted = new ArrayList<>();
+
+    private final NavigableMap<Key, ReceiveUpdate.Outcome> outcomes = new TreeMap<>();
+    private final Queue<ReceiveUpdate.Outcome> unknown = new ArrayDeque<>();
+    private long lastId;
+    private long lastRenewal;
+
+    DeliveryWindow(int limit) {
+        this.limit = limit;
+    }
+
+    /// Assigns delivery ids to the records of one fetch.
+    synchronized List<ReceiveUpdate.Delivery> add(List<AcquiredRecords.Entry> records) {
+        var deliveries = new ArrayList<ReceiveUpdate.Delivery>(records.size());
+        long firstId = lastId + 1;
+        for (var entry : records) {
+            var group = new LockGroup(entry.partition(), entry.deliveryCount(), firstId, 0);
+            held.put(++lastId, new RecordLock(group, entry.record().offset()));
+            deliveries.add(
+                    new ReceiveUpdate.Delivery(
+                            lastId,
+                            entry.topic(),
+                            entry.partition().partition(),
+                            entry.record(),
+                            entry.deliveryCount()));
+        }
+        return deliveries;
+    }
+
+    /// Queues an acknowledgement for the next fetch, or fails it if its delivery is not held.
+    ///
+    /// @throws ApiException `INVALID_REQUEST` if too many such failures wait to be sent
+    synchronized void acknowledge(DeliveryAcknowledgement decision) {
+        long id = decision.deliveryId();
+        var lock = decision.isRenewal() ? held.get(id) : held.remove(id);
+        if (lock != null) {
+            queued.put(new Key(id, decision.isRenewal()), new Queued(lock, decision));
+        } else if (unknown.size() < limit + SPARE_OUTCOMES) {
+            unknown.add(new ReceiveUpdate.Outcome(id, decision.isRenewal(), UNKNOWN_DELIVERY));
+        } else {
+            throw new ApiException(
+                    ApiError.badField(
+                            "delivery_id",
+                            "is unknown in too many acknowledgements; acknowledge each delivery"
+                                + " once, on its own stream"));
+        }
+    }
+
+    /// Returns the highest id up to which all deliveries are accepted, released or rejected.
+    synchronized long acknowledgedId() {
+        return held.isEmpty() ? lastId : held.firstKey() - 1;
+    }
+
+    synchronized boolean hasQueued() {
+        return !queued.isEmpty();
+    }
+
+    /// Removes the queued acknowledgements. Call [#complete] before submitting further ones.
+    synchronized Submission submit() {
+        for (var next : queued.values()) {
+            if (submitted.isEmpty() || !next.continues(submitted.getLast().getLast())) {
+                submitted.add(new ArrayList<>(1));
+            }
+            submitted.getLast().add(next);
+            if (next.decision.isRenewal()) {
+                var group = next.lock.group.withRenewal(lastRenewal + submitted.size());
+                held.replace(next.decision.deliveryId(), new RecordLock(group, next.lock.offset));
+            }
+        }
+        queued.clear();
+        lastRenewal += submitted.size();
+        return new Submission(
+                submitted.stream().map(DeliveryWindow::merge).toList(), limit - held.size());
+    }
+
+    private static Acknowledgement merge(List<Queued> run) {
+        var first = run.getFirst();
+        return new Acknowledgement(
+                first.lock.group.partition,
+                first.lock.offset,
+                run.getLast().lock.offset,
+                first.decision.type(),
+                first.lock.group.deliveryCount,
+                first.decision.delayMs(),
+                first.decision.reason());
+    }
+
+    /// Records the results of the submitted acknowledgements.
+    ///
+    /// @param errors returns the error of the acknowledgement at an index, if it has failed
+    synchronized void complete(IntFunction<Optional<ApiError>> errors) {
+        for (int i = 0; i < submitted.size(); i++) {
+            var error = errors.apply(i).orElse(null);
+            for (var each : submitted.get(i)) {
+                var key = new Key(each.decision.deliveryId(), each.decision.isRenewal());
+                outcomes.put(key, new ReceiveUpdate.Outcome(key.deliveryId, key.isRenewal, error));
+            }
+        }
+        submitted.clear();
+    }
+
+    synchronized boolean hasOutcomes() {
+        return !outcomes.isEmpty() || !unknown.isEmpty();
+    }
+
+    /// Removes and returns up to `maxCount` results.
+    synchronized List<ReceiveUpdate.Outcome> takeOutcomes(int maxCount) {
+        var taken = new ArrayList<ReceiveUpdate.Outcome>();
+        while (taken.size() < maxCount && hasOutcomes()) {
+            taken.add(
+                    outcomes.isEmpty()
+                            ? unknown.remove()
+                            : outcomes.sequencedValues().removeFirst());
+        }
+        return taken;
+    }
+}
