@@ -161,6 +161,9 @@ public interface Admin {
     /// the replication factor, balancing the cluster and decommissioning a node.
     ReassignmentAdmin reassignments();
 
+    /// Returns the operations on share groups, which serve topics as work queues (preview).
+    ShareGroupAdmin shareGroups();
+
     /// Returns the operations on users, ACLs and quotas.
     SecurityAdmin security();
 
@@ -336,6 +339,12 @@ public interface Admin {
     ///
     /// @param offset at least 0; there need not be a record at this offset
     ExplainRecordResponse explainRecord(TopicPartition partition, long offset);
+
+    /// Like [#explainRecord(TopicPartition, long)], but first explains whether a share group has
+    /// delivered the record, and what the record is waiting for.
+    ///
+    /// @param group the id of an existing share group, or empty for none
+    ExplainRecordResponse explainRecord(TopicPartition partition, long offset, String group);
 
     /// Explains why a consumer group is not consuming, is lagging, or does not finish rebalancing.
     ExplainGroupResponse explainGroup(String group);

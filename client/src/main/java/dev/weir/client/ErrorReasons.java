@@ -24,6 +24,14 @@ public final class ErrorReasons {
     public static final String GROUP_FILTER_MISMATCH = "GROUP_FILTER_MISMATCH";
     public static final String GROUP_FULL = "GROUP_FULL";
     public static final String GROUP_NOT_EMPTY = "GROUP_NOT_EMPTY";
+
+    /// The sender of an acknowledgement does not hold the lock of the record. The lock has expired,
+    /// or the delivery was already acknowledged. Nothing was changed.
+    public static final String INVALID_RECORD_STATE = "INVALID_RECORD_STATE";
+
+    /// The request is for a share group but the ID belongs to a consumer group, or the reverse.
+    public static final String GROUP_TYPE_MISMATCH = "GROUP_TYPE_MISMATCH";
+
     public static final String HIGH_WATERMARK_NOT_READY = "HIGH_WATERMARK_NOT_READY";
     public static final String HTTP2_REQUIRED = "HTTP2_REQUIRED";
     public static final String IDLE_STREAM = "IDLE_STREAM";

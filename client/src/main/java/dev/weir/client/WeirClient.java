@@ -9,7 +9,7 @@ import java.util.function.BiFunction;
 import java.util.function.Function;
 
 /// The entry point of the Java client. It manages the connections to one cluster and creates
-/// [Producer], [Transactions], [Consumer], [Reader] and [Admin] instances.
+/// [Producer], [Transactions], [Consumer], [Worker], [Reader] and [Admin] instances.
 ///
 /// Connections are opened on first use. Consumers, readers and admin clients share them, and each
 /// producer has its own. Close producers, consumers and readers before the client; otherwise a
@@ -73,6 +73,10 @@ public interface WeirClient extends AutoCloseable {
     /// Like [#consumer(ConsumerConfig)], with a listener that is notified when partitions are
     /// assigned, revoked or lost.
     Consumer consumer(ConsumerConfig consumerConfig, ConsumerRebalanceListener listener);
+
+    /// Starts a worker, which joins a share group and passes its records to `handler` (preview).
+    /// Does not block; [Worker#terminated] reports a failure. The caller must close the worker.
+    Worker worker(WorkerConfig workerConfig, DeliveryHandler handler);
 
     /// Creates a writer for batches that are copied from another log and keep their offsets. The
     /// caller must close it.

@@ -17,7 +17,11 @@ import java.util.stream.Stream;
 class AdminResultTypesTest {
 
     private static final Set<Class<?>> ADMIN_TYPES =
-            Set.of(Admin.class, ReassignmentAdmin.class, SecurityAdmin.class);
+            Set.of(
+                    Admin.class,
+                    ReassignmentAdmin.class,
+                    SecurityAdmin.class,
+                    ShareGroupAdmin.class);
 
     /// The methods that read all pages of a list.
     private static final Set<String> PAGED =
@@ -33,11 +37,15 @@ class AdminResultTypesTest {
     private static final Set<String> WITHOUT_RESPONSE =
             Set.of("partitionsFor", "resetOffsets", "shiftOffsets", "watchMetadata");
 
+    /// The methods whose response has only errors, which they throw.
+    private static final Set<String> THROWING = Set.of("resetShareOffsets", "deleteShareOffsets");
+
     @Test
     void singleCallsReturnTheWholeResponse() {
         assertThat(operations())
                 .filteredOn(method -> !PAGED.contains(method.getName()))
                 .filteredOn(method -> !WITHOUT_RESPONSE.contains(method.getName()))
+                .filteredOn(method -> !THROWING.contains(method.getName()))
                 .isNotEmpty()
                 .allSatisfy(
                         method ->

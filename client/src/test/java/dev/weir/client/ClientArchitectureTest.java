@@ -164,7 +164,8 @@ class ClientArchitectureTest {
             TopicChange.class,
             TopicPartition.class,
             TransactionConfig.class,
-            TypedTopic.class
+            TypedTopic.class,
+            WorkerConfig.class
         };
         noClasses()
                 .that()

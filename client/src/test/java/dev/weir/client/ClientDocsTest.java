@@ -55,7 +55,7 @@ class ClientDocsTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"Admin", "ReassignmentAdmin", "SecurityAdmin"})
+    @ValueSource(strings = {"Admin", "ReassignmentAdmin", "SecurityAdmin", "ShareGroupAdmin"})
     void everyAdminMethodAndBooleanIsDocumented(String type) {
         var source = read(Path.of("src/main/java/dev/weir/client", type + ".java"));
         var methods =
@@ -98,6 +98,7 @@ class ClientDocsTest {
                 ProducerConfig.class,
                 TransactionConfig.class,
                 ConsumerConfig.class,
+                WorkerConfig.class,
                 ReaderConfig.class
             })
     void everySettingIsDocumented(Class<?> config) {

@@ -20,6 +20,7 @@ import dev.weir.client.StartPosition;
 import dev.weir.client.TopicChange;
 import dev.weir.client.TypedTopic;
 import dev.weir.client.WeirClient;
+import dev.weir.client.WorkerConfig;
 
 import java.nio.file.Path;
 import java.time.Duration;
@@ -50,6 +51,14 @@ public final class DocSamples {
     /// Returns the records that the consumers have processed, each as `KEY: VALUE`.
     public List<String> bills() {
         return List.copyOf(bills);
+    }
+
+    /// Processes a work queue until the worker fails or the client is closed.
+    public void runWorker() {
+        var config = WorkerConfig.of("shipping", "orders").withConcurrency(16);
+        try (var worker = client.worker(config, delivery -> ship(delivery.record()))) {
+            worker.terminated().join();
+        }
     }
 
     /// Connects with a profile.
@@ -253,6 +262,10 @@ public final class DocSamples {
         if (!isRunning()) {
             consumer.wakeup();
         }
+    }
+
+    private void ship(ConsumerRecord order) {
+        System.out.println("shipping " + orders.value(order));
     }
 
     private void billTogether(List<ConsumerRecord> records) {

@@ -8,6 +8,7 @@ import dev.weir.client.ConnectionConfig;
 import dev.weir.client.Consumer;
 import dev.weir.client.ConsumerConfig;
 import dev.weir.client.ConsumerRebalanceListener;
+import dev.weir.client.DeliveryHandler;
 import dev.weir.client.OffsetPreservingWriter;
 import dev.weir.client.Producer;
 import dev.weir.client.ProducerConfig;
@@ -18,6 +19,8 @@ import dev.weir.client.TopicPartition;
 import dev.weir.client.TransactionConfig;
 import dev.weir.client.Transactions;
 import dev.weir.client.WeirClient;
+import dev.weir.client.Worker;
+import dev.weir.client.WorkerConfig;
 import dev.weir.client.internal.admin.DefaultAdmin;
 import dev.weir.client.internal.connection.ClasspathCheck;
 import dev.weir.client.internal.connection.NodeConnections;
@@ -33,6 +36,7 @@ import dev.weir.client.internal.reader.FetchErrorPolicy;
 import dev.weir.client.internal.rpc.LeaderAddressCache;
 import dev.weir.client.internal.rpc.RetryingRpcClient;
 import dev.weir.client.internal.transaction.DefaultTransactions;
+import dev.weir.client.internal.worker.DefaultWorker;
 
 import io.grpc.ManagedChannel;
 
@@ -107,6 +111,11 @@ final class DefaultWeirClient implements WeirClient {
     @Override
     public Consumer consumer(ConsumerConfig consumerConfig, ConsumerRebalanceListener listener) {
         return new DefaultConsumer(consumerConfig, listener, config, nodes, this::newTransactions);
+    }
+
+    @Override
+    public Worker worker(WorkerConfig workerConfig, DeliveryHandler handler) {
+        return DefaultWorker.start(workerConfig, handler, nodes);
     }
 
     @Override

@@ -115,6 +115,7 @@ import dev.weir.client.OffsetReset;
 import dev.weir.client.ReassignmentAdmin;
 import dev.weir.client.SalvageMode;
 import dev.weir.client.SecurityAdmin;
+import dev.weir.client.ShareGroupAdmin;
 import dev.weir.client.StartPosition;
 import dev.weir.client.TopicChange;
 import dev.weir.client.TopicPartition;
@@ -265,6 +266,11 @@ public final class DefaultAdmin implements Admin {
         return mutate(
                 !request.getExecute(),
                 stub -> stub.withDeadlineAfter(timeout).salvagePartition(request));
+    }
+
+    @Override
+    public ShareGroupAdmin shareGroups() {
+        return new DefaultShareGroupAdmin(rpc);
     }
 
     @Override
@@ -518,11 +524,18 @@ public final class DefaultAdmin implements Admin {
 
     @Override
     public ExplainRecordResponse explainRecord(TopicPartition partition, long offset) {
+        return explainRecord(partition, offset, "");
+    }
+
+    @Override
+    public ExplainRecordResponse explainRecord(
+            TopicPartition partition, long offset, String group) {
         var request =
                 ExplainRecordRequest.newBuilder()
                         .setTopic(ProtoConverter.topicRef(partition.topic()))
                         .setPartition(partition.partition())
                         .setOffset(offset)
+                        .setGroup(group)
                         .build();
         return explain(stub -> stub.explainRecord(request));
     }

@@ -1,0 +1,44 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.client;
+
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+
+/// One attempt to have a record processed by a [Worker].
+///
+/// A delivery is acknowledged once, by [#accept], [#release] or [#reject]. These methods do not
+/// block, and throw an [IllegalStateException] if it has already been acknowledged. Their result
+/// completes when the acknowledgement is durable, on a thread that must not be blocked. Otherwise
+/// it fails with a [ClientException]:
+///
+/// - [ClientException.OutcomeUnknown]: the acknowledgement may have been applied.
+/// - Any other one: it changed nothing. The reason `INVALID_RECORD_STATE` means that the worker no
+///   longer held the record's lock.
+///
+/// Thread-safe.
+public interface Delivery {
+
+    /// Returns the record. Its leader epoch is unknown, and is -1.
+    ConsumerRecord record();
+
+    /// Returns how often the group has delivered the record, including this delivery.
+    int deliveryCount();
+
+    /// Marks the record as processed.
+    CompletableFuture<Void> accept();
+
+    /// Has the record delivered again after the group's retry delay. At the group's delivery limit,
+    /// it is treated as rejected instead.
+    CompletableFuture<Void> release();
+
+    /// Like [#release()], with a given delay.
+    ///
+    /// @throws IllegalArgumentException unless the delay is from 0 to 12 hours
+    CompletableFuture<Void> release(Duration delay);
+
+    /// Gives the record up without a retry. It is copied to the group's dead-letter topic, if the
+    /// group has one.
+    ///
+    /// @param reason stored in the dead letter; truncated to 256 characters
+    CompletableFuture<Void> reject(String reason);
+}
