@@ -16,6 +16,8 @@ import dev.weir.api.v1.FetchServiceGrpc;
 import dev.weir.api.v1.GroupServiceGrpc;
 import dev.weir.api.v1.MetadataServiceGrpc;
 import dev.weir.api.v1.ProduceServiceGrpc;
+import dev.weir.api.v1.ReceiveResponse;
+import dev.weir.api.v1.ShareGroupServiceGrpc;
 import dev.weir.api.v1.StoredRecord;
 import dev.weir.api.v1.TransactionServiceGrpc;
 import dev.weir.broker.TestCluster;
@@ -90,7 +92,7 @@ class StreamKeepaliveTest {
     }
 
     @Test
-    void onlyConsumeSendsKeepalivesWithoutTheHeader() {
+    void onlyConsumeAndReceiveSendKeepalivesWithoutTheHeader() {
         var opened = new HashMap<String, RecordedStream<?, ?>>();
         streams()
                 .forEach(
@@ -101,6 +103,7 @@ class StreamKeepaliveTest {
         awaitIntervals(5);
 
         assertThat(opened.remove("Consume").next()).isEqualTo(ConsumeResponse.getDefaultInstance());
+        assertThat(opened.remove("Receive").next()).isEqualTo(ReceiveResponse.getDefaultInstance());
         assertThat(opened)
                 .hasSize(5)
                 .allSatisfy((_, stream) -> assertThat(stream.waiting()).isZero());
@@ -313,6 +316,7 @@ class StreamKeepaliveTest {
                 FetchServiceGrpc.getFetchMethod(),
                 GroupServiceGrpc.getConsumeMethod(),
                 GroupServiceGrpc.getJoinMethod(),
+                ShareGroupServiceGrpc.getReceiveMethod(),
                 TransactionServiceGrpc.getTransactMethod(),
                 MetadataServiceGrpc.getWatchMetadataMethod());
     }

@@ -269,6 +269,7 @@ class AuthorizationTableTest {
                         "weir.v1.ProduceService/Append",
                         "weir.v1.GroupService/DescribeGroup",
                         "weir.v1.GroupService/Consume",
+                        "weir.v1.ShareGroupService/Receive",
                         "PRODUCE",
                         "FETCH",
                         "LIST_OFFSETS",

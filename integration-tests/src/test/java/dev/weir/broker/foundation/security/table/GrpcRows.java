@@ -19,6 +19,7 @@ import dev.weir.api.v1.MetadataServiceGrpc;
 import dev.weir.api.v1.ProduceServiceGrpc;
 import dev.weir.api.v1.ReassignmentServiceGrpc;
 import dev.weir.api.v1.SecurityServiceGrpc;
+import dev.weir.api.v1.ShareGroupServiceGrpc;
 import dev.weir.api.v1.TransactionServiceGrpc;
 import dev.weir.broker.foundation.net.TopicRefs;
 
@@ -47,6 +48,7 @@ record GrpcRows(SecretTopicCluster cluster) {
                         explain(),
                         fetch(),
                         group(),
+                        share(),
                         transact(),
                         metadata(),
                         produce(),
@@ -233,6 +235,28 @@ record GrpcRows(SecretTopicCluster cluster) {
                 request(GroupServiceGrpc.getDeleteGroupMethod(), "group: '{active}'").with(ROUTED));
     }
 
+    private List<Row> share() {
+        var active = "group: '" + cluster.activeShareGroup + "'";
+        return rows(
+                request(
+                                ShareGroupServiceGrpc.getReceiveMethod(),
+                                "start { group: '{group}' topics: '{topic}' }")
+                        .with(ROUTED)
+                        .until("deliveries"),
+                request(ShareGroupServiceGrpc.getListShareGroupsMethod(), "").with(ROUTED),
+                request(ShareGroupServiceGrpc.getDescribeShareGroupMethod(), active)
+                        .with(LISTS_TOPICS, ROUTED),
+                request(
+                                ShareGroupServiceGrpc.getResetShareOffsetsMethod(),
+                                "group: '{group}' offsets { topic: '{topic}' offset: 2 }")
+                        .with(ROUTED),
+                request(
+                                ShareGroupServiceGrpc.getDeleteShareOffsetsMethod(),
+                                "group: '" + cluster.emptyShareGroup + "' topics: '{topic}'")
+                        .with(ROUTED),
+                request(ShareGroupServiceGrpc.getResendDeadLettersMethod(), active).with(ROUTED));
+    }
+
     private List<Row> metadata() {
         return rows(
                 request(MetadataServiceGrpc.getGetServerInfoMethod(), ""),
@@ -361,6 +385,12 @@ record GrpcRows(SecretTopicCluster cluster) {
                         "NodeStorageService/ListQuarantine",
                         "NodeStorageService/ReadQuarantine",
                         "NodeStorageService/DiscardQuarantine",
+                        "SharePeerService/ShareHeartbeat",
+                        "SharePeerService/SharePoll",
+                        "SharePeerService/ShareAwait",
+                        "SharePeerService/SaveResendOffset",
+                        "SharePeerService/ShareScan",
+                        "SharePeerService/ShareRead",
                         "TransactionalOffsetService/CommitInTransaction",
                         "TransactionCoordinatorService/SendMessages",
                         "TransactionCoordinatorService/Init",

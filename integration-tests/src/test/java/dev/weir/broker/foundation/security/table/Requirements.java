@@ -35,6 +35,7 @@ final class Requirements {
     static List<Requirement> all() {
         return Stream.of(
                         grpcRecords(),
+                        grpcShareGroups(),
                         grpcStatus(),
                         grpcAdmin(),
                         grpcReassignment(),
@@ -88,6 +89,20 @@ final class Requirements {
                 grpc(
                         "TransactionService/AbortTransaction",
                         "WRITE transactional_id or " + OPERATE));
+    }
+
+    private static List<Requirement> grpcShareGroups() {
+        return List.of(
+                grpc("ShareGroupService/Receive", "READ group", "READ topic")
+                        .note("Checked for every delivery and acknowledgement."),
+                grpc("ShareGroupService/ListShareGroups").note(VISIBLE_GROUPS),
+                grpc("ShareGroupService/DescribeShareGroup", "DESCRIBE group").note(VISIBLE_TOPICS),
+                grpc("ShareGroupService/ResetShareOffsets", "READ group", "READ topic"),
+                grpc("ShareGroupService/DeleteShareOffsets", "DELETE group", "READ topic"),
+                grpc("ShareGroupService/ResendDeadLetters", "READ group")
+                        .note(
+                                "Also needs `READ` on the dead-letter topic, and `WRITE` on the"
+                                    + " source topics."));
     }
 
     private static List<Requirement> grpcStatus() {
@@ -208,7 +223,16 @@ final class Requirements {
                 kafka(KafkaApi.DESCRIBE_GROUPS, "DESCRIBE group").note(VISIBLE_TOPICS),
                 kafka(KafkaApi.CONSUMER_GROUP_DESCRIBE, "DESCRIBE group", "DESCRIBE topic")
                         .note("For each topic that is assigned to a member."),
-                kafka(KafkaApi.DELETE_GROUPS, "DELETE group"));
+                kafka(KafkaApi.DELETE_GROUPS, "DELETE group"),
+                kafka(KafkaApi.SHARE_GROUP_HEARTBEAT, "READ group", "DESCRIBE topic"),
+                kafka(KafkaApi.SHARE_FETCH, "READ group", "READ topic"),
+                kafka(KafkaApi.SHARE_ACKNOWLEDGE, "READ group", "READ topic"),
+                kafka(KafkaApi.SHARE_GROUP_DESCRIBE, "DESCRIBE group", "DESCRIBE topic")
+                        .note("For each topic of the group."),
+                kafka(KafkaApi.DESCRIBE_SHARE_GROUP_OFFSETS, "DESCRIBE group", "DESCRIBE topic")
+                        .note("A request for all topics omits those without `DESCRIBE`."),
+                kafka(KafkaApi.ALTER_SHARE_GROUP_OFFSETS, "READ group", "READ topic"),
+                kafka(KafkaApi.DELETE_SHARE_GROUP_OFFSETS, "DELETE group", "READ topic"));
     }
 
     private static List<Requirement> kafkaAdmin() {

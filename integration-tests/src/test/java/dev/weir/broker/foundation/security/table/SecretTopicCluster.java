@@ -47,6 +47,8 @@ import org.apache.kafka.common.message.JoinGroupResponseData;
 import org.apache.kafka.common.message.OffsetFetchRequestData;
 import org.apache.kafka.common.message.OffsetFetchRequestData.OffsetFetchRequestTopic;
 import org.apache.kafka.common.message.OffsetFetchResponseData;
+import org.apache.kafka.common.message.ShareGroupHeartbeatRequestData;
+import org.apache.kafka.common.message.ShareGroupHeartbeatResponseData;
 import org.apache.kafka.common.message.SyncGroupRequestData;
 import org.apache.kafka.common.message.SyncGroupRequestData.SyncGroupRequestAssignment;
 import org.apache.kafka.common.message.SyncGroupResponseData;
@@ -56,6 +58,7 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.nio.file.Path;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -110,6 +113,12 @@ final class SecretTopicCluster implements AutoCloseable {
     /// Has a member that uses Kafka's classic protocol.
     final String classicGroup;
 
+    /// A share group with a Kafka member that subscribes to both topics.
+    final String activeShareGroup;
+
+    /// A share group whose only member has left.
+    final String emptyShareGroup;
+
     /// Has committed a transaction in both topics, and is coordinated by node 1.
     final String committedTransactionalId;
 
@@ -126,11 +135,13 @@ final class SecretTopicCluster implements AutoCloseable {
     private int nameCount;
 
     SecretTopicCluster(Path directory) {
-        var gateway = Map.of("kafka.advertised.address", "127.0.0.1:" + FreePorts.next());
+        var settings = Map.of("share.groups.enable", "true");
+        var gateway = new HashMap<>(settings);
+        gateway.put("kafka.advertised.address", "127.0.0.1:" + FreePorts.next());
         nodes =
                 TestCluster.builder(directory)
                         .nodes(3)
-                        .settings(id -> id == 3 ? gateway : Map.of())
+                        .settings(id -> id == 3 ? gateway : settings)
                         .authenticator(SecretTopicCluster::authenticate)
                         .authorizers(this::authorizer)
                         .start();
@@ -148,6 +159,10 @@ final class SecretTopicCluster implements AutoCloseable {
         idleGroup = newGroup();
         activeGroup = newGroup();
         classicGroup = newGroup();
+        activeShareGroup = newGroup();
+        emptyShareGroup = newGroup();
+        shareHeartbeat(emptyShareGroup, 0);
+        shareHeartbeat(emptyShareGroup, -1);
         commitOffsets();
         joinActiveGroup();
         joinClassicGroup();
@@ -278,8 +293,25 @@ final class SecretTopicCluster implements AutoCloseable {
         }
     }
 
-    /// Adds the member of the active group, or renews its session.
+    private void shareHeartbeat(String group, int epoch) {
+        var request =
+                new ShareGroupHeartbeatRequestData()
+                        .setGroupId(group)
+                        .setMemberId("member")
+                        .setMemberEpoch(epoch)
+                        .setSubscribedTopicNames(List.of(OPEN, SECRET));
+        var response =
+                kafka.call(
+                        KafkaApi.SHARE_GROUP_HEARTBEAT,
+                        1,
+                        request,
+                        new ShareGroupHeartbeatResponseData());
+        assertThat(response.errorCode()).isZero();
+    }
+
+    /// Adds the members of the active consumer group and share group, or renews their sessions.
     void joinActiveGroup() {
+        shareHeartbeat(activeShareGroup, 0);
         var request =
                 new ConsumerGroupHeartbeatRequestData()
                         .setGroupId(activeGroup)

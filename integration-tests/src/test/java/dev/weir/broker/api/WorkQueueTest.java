@@ -1,0 +1,346 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.api;
+
+import static dev.weir.broker.api.TestApiClient.batch;
+import static dev.weir.broker.api.TestApiClient.rejection;
+import static dev.weir.testkit.Await.await;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.weir.api.v1.DescribeShareGroupRequest;
+import dev.weir.api.v1.ReceiveRequest;
+import dev.weir.api.v1.ReceiveResponse;
+import dev.weir.api.v1.ReceiveStart;
+import dev.weir.api.v1.ShareDelivery;
+import dev.weir.api.v1.ShareGroupPartition;
+import dev.weir.api.v1.ShareGroupServiceGrpc;
+import dev.weir.broker.TestCluster;
+import dev.weir.broker.TestNode;
+import dev.weir.broker.foundation.error.ErrorReason;
+import dev.weir.client.ClientException;
+import dev.weir.client.ConfigResource;
+import dev.weir.client.Delivery;
+import dev.weir.client.DeliveryHandler;
+import dev.weir.client.TopicPartition;
+import dev.weir.client.WeirClient;
+import dev.weir.client.Worker;
+import dev.weir.client.WorkerConfig;
+import dev.weir.record.Compression;
+import dev.weir.testkit.Latency;
+
+import io.grpc.Channel;
+
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.CountDownLatch;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+
+/// Tests the gRPC `Receive` stream and the Java client's worker on real nodes. Each test has a
+/// topic and a share group of the same name.
+class WorkQueueTest {
+
+    private static final Map<String, String> SETTINGS = Map.of("share.groups.enable", "true");
+    private static final Duration TIMEOUT = Duration.ofMinutes(1);
+
+    private static TestNode node;
+    private static TestApiClient api;
+    private static WeirClient client;
+
+    @BeforeAll
+    static void startNode(@TempDir Path directory) {
+        node = TestCluster.singleNode(directory, SETTINGS);
+        api = new TestApiClient(node.channel());
+        client = WeirClient.connect(node.address());
+    }
+
+    @AfterAll
+    static void stopNode() {
+        client.close();
+        node.close();
+    }
+
+    @Test
+    void confirmsEachAcknowledgementOnceAndDeliversNothingAfterDrain() {
+        createQueue("plain", "a", "b", "c");
+        var stream = receive(node.channel(), start("plain"));
+        assertThat(nextDelivery(stream).getRecord().getValue().toStringUtf8()).isEqualTo("a");
+
+        stream.send(ReceiveRequest.newBuilder().addAccept(1).build());
+        assertThat(nextDelivery(stream).getDeliveryId()).isEqualTo(2);
+        stream.send(ReceiveRequest.newBuilder().addAccept(1).build());
+        assertThat(nextFailure(stream)).isEqualTo(ErrorReason.INVALID_RECORD_STATE);
+        stream.send(ReceiveRequest.newBuilder().setDrain(true).build());
+        next(stream, ReceiveResponse::getDrained);
+        stream.send(ReceiveRequest.newBuilder().addRenew(2).addAccept(2).build());
+        stream.complete();
+
+        var last = next(stream, each -> each.getConfirmedCount() > 0);
+        assertThat(last.getConfirmedList()).containsExactly(2L);
+        assertThat(last.getDeliveriesList()).isEmpty();
+        stream.awaitCompletion();
+        assertThat(progress("plain").getStartOffset()).isEqualTo(2);
+    }
+
+    @Test
+    void redeliversRecordOfKilledWorkerWithoutWaitingForItsLock() {
+        createQueue("killed", "a");
+        var channel = node.connect();
+        nextDelivery(receive(channel, start("killed")));
+        var survivor = receive(node.channel(), start("killed"));
+        next(survivor, ReceiveResponse::hasStarted);
+
+        long startNs = System.nanoTime();
+        channel.shutdownNow();
+
+        assertThat(nextDelivery(survivor).getDeliveryCount()).isEqualTo(2);
+        Latency.reportSince("redelivery after a worker is killed", startNs);
+        survivor.complete();
+    }
+
+    @Test
+    void rejectsInvalidStart() {
+        for (var start :
+                List.of(
+                        start("t").clearTopics(),
+                        start("t").setMaxUnacknowledged(-1),
+                        start("t").clearGroup())) {
+            assertThat(rejection(receive(node.channel(), start).error()).reason())
+                    .isEqualTo(ErrorReason.INVALID_REQUEST);
+        }
+    }
+
+    @Test
+    void workerRunsHandlersConcurrentlyAndAppliesTheirResults() {
+        createQueue("results", "return", "throw", "release", "reject");
+        var running = new CountDownLatch(4);
+        DeliveryHandler handler =
+                delivery -> {
+                    running.countDown();
+                    running.await();
+                    switch (delivery.deliveryCount() == 1 ? (int) delivery.record().offset() : 0) {
+                        case 1 -> throw new IllegalStateException("expected by the test");
+                        case 2 -> delivery.release(Duration.ofHours(1)).join();
+                        case 3 -> delivery.reject("invalid").join();
+                        default -> {}
+                    }
+                };
+
+        try (var _ = client.worker(config("results").withConcurrency(4), handler)) {
+            await("four handlers").until(() -> running.getCount() == 0);
+            await("the retry").until(() -> progress("results").getTotalAccepted() == 2);
+        }
+
+        assertThat(progress("results"))
+                .returns(1, ShareGroupPartition::getDelayed)
+                .returns(1L, ShareGroupPartition::getTotalDiscarded)
+                .returns(1L, ShareGroupPartition::getTotalRedelivered);
+    }
+
+    @Test
+    void closeFinishesReceivedRecordsAndTakesNoMore() {
+        createQueue("close", "a", "b", "c", "d");
+        var self = new CompletableFuture<Worker>();
+
+        self.complete(
+                client.worker(config("close").withMaxUnacknowledged(3), _ -> self.join().close()));
+
+        assertThat(self.join().terminated()).succeedsWithin(TIMEOUT);
+        assertThat(progress("close").getTotalAccepted()).isEqualTo(3);
+    }
+
+    @Test
+    void closeTimeoutInterruptsHandlerAndReleasesItsRecord() {
+        createQueue("timeout", "a");
+        var started = new CompletableFuture<Delivery>();
+        var lateAccept = new CompletableFuture<CompletableFuture<Void>>();
+        DeliveryHandler handler =
+                delivery -> {
+                    started.complete(delivery);
+                    try {
+                        new CountDownLatch(1).await();
+                    } finally {
+                        lateAccept.complete(delivery.accept());
+                    }
+                };
+        var worker = client.worker(config("timeout"), handler);
+        assertThat(started).succeedsWithin(TIMEOUT);
+
+        worker.close(Duration.ZERO);
+
+        assertThat(lateAccept.thenCompose(result -> result))
+                .failsWithin(TIMEOUT)
+                .withThrowableThat()
+                .withMessageContaining("was not sent");
+        await("the release").until(() -> progress("timeout").getAvailable() == 1);
+    }
+
+    @Test
+    @Tag("long")
+    void workerStopsIfTopicIsMissingOrDenied() {
+        createQueue("denied", "a");
+        node.denyReads("denied");
+
+        for (var entry :
+                Map.of("missing", "UNKNOWN_TOPIC_OR_PARTITION", "denied", "ACL_DENIED")
+                        .entrySet()) {
+            var terminated = client.worker(config(entry.getKey()), _ -> {}).terminated();
+            await("the failure").until(terminated::isDone);
+            assertThat(((ClientException) terminated.exceptionNow()).reason())
+                    .isEqualTo(entry.getValue());
+        }
+    }
+
+    @Test
+    @Tag("long")
+    void deliversHighlyCompressedRecordsOnePerResponse() {
+        createQueue("large");
+        var value = "x".repeat(4_000_000);
+        api.append(
+                TestApiClient.topic("large"),
+                TestApiClient.builder(Compression.ZSTD, value, value, value).build());
+
+        var stream = receive(node.channel(), start("large").setMaxUnacknowledged(10));
+
+        for (long offset = 0; offset < 3; offset++) {
+            var delivery = nextDelivery(stream);
+            assertThat(delivery.getRecord().getOffset()).isEqualTo(offset);
+            assertThat(delivery.getDeliveryCount()).isOne();
+        }
+        stream.complete();
+    }
+
+    @Test
+    @Tag("long")
+    void endsStreamOfHungClient() {
+        createQueue("hung", "a");
+
+        var stream = receive(node.channel(), start("hung").setProcessingTimeoutMs(1_000));
+
+        assertThat(rejection(stream.error()).reason()).isEqualTo(ErrorReason.PROCESSING_TIMED_OUT);
+        await("the release").until(() -> progress("hung").getAvailable() == 1);
+    }
+
+    @Test
+    @Tag("long")
+    void workerKeepsItsLockWhileALaterOneExpires() {
+        createQueue("renew", "a", "b");
+        configure("renew", Map.of("share.record.lock.duration.ms", "8000"));
+        var held = new CompletableFuture<Delivery>();
+        var finish = new CountDownLatch(1);
+        DeliveryHandler handler =
+                delivery -> {
+                    held.complete(delivery);
+                    finish.await();
+                };
+        try (var _ = client.worker(config("renew"), handler)) {
+            assertThat(held).succeedsWithin(TIMEOUT);
+            var stream = receive(node.channel(), start("renew"));
+            nextDelivery(stream);
+
+            await("the expiry").until(() -> progress("renew").getAvailable() > 0);
+
+            assertThat(held.join().accept()).succeedsWithin(TIMEOUT);
+            stream.send(ReceiveRequest.newBuilder().addAccept(1).build());
+            assertThat(nextFailure(stream)).isEqualTo(ErrorReason.INVALID_RECORD_STATE);
+            stream.complete();
+            finish.countDown();
+        }
+    }
+
+    @Test
+    @Tag("long")
+    void anyNodeServesTheGroupAndWorkerSurvivesTheStopOfItsNode(@TempDir Path directory) {
+        try (var cluster = TestCluster.ofThree(directory, SETTINGS);
+                var own = WeirClient.connect(cluster.bootstrap())) {
+            cluster.createTopic("jobs", 1);
+            var producer = new TestApiClient(cluster.channel(2));
+            producer.append(TestApiClient.topic("jobs"), batch("skipped", "a"));
+            var admin = own.admin().shareGroups();
+            admin.resetShareOffsets("jobs", Map.of(new TopicPartition("jobs", 0), 1L));
+            var request = DescribeShareGroupRequest.newBuilder().setGroup("jobs").build();
+            for (int id : cluster.runningIds()) {
+                var stub = ShareGroupServiceGrpc.newBlockingStub(cluster.channel(id));
+                await("the same description")
+                        .ignoreExceptions()
+                        .until(
+                                () ->
+                                        stub.describeShareGroup(request)
+                                                .equals(admin.describe("jobs")));
+            }
+            assertThat(admin.list().getGroupsCount()).isOne();
+            var offsets = new CopyOnWriteArrayList<Long>();
+
+            try (var _ = own.worker(config("jobs"), each -> offsets.add(each.record().offset()))) {
+                await("the first record")
+                        .until(
+                                () ->
+                                        admin.describe("jobs").getPartitions(0).getTotalAccepted()
+                                                == 1);
+                cluster.stop(1);
+                producer.append(TestApiClient.topic("jobs"), batch("b"));
+                await("the second record").until(() -> offsets.contains(2L));
+            }
+
+            assertThat(offsets).startsWith(1L, 2L);
+        }
+    }
+
+    /// Creates a queue without a retry delay, whose locks outlast the test.
+    private static void createQueue(String name, String... values) {
+        var topic = api.createTopic(name, 1);
+        if (values.length > 0) {
+            api.append(topic, batch(values));
+        }
+        configure(
+                name,
+                Map.of("share.retry.backoff.ms", "0", "share.record.lock.duration.ms", "600000"));
+    }
+
+    private static void configure(String group, Map<String, String> settings) {
+        client.admin().alterConfigs(new ConfigResource.Group(group), settings, List.of());
+    }
+
+    private static ShareGroupPartition progress(String group) {
+        return client.admin().shareGroups().describe(group).getPartitions(0);
+    }
+
+    private static WorkerConfig config(String name) {
+        return WorkerConfig.of(name, name);
+    }
+
+    private static ReceiveStart.Builder start(String name) {
+        return ReceiveStart.newBuilder().setGroup(name).addTopics(name);
+    }
+
+    private static RecordedStream<ReceiveRequest, ReceiveResponse> receive(
+            Channel channel, ReceiveStart.Builder start) {
+        var stream = RecordedStream.open(ShareGroupServiceGrpc.newStub(channel)::receive);
+        stream.send(ReceiveRequest.newBuilder().setStart(start).build());
+        return stream;
+    }
+
+    private static ReceiveResponse next(
+            RecordedStream<?, ReceiveResponse> stream, Predicate<ReceiveResponse> isWanted) {
+        return Stream.generate(stream::next).limit(5).filter(isWanted).findFirst().orElseThrow();
+    }
+
+    private static ShareDelivery nextDelivery(RecordedStream<?, ReceiveResponse> stream) {
+        return next(stream, each -> each.getDeliveriesCount() > 0).getDeliveries(0);
+    }
+
+    private static ErrorReason nextFailure(RecordedStream<?, ReceiveResponse> stream) {
+        var failure = next(stream, each -> each.getFailuresCount() > 0).getFailures(0);
+        return rejection(failure.getError()).reason();
+    }
+}
