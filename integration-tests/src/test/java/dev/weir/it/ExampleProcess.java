@@ -67,6 +67,13 @@ final class ExampleProcess implements AutoCloseable {
         return start(command.toList(), "", arguments);
     }
 
+    /// Starts the worker of a share group, which exists in Python.
+    static ExampleProcess startWorker(String... arguments) {
+        var command =
+                Language.PYTHON.command.stream().map(each -> each.replace("orders", "worker"));
+        return start(command.toList(), "", arguments);
+    }
+
     private static ExampleProcess start(
             List<String> application, String profile, String... arguments) {
         var command = new ArrayList<>(application);

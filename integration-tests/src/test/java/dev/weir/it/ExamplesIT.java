@@ -17,6 +17,8 @@ import dev.weir.api.v1.AclResourceType;
 import dev.weir.api.v1.DescribeGroupRequest;
 import dev.weir.api.v1.DescribeGroupResponse;
 import dev.weir.api.v1.GroupServiceGrpc;
+import dev.weir.broker.TestCluster;
+import dev.weir.broker.api.TestApiClient;
 import dev.weir.client.AdminResults;
 import dev.weir.client.ConnectionConfig;
 import dev.weir.client.NewTopic;
@@ -266,6 +268,21 @@ class ExamplesIT {
             producer.finish();
             consumer.awaitPrinted(orders.size());
             assertThat(byCustomer(consumer.printed())).isEqualTo(byCustomer(orders));
+        }
+    }
+
+    @Test
+    @Tag("clients")
+    void pythonWorkerAcceptsEachOrder() {
+        try (var node = TestCluster.singleNode(directory, Map.of("share.groups.enable", "true"))) {
+            var api = new TestApiClient(node.channel());
+            api.append(api.createTopic(TOPIC, 1), TestApiClient.batch("a", "b", "c"));
+
+            // The worker receives an order only after it has acknowledged the previous one.
+            try (var worker = ExampleProcess.startWorker(node.address(), TOPIC, GROUP)) {
+                worker.awaitPrinted(3);
+                assertThat(worker.printed()).containsExactly("a", "b", "c");
+            }
         }
     }
 
