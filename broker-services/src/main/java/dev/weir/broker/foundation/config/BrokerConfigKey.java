@@ -263,6 +263,14 @@ public record BrokerConfigKey<T>(
                     "The URL of a Confluent-compatible schema registry. The console uses it to"
                         + " display schema-encoded records as JSON. The URL may contain a password,"
                         + " so it is never returned or logged.");
+    public static final BrokerConfigKey<Boolean> SHARE_GROUPS_ENABLE =
+            optional(
+                    "share.groups.enable",
+                    ConfigValueType.bool(),
+                    "",
+                    "false",
+                    "Whether the node serves share groups (work queues), which are a preview. Use"
+                            + " the same value on every node.");
     public static final BrokerConfigKey<Boolean> KAFKA_PROTOCOL_ENABLE =
             optional(
                     "kafka.protocol.enable",
@@ -640,8 +648,8 @@ public record BrokerConfigKey<T>(
                     "20000",
                     "How long the node may send nothing on a client's gRPC stream before it sends"
                         + " an empty keepalive message. Keep it below half the idle timeout of any"
-                        + " proxy. Streams other than `Consume` must request these messages. Set to"
-                        + " 0 to disable them.");
+                        + " proxy. Streams other than `Consume` and `Receive` must request these"
+                        + " messages. Set to 0 to disable them.");
     public static final BrokerConfigKey<Integer> METADATA_WATCHES_MAX =
             optional(
                     "metadata.watches.max",
