@@ -93,6 +93,8 @@ public final class KafkaErrors {
             case INSTANCE_ID_IN_USE -> Errors.UNRELEASED_INSTANCE_ID;
             case GROUP_FILTER_MISMATCH -> Errors.INCONSISTENT_GROUP_PROTOCOL;
             case GROUP_FULL -> Errors.GROUP_MAX_SIZE_REACHED;
+            case GROUP_TYPE_MISMATCH -> Errors.GROUP_ID_NOT_FOUND;
+            case INVALID_RECORD_STATE -> Errors.INVALID_RECORD_STATE;
             case GROUP_NOT_EMPTY -> Errors.NON_EMPTY_GROUP;
             case NO_CONTROLLER -> Errors.NOT_CONTROLLER;
             case UNAUTHENTICATED, CREDENTIALS_EXPIRED -> Errors.SASL_AUTHENTICATION_FAILED;

@@ -365,6 +365,17 @@ public enum ErrorReason {
             "The group has reached its maximum number of members, or its coordinator has no memory"
                     + " for more groups, members or offsets.",
             "Use fewer members, delete unused groups, or increase `WEIR_HEAP`."),
+    GROUP_TYPE_MISMATCH(
+            Retry.NO,
+            "The request is for a share group but the ID belongs to a "
+                    + "consumer group, or the reverse.",
+            "Use another group ID, or delete the existing group."),
+    INVALID_RECORD_STATE(
+            Retry.NO,
+            "The sender of an acknowledgement does not hold the lock of the "
+                    + "record. The lock has expired, or the delivery was already "
+                    + "acknowledged. Nothing was changed.",
+            "Renew locks during long work, or increase " + "`share.record.lock.duration.ms`."),
     GROUP_NOT_EMPTY(
             Retry.NO,
             "The group has members, so the group or its offsets cannot be changed or deleted; or"

@@ -57,6 +57,8 @@ public final class StatusCodes {
                     PRODUCER_FENCED,
                     INVALID_TRANSACTION_STATE,
                     FENCED_MEMBER_EPOCH,
+                    GROUP_TYPE_MISMATCH,
+                    INVALID_RECORD_STATE,
                     GROUP_NOT_EMPTY,
                     GROUP_FILTER_MISMATCH,
                     HTTP2_REQUIRED,
