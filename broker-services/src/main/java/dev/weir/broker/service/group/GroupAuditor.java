@@ -12,7 +12,11 @@ import dev.weir.broker.foundation.security.AuditLog;
 import dev.weir.broker.foundation.security.RequestContext;
 import dev.weir.broker.service.group.core.CommittedOffset;
 import dev.weir.broker.service.group.core.GroupEffect;
+import dev.weir.broker.service.group.core.GroupEvent;
 import dev.weir.broker.service.group.core.GroupSnapshot;
+import dev.weir.broker.service.group.share.core.ShareEvent;
+import dev.weir.broker.service.group.share.core.ShareGroupSnapshot;
+import dev.weir.broker.service.group.share.core.ShareResult;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.image.TopicImage;
 import dev.weir.time.Clock;
@@ -27,6 +31,7 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
@@ -64,8 +69,7 @@ record GroupAuditor(GroupRouter router, AuditLog log, ResetCounter inferred) {
             Set<TopicIdPartition> removed,
             Supplier<CompletableFuture<GroupEffect>> change) {
         return apply(
-                group,
-                caller,
+                currentOffsets(group, caller),
                 change,
                 (old, cause) ->
                         record(
@@ -75,6 +79,30 @@ record GroupAuditor(GroupRouter router, AuditLog log, ResetCounter inferred) {
                                 cause));
     }
 
+    /// Submits `change` to a share group and records it. It sets the start offsets `offsets`, and
+    /// deletes the state of `removedTopics`.
+    CompletableFuture<GroupEffect> resetShareGroup(
+            String group,
+            RequestContext caller,
+            Map<TopicIdPartition, Long> offsets,
+            Set<UUID> removedTopics,
+            ShareEvent change) {
+        var next = new TreeMap<TopicIdPartition, CommittedOffset>();
+        offsets.forEach((id, offset) -> next.put(id, new CommittedOffset(offset, "", 0)));
+        return apply(
+                shareStartOffsets(group, caller),
+                () -> router.submit(group, caller, callId -> new GroupEvent.Share(callId, change)),
+                (old, cause) -> {
+                    var removed = new TreeSet<>(old.keySet());
+                    removed.removeIf(id -> !removedTopics.contains(id.topicId()));
+                    record(
+                            AuditEvent.Type.OFFSETS_RESET,
+                            caller,
+                            describe(group, old, next, removed),
+                            cause);
+                });
+    }
+
     /// Runs `change`, with which an admin tool sets `offsets`, and records it as an inferred reset.
     CompletableFuture<GroupEffect> probableReset(
             String group,
@@ -82,8 +110,7 @@ record GroupAuditor(GroupRouter router, AuditLog log, ResetCounter inferred) {
             Map<TopicIdPartition, CommittedOffset> offsets,
             Supplier<CompletableFuture<GroupEffect>> change) {
         return apply(
-                group,
-                caller,
+                currentOffsets(group, caller),
                 change,
                 (old, cause) -> recordInferred(group, caller, old, offsets, cause));
     }
@@ -122,8 +149,12 @@ record GroupAuditor(GroupRouter router, AuditLog log, ResetCounter inferred) {
             RequestContext caller,
             Supplier<CompletableFuture<GroupEffect>> deletion) {
         return apply(
-                group,
-                caller,
+                currentOffsets(group, caller)
+                        .thenCompose(
+                                old ->
+                                        old.isEmpty()
+                                                ? shareStartOffsets(group, caller)
+                                                : CompletableFuture.completedFuture(old)),
                 deletion,
                 (old, cause) -> {
                     var parts =
@@ -137,13 +168,11 @@ record GroupAuditor(GroupRouter router, AuditLog log, ResetCounter inferred) {
     /// @param recorder receives the previous offsets and the event's cause, unless the change is
     ///   rejected
     private CompletableFuture<GroupEffect> apply(
-            String group,
-            RequestContext caller,
+            CompletableFuture<Map<TopicIdPartition, CommittedOffset>> previous,
             Supplier<CompletableFuture<GroupEffect>> change,
             BiConsumer<Map<TopicIdPartition, CommittedOffset>, String> recorder) {
-        return currentOffsets(group, caller)
-                .thenCompose(
-                        old -> unlessRejected(change.get(), cause -> recorder.accept(old, cause)));
+        return previous.thenCompose(
+                old -> unlessRejected(change.get(), cause -> recorder.accept(old, cause)));
     }
 
     private CompletableFuture<Map<TopicIdPartition, CommittedOffset>> currentOffsets(
@@ -155,6 +184,30 @@ record GroupAuditor(GroupRouter router, AuditLog log, ResetCounter inferred) {
                                 hasReason(failure, ErrorReason.UNKNOWN_GROUP)
                                         ? CompletableFuture.completedFuture(Map.of())
                                         : CompletableFuture.failedFuture(failure));
+    }
+
+    /// Returns no offsets unless the id belongs to a share group.
+    private CompletableFuture<Map<TopicIdPartition, CommittedOffset>> shareStartOffsets(
+            String group, RequestContext caller) {
+        return router.submitShare(group, new ShareEvent.Describe(), caller)
+                .thenApply(result -> startOffsets(((ShareResult.Described) result).group()))
+                .exceptionallyCompose(
+                        failure ->
+                                hasReason(failure, ErrorReason.UNKNOWN_GROUP)
+                                                || hasReason(
+                                                        failure, ErrorReason.GROUP_TYPE_MISMATCH)
+                                        ? CompletableFuture.completedFuture(Map.of())
+                                        : CompletableFuture.failedFuture(failure));
+    }
+
+    private static Map<TopicIdPartition, CommittedOffset> startOffsets(ShareGroupSnapshot group) {
+        var offsets = new TreeMap<TopicIdPartition, CommittedOffset>();
+        for (var partition : group.partitions()) {
+            if (partition.nextOffset() >= 0) {
+                offsets.put(partition.id(), new CommittedOffset(partition.startOffset(), "", 0));
+            }
+        }
+        return offsets;
     }
 
     private static CompletableFuture<GroupEffect> unlessRejected(

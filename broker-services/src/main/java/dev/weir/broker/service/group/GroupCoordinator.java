@@ -2,6 +2,7 @@
 package dev.weir.broker.service.group;
 
 import dev.weir.broker.foundation.error.ApiError;
+import dev.weir.broker.foundation.error.Failures;
 import dev.weir.broker.foundation.metadata.MetadataSource;
 import dev.weir.broker.service.coordinator.runtime.CoordinatorListener;
 import dev.weir.broker.service.coordinator.runtime.CoordinatorPool;
@@ -18,6 +19,9 @@ import dev.weir.broker.service.group.core.GroupSnapshot;
 import dev.weir.broker.service.group.core.GroupStateRecord;
 import dev.weir.broker.service.group.core.NodeGroupMemory;
 import dev.weir.broker.service.group.model.GroupApiErrors;
+import dev.weir.broker.service.group.share.core.ShareEvent;
+import dev.weir.broker.service.group.share.core.ShareGroupSnapshot;
+import dev.weir.broker.service.group.share.core.ShareTask;
 import dev.weir.broker.service.group.wire.GroupStateRecordCodec;
 import dev.weir.common.config.ConfigKeys;
 import dev.weir.common.limits.ResourceOwner;
@@ -30,11 +34,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
 
-/// Coordinates the consumer groups whose `__consumer_offsets` partition this node leads, on a
-/// [CoordinatorPool].
+/// Coordinates the consumer groups and share groups whose `__consumer_offsets` partition this node
+/// leads, on a [CoordinatorPool].
 ///
 /// Thread-safe. All work and all listener calls for a group run on the thread of its partition. The
 /// records that members consume do not pass through these threads.
@@ -54,6 +59,10 @@ public final class GroupCoordinator implements AutoCloseable {
 
     private final CoordinatorPool<GroupCoordinatorShard, Input, GroupEffect, GroupStateRecord> pool;
     private final ImageSubscription subscription;
+
+    /// Tasks wait for the handler, because a shard can load before the node's services exist.
+    private final CompletableFuture<Consumer<ShareTask>> shareTaskHandler =
+            new CompletableFuture<>();
 
     private final NodeGroupMemory memory;
     private final long sessionTimeoutMs;
@@ -85,8 +94,7 @@ public final class GroupCoordinator implements AutoCloseable {
                                         memory.forPartition(partition.partition()),
                                         partition,
                                         epoch),
-                        (GroupEffect effect) ->
-                                transactions.send(((GroupEffect.SendMessage) effect).message()),
+                        (GroupEffect effect) -> dispatch(effect, transactions),
                         EXPIRY_CHECK_INTERVAL_MS);
         pool =
                 new CoordinatorPool<>(
@@ -97,6 +105,36 @@ public final class GroupCoordinator implements AutoCloseable {
                         _ -> definition,
                         this::sampleUsage);
         subscription = metadata.subscribe(pool);
+    }
+
+    private void dispatch(GroupEffect effect, TransactionChannel transactions) {
+        if (effect instanceof GroupEffect.RunShareTask(var task)) {
+            var _ = shareTaskHandler.thenAccept(handler -> runShareTask(handler, task));
+        } else {
+            transactions.send(((GroupEffect.SendMessage) effect).message());
+        }
+    }
+
+    private static void runShareTask(Consumer<ShareTask> handler, ShareTask task) {
+        try {
+            handler.accept(task);
+        } catch (RuntimeException e) {
+            // This logs an unexpected failure. The group repeats a task that gets no outcome.
+            var _ = Failures.toError("a task of a share group", e);
+        }
+    }
+
+    /// Sets the receiver of the share groups' tasks, including earlier ones. Only the first call
+    /// has an effect. The handler runs on coordinator threads, and must not block.
+    public void setShareTaskHandler(Consumer<ShareTask> handler) {
+        shareTaskHandler.complete(handler);
+    }
+
+    /// Passes the outcome of a task to its share group, in the turn of `owner`. It is dropped if
+    /// this node is no longer the coordinator.
+    public void onShareTaskDone(String group, ResourceOwner owner, ShareEvent outcome) {
+        long callId = nextCallId();
+        submit(group, owner, callId, new GroupEvent.Share(callId, outcome), new IgnoringListener());
     }
 
     /// Returns the value of `group.session.timeout.ms`.
@@ -179,13 +217,7 @@ public final class GroupCoordinator implements AutoCloseable {
                         _ -> message.participant(),
                         GroupEffect.NO_CALL,
                         Input.of(message),
-                        new CoordinatorListener<>() {
-                            @Override
-                            public void onEffect(GroupEffect effect) {}
-
-                            @Override
-                            public void onNotCoordinator() {}
-                        });
+                        new IgnoringListener());
     }
 
     /// Returns snapshots of all groups that this node coordinates, or empty while some of them are
@@ -203,11 +235,30 @@ public final class GroupCoordinator implements AutoCloseable {
         return pool.readAll(sender, shard -> shard.groups(isSelected, summarize));
     }
 
+    /// Summarizes the selected share groups that this node coordinates, in the turn of `sender`.
+    /// Both functions run on coordinator threads. The snapshots omit partitions without state.
+    ///
+    /// @return empty while some groups are still loading
+    public <T> CompletableFuture<Optional<List<T>>> shareGroups(
+            ResourceOwner sender,
+            Predicate<String> isSelected,
+            Function<ShareGroupSnapshot, T> summarize) {
+        return pool.readAll(sender, shard -> shard.shareGroups(isSelected, summarize));
+    }
+
     /// Stops coordinating all groups. Open streams and calls are notified that this node is no
     /// longer the coordinator.
     @Override
     public void close() {
         subscription.close();
         pool.close();
+    }
+
+    private static final class IgnoringListener implements CoordinatorListener<GroupEffect> {
+        @Override
+        public void onEffect(GroupEffect effect) {}
+
+        @Override
+        public void onNotCoordinator() {}
     }
 }

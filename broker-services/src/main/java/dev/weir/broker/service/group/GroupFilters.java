@@ -74,7 +74,7 @@ public final class GroupFilters implements ImageListener {
     /// Waits until this node knows every change of a filter that was acknowledged before this call.
     ///
     /// @return fails with the retriable `NOT_COORDINATOR` if the metadata quorum does not respond
-    CompletableFuture<Void> awaitLatest(String group) {
+    public CompletableFuture<Void> awaitLatest(String group) {
         var result = new CompletableFuture<Void>();
         try {
             var timeout =

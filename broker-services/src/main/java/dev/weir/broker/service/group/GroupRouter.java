@@ -22,6 +22,8 @@ import dev.weir.broker.service.group.core.GroupError;
 import dev.weir.broker.service.group.core.GroupEvent;
 import dev.weir.broker.service.group.core.GroupSnapshot;
 import dev.weir.broker.service.group.model.GroupApiErrors;
+import dev.weir.broker.service.group.share.core.ShareEvent;
+import dev.weir.broker.service.group.share.core.ShareResult;
 import dev.weir.common.feature.FeatureLevels;
 
 import java.util.Objects;
@@ -109,7 +111,7 @@ public record GroupRouter(
     }
 
     /// Executes a request at the coordinator, on this node or another; see [LeaderRouter#call].
-    <A> CompletableFuture<A> call(
+    public <A> CompletableFuture<A> call(
             RequestContext caller,
             CompletableFuture<RouteTarget> target,
             Retry retry,
@@ -174,6 +176,16 @@ public record GroupRouter(
                     }
                 });
         return result;
+    }
+
+    /// Submits an event to a share group that this node coordinates. The caller must authorize it.
+    ///
+    /// @return completes on the coordinator thread; fails with an [ApiException]: the coordinator's
+    ///   rejection, or `NOT_COORDINATOR`
+    public CompletableFuture<ShareResult> submitShare(
+            String group, ShareEvent event, RequestContext caller) {
+        return submit(group, caller, callId -> new GroupEvent.Share(callId, event))
+                .thenApply(effect -> ((GroupEffect.ShareReply) effect).result());
     }
 
     /// Returns the snapshot of a group that this node coordinates. The caller must authorize the

@@ -24,12 +24,18 @@ import dev.weir.broker.service.group.core.VisibleGroup;
 import dev.weir.broker.service.group.model.GroupApiErrors;
 import dev.weir.broker.service.group.model.GroupDetails;
 import dev.weir.broker.service.group.model.MemberStream;
+import dev.weir.broker.service.group.share.core.ShareEvent;
 import dev.weir.broker.service.group.wire.RemoteGroupClient;
+import dev.weir.common.TopicIdPartition;
 
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
@@ -250,6 +256,21 @@ public final class GroupService {
                 group,
                 caller,
                 () -> router.submit(group, caller, callId, retry, GroupEvent.DeleteGroup::new));
+    }
+
+    /// Restarts partitions of a share group of this node, and records that in the audit log. The
+    /// request must already be authorized.
+    public CompletableFuture<?> resetShareOffsets(
+            String group, SortedMap<TopicIdPartition, Long> offsets, RequestContext caller) {
+        return auditor.resetShareGroup(
+                group, caller, offsets, Set.of(), new ShareEvent.ResetOffsets(offsets));
+    }
+
+    /// Like [#resetShareOffsets], but deletes the group's state for the topics with these ids.
+    public CompletableFuture<?> deleteShareOffsets(
+            String group, SortedSet<UUID> topics, RequestContext caller) {
+        return auditor.resetShareGroup(
+                group, caller, Map.of(), topics, new ShareEvent.DeleteOffsets(topics));
     }
 
     /// Opens the stream of a member whose assignment the coordinator pushes.

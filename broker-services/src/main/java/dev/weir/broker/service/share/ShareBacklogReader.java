@@ -1,0 +1,157 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.service.share;
+
+import dev.weir.broker.cluster.routing.model.ReadStartPosition;
+import dev.weir.broker.foundation.error.ApiException;
+import dev.weir.broker.foundation.limits.request.RequestResources;
+import dev.weir.broker.foundation.security.RequestContext;
+import dev.weir.broker.foundation.security.RequestedTopic;
+import dev.weir.broker.service.fetch.FetchService;
+import dev.weir.broker.service.fetch.filter.FilterSpec;
+import dev.weir.broker.service.fetch.model.ReadQuery;
+import dev.weir.broker.service.fetch.model.ReadTarget;
+import dev.weir.broker.service.group.share.core.ShareGroupSnapshot.PartitionState;
+import dev.weir.broker.service.share.model.ShareGroupDetails.Backlog;
+import dev.weir.common.TopicIdPartition;
+import dev.weir.record.Record;
+import dev.weir.replica.core.IsolationLevel;
+import dev.weir.replica.core.OffsetQuery;
+
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.OptionalInt;
+import java.util.OptionalLong;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.function.BiFunction;
+import java.util.stream.Stream;
+
+/// Asks the partition leaders how much work a share group has left, and how old it is. Whatever is
+/// not known after two seconds for each of these questions is left out. Thread-safe; never blocks.
+public record ShareBacklogReader(int nodeId, FetchService fetch, RequestResources resources) {
+
+    private static final long TIMEOUT_MS = 2_000;
+    private static final int MAX_PARALLEL_LOOKUPS = 256;
+    private static final int MAX_PARALLEL_READS = 16;
+
+    /// Returns the backlogs of partitions that the caller is authorized to describe. The reads are
+    /// made as the node, because a timestamp does not require `READ`.
+    CompletableFuture<SortedMap<TopicIdPartition, Backlog>> read(
+            List<PartitionState> partitions,
+            Map<String, IsolationLevel> isolationByTopic,
+            RequestContext caller) {
+        return CompletableFuture.supplyAsync(
+                () -> {
+                    var started =
+                            partitions.stream().filter(each -> each.nextOffset() >= 0).toList();
+                    var backlogs =
+                            queryAll(
+                                    started,
+                                    MAX_PARALLEL_LOOKUPS,
+                                    caller,
+                                    (state, node) -> lookUp(state, isolationByTopic, node));
+                    var ends = Map.copyOf(backlogs);
+                    var answered =
+                            started.stream().filter(each -> ends.containsKey(each.id())).toList();
+                    backlogs.putAll(
+                            queryAll(
+                                    answered,
+                                    MAX_PARALLEL_READS,
+                                    caller,
+                                    (state, node) ->
+                                            withTimestamp(
+                                                    state,
+                                                    Objects.requireNonNull(ends.get(state.id())),
+                                                    node,
+                                                    caller)));
+                    return backlogs;
+                },
+                BlockingSteps::start);
+    }
+
+    private SortedMap<TopicIdPartition, Backlog> queryAll(
+            List<PartitionState> partitions,
+            int parallelism,
+            RequestContext caller,
+            BiFunction<PartitionState, RequestContext, Backlog> query) {
+        var node =
+                RequestContext.ofNode(nodeId)
+                        .withDeadline(caller.deadlineMs())
+                        .withTimeout(BlockingSteps.nowMs(), TIMEOUT_MS);
+        var queue = new ConcurrentLinkedQueue<>(partitions);
+        var results = new ConcurrentHashMap<TopicIdPartition, Backlog>();
+        Runnable worker =
+                () -> {
+                    for (var next = queue.poll();
+                            next != null && BlockingSteps.nowMs() < node.deadlineMs();
+                            next = queue.poll()) {
+                        try {
+                            results.put(next.id(), query.apply(next, node));
+                        } catch (ApiException _) {
+                            // The value is reported as unknown.
+                        }
+                    }
+                };
+        var workers =
+                Stream.generate(() -> CompletableFuture.runAsync(worker, BlockingSteps::start))
+                        .limit(Math.min(parallelism, partitions.size()));
+        CompletableFuture.allOf(workers.toArray(CompletableFuture<?>[]::new)).join();
+        return new TreeMap<>(results);
+    }
+
+    private Backlog lookUp(
+            PartitionState state,
+            Map<String, IsolationLevel> isolationByTopic,
+            RequestContext node) {
+        var isolation = Objects.requireNonNull(isolationByTopic.get(state.topic()));
+        var end =
+                BlockingSteps.result(
+                        fetch.listOffsets(node, target(state), new OffsetQuery.Latest(isolation)),
+                        node.deadlineMs());
+        long unexamined =
+                Math.max(0, end.offset() - Math.max(state.nextOffset(), end.logStartOffset()));
+        return new Backlog(
+                end.logStartOffset(),
+                end.offset(),
+                end.leaderEpoch(),
+                state.counts().unfinished() + unexamined,
+                OptionalLong.empty());
+    }
+
+    private Backlog withTimestamp(
+            PartitionState state, Backlog backlog, RequestContext node, RequestContext caller) {
+        if (backlog.lag() == 0) {
+            return backlog;
+        }
+        var start =
+                new ReadStartPosition.At(Math.max(state.startOffset(), backlog.logStartOffset()));
+        var query = new ReadQuery(start, 1, 1, 0, IsolationLevel.READ_UNCOMMITTED, FilterSpec.NONE);
+        try (var memory = resources.memory(node).fetch().lease(caller.owner())) {
+            var read =
+                    BlockingSteps.result(
+                            fetch.read(node, target(state), query, memory), node.deadlineMs());
+            var timestamp =
+                    read.records().stream()
+                            .mapToLong(Record::timestampMs)
+                            .filter(ms -> ms >= 0)
+                            .findFirst();
+            return new Backlog(
+                    backlog.logStartOffset(),
+                    backlog.endOffset(),
+                    backlog.leaderEpoch(),
+                    backlog.lag(),
+                    timestamp);
+        }
+    }
+
+    private static ReadTarget target(PartitionState state) {
+        return new ReadTarget(
+                new RequestedTopic.ById(state.id().topicId()),
+                state.id().partition(),
+                OptionalInt.empty());
+    }
+}

@@ -1,0 +1,37 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.service.share.model;
+
+import dev.weir.broker.foundation.security.RequestContext;
+import dev.weir.broker.service.group.share.core.ShareEvent;
+import dev.weir.broker.service.group.share.core.ShareTask;
+
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+
+/// Copies the records that a share group gives up to its dead-letter topic, and sends them back.
+/// Both happen at least once.
+///
+/// Thread-safe; never blocks or throws.
+public interface DeadLetterService {
+
+    /// The result of one step of resending.
+    ///
+    /// @param skipped the group's dead letters whose record or source partition no longer exists
+    /// @param endOffsets to pass to the next step
+    record ResendStep(long resent, long skipped, List<Long> endOffsets, boolean isDone) {}
+
+    /// Makes one attempt, as the principal that configured the topic.
+    ///
+    /// @return completes within 30 seconds, and never fails
+    CompletableFuture<ShareEvent.DeadLettersCopied> copy(ShareTask.CopyDeadLetters task);
+
+    /// Appends dead letters that have not been resent yet to their source partitions. Requires
+    /// `READ` on the group and the dead-letter topic, and `WRITE` on the source topics.
+    ///
+    /// @param maxRecords from 1 to 500, or 0 for 500
+    /// @param endOffsets where to stop in each partition of the dead-letter topic; empty for the
+    ///   current ends
+    /// @return fails with an `ApiException`
+    CompletableFuture<ResendStep> resend(
+            String group, int maxRecords, List<Long> endOffsets, RequestContext caller);
+}

@@ -1,0 +1,50 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.service.share.model;
+
+import dev.weir.broker.foundation.error.ApiError;
+import dev.weir.broker.foundation.security.RequestContext;
+
+import java.util.List;
+import java.util.SortedMap;
+import java.util.concurrent.CompletableFuture;
+
+/// Lists, describes and resets share groups from any node. They are deleted like consumer groups.
+///
+/// Thread-safe; never blocks or throws. Results fail with an `ApiException`, such as
+/// `UNKNOWN_GROUP` or `GROUP_TYPE_MISMATCH`, and complete on threads that must not be blocked.
+public interface ShareAdminService {
+
+    /// A group's id and its number of members.
+    record Listing(String group, int members) {}
+
+    /// The offset, at least 0, at which a partition restarts.
+    record StartOffset(String topic, int partition, long offset) {}
+
+    /// Lists the groups that the caller may describe, sorted by id. A forwarded request gets only
+    /// those that this node coordinates. Groups are listed even where `share.groups.enable` is off,
+    /// so that a backup does not mistake them for deleted ones.
+    CompletableFuture<List<Listing>> list(RequestContext caller);
+
+    /// Like [#list], for the groups that this node coordinates and serves.
+    CompletableFuture<List<Listing>> listLocal(RequestContext caller);
+
+    /// Requires `DESCRIBE` on the group, and omits the topics that the caller may not describe.
+    ///
+    /// @param includesBacklog whether to ask the partition leaders for the backlogs
+    CompletableFuture<ShareGroupDetails> describe(
+            String group, boolean includesBacklog, RequestContext caller);
+
+    /// Restarts partitions, and creates the group if necessary. Requires `READ` on the group and
+    /// the topics.
+    ///
+    /// @return the errors by index in `offsets`; the other entries were applied. Fails with
+    ///   `GROUP_NOT_EMPTY` if the group has members
+    CompletableFuture<SortedMap<Integer, ApiError>> resetOffsets(
+            String group, List<StartOffset> offsets, RequestContext caller);
+
+    /// Deletes the state of topics. Requires `DELETE` on the group and `READ` on the topics.
+    ///
+    /// @return as for [#resetOffsets]
+    CompletableFuture<SortedMap<Integer, ApiError>> deleteOffsets(
+            String group, List<String> topics, RequestContext caller);
+}

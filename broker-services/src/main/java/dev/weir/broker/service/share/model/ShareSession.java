@@ -1,0 +1,77 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.service.share.model;
+
+import dev.weir.broker.foundation.error.ApiError;
+import dev.weir.broker.foundation.limits.memory.FetchMemoryLimiter;
+import dev.weir.broker.foundation.security.RequestContext;
+import dev.weir.broker.service.group.share.core.Acknowledgement;
+import dev.weir.broker.service.group.share.core.AcquiredRange;
+import dev.weir.broker.service.group.share.core.ShareDemand;
+import dev.weir.common.TopicIdPartition;
+
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.concurrent.CompletableFuture;
+
+/// Acquires, reads and acknowledges records for one client. Its locks survive changes of the
+/// coordinator and of partition leaders.
+///
+/// Thread-safe; never blocks or throws. Only one [#fetch] may be incomplete at a time. Results
+/// complete on threads that must not be blocked, and must not be cancelled.
+public interface ShareSession {
+
+    /// The parameters of a fetch.
+    ///
+    /// @param abandoned the partitions whose remaining locks are released
+    /// @param maxWaitMs how long to wait if nothing can be acquired; 0 not to wait
+    record Request(
+            List<Acknowledgement> acknowledgements,
+            SortedSet<TopicIdPartition> abandoned,
+            ShareDemand demand,
+            int maxWaitMs) {}
+
+    /// The result of a fetch.
+    ///
+    /// @param acknowledgementErrors by index in the request. All other acknowledgements are
+    ///   durable. `CHANGE_OUTCOME_UNKNOWN` means that one may have been applied
+    /// @param partitionErrors the demanded partitions that do not exist or that the caller may not
+    ///   read. Partition 0 stands for a topic that is demanded as a whole
+    record Response(
+            SortedMap<Integer, ApiError> acknowledgementErrors,
+            SortedMap<TopicIdPartition, ApiError> partitionErrors,
+            List<Delivery> deliveries,
+            int lockDurationMs) {}
+
+    /// The acquired records of one partition.
+    ///
+    /// @param batches one whole stored batch per heap buffer, in offset order. The receiver may
+    ///   move the positions, but must not change the bytes. They may contain records outside
+    ///   `ranges`, and lack compacted ones, which the receiver acknowledges as `GAP`
+    /// @param ranges ascending and not empty
+    record Delivery(
+            String topic,
+            TopicIdPartition partition,
+            List<ByteBuffer> batches,
+            List<AcquiredRange> ranges) {}
+
+    /// Applies acknowledgements, and acquires and reads records. Requires `READ` on the group and
+    /// the topics. The caller applies the byte-rate quota.
+    ///
+    /// @param memory accounts for the batches; released by the caller after it has sent them
+    /// @return has no deliveries while the coordinator or a leader is unavailable. Fails with an
+    ///   `ApiException` only if no acknowledgement was applied: `ACL_DENIED` for the group,
+    ///   `INVALID_REQUEST`, `UNKNOWN_GROUP`, `GROUP_TYPE_MISMATCH`, or `UNKNOWN_MEMBER` after
+    ///   [#close]
+    CompletableFuture<Response> fetch(
+            Request request, RequestContext caller, FetchMemoryLimiter.Lease memory);
+
+    /// Makes the current fetch, if there is one, complete without waiting for further records.
+    void wakeUp();
+
+    /// Ends the session and releases its locks, after the acknowledgements in flight. Idempotent.
+    ///
+    /// @return completes when the release is committed or has been given up; never fails
+    CompletableFuture<Void> close();
+}
