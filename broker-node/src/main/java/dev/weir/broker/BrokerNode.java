@@ -14,6 +14,7 @@ import dev.weir.broker.foundation.net.EventLoops;
 import dev.weir.broker.foundation.problem.NodeProblemRegistry;
 import dev.weir.broker.foundation.security.Authenticator;
 import dev.weir.broker.foundation.security.Authorizer;
+import dev.weir.broker.service.share.model.ShareServices;
 import dev.weir.broker.service.transaction.TransactionService;
 import dev.weir.log.disk.RealDisk;
 import dev.weir.metadata.HaltCallback;
@@ -182,6 +183,11 @@ public final class BrokerNode implements AutoCloseable {
     /// Returns the transaction service, for tests that call it without a protocol adapter.
     TransactionService transactions() {
         return services.wiring().transactions();
+    }
+
+    /// Returns the services for share groups, for tests that call them without a protocol adapter.
+    ShareServices shares() {
+        return services.wiring().shares();
     }
 
     /// Returns all metrics in the Prometheus text format.

@@ -46,7 +46,7 @@ final class ComponentConfigs {
 
     /// The maximum number of concurrent calls on a connection from another node, which may forward
     /// one call for each of its clients' streams.
-    private static final int MAX_INTERNAL_CALLS = HeapScale.of(16_384);
+    static final int MAX_INTERNAL_CALLS = HeapScale.of(16_384);
 
     /// The default credit of a produce stream, unless one message may be larger.
     private static final long PRODUCE_CREDIT_BYTES = 4 << 20;

@@ -43,6 +43,7 @@ import dev.weir.broker.grpc.produce.GrpcProduceDependencies;
 import dev.weir.broker.grpc.produce.ProduceGrpcHandler;
 import dev.weir.broker.grpc.produce.ProduceRequestDispatcher;
 import dev.weir.broker.grpc.produce.ProtoRecordBatchEncoder;
+import dev.weir.broker.grpc.share.ShareGrpcHandler;
 import dev.weir.broker.grpc.status.AuditGrpcHandler;
 import dev.weir.broker.grpc.status.ClusterStatusGrpcHandler;
 import dev.weir.broker.grpc.transaction.TransactionGrpcHandler;
@@ -51,6 +52,7 @@ import dev.weir.broker.kafka.KafkaListenerContext;
 import dev.weir.broker.memory.MemoryLimits;
 import dev.weir.broker.memory.NodeBudgets;
 import dev.weir.broker.operations.diagnostics.explain.ExplainService;
+import dev.weir.broker.operations.diagnostics.explain.ShareGroupExplainer;
 import dev.weir.broker.operations.diagnostics.status.ClusterStatusService;
 import dev.weir.broker.operations.diagnostics.status.ConnectionListService;
 import dev.weir.broker.operations.diagnostics.status.OutageStartTracker;
@@ -93,6 +95,9 @@ import dev.weir.broker.service.group.GroupService;
 import dev.weir.broker.service.produce.ProduceService;
 import dev.weir.broker.service.produce.ProducerIdService;
 import dev.weir.broker.service.produce.wire.UpstreamProduceStream;
+import dev.weir.broker.service.share.model.ShareCoordinator;
+import dev.weir.broker.service.share.model.ShareServices;
+import dev.weir.broker.service.share.receive.ReceiveService;
 import dev.weir.broker.service.transaction.TransactionService;
 import dev.weir.broker.service.transaction.session.TransactService;
 import dev.weir.mailbox.NamedThreadFactory;
@@ -159,6 +164,8 @@ public final class ServiceWiring implements AutoCloseable {
     private final NodeMetrics metrics;
     private final AuditTopic auditTopic;
     private final TransactionWiring transactions;
+    private final ShareServices shares;
+    private final ShareCoordinator shareCoordinator;
 
     /// The node components that the services depend on.
     ///
@@ -275,6 +282,9 @@ public final class ServiceWiring implements AutoCloseable {
         var usages = wireMetadata(metadataPeers, quorum);
 
         var groups = wireGroups(produce);
+        var shareWiring = wireShareGroups(groups, fetch, produce);
+        shares = shareWiring.services();
+        shareCoordinator = shareWiring.coordinator();
 
         var clusterStatus = wireStatus(groups.router());
         var submitter =
@@ -301,7 +311,9 @@ public final class ServiceWiring implements AutoCloseable {
                         quorum,
                         groups,
                         transactions.service(),
+                        shares,
                         budgets.fetchSessions(),
+                        budgets.subscriptions(),
                         timers);
     }
 
@@ -421,6 +433,28 @@ public final class ServiceWiring implements AutoCloseable {
         return groups;
     }
 
+    private ShareWiring wireShareGroups(
+            GroupService groups, FetchService fetch, ProduceService produce) {
+        var wiring =
+                new ShareWiring(
+                        dependencies,
+                        new ShareWiring.Collaborators(
+                                groups, fetch, produce, resolver, peers, resources, configs));
+        wiring.start(this::subscribe, calls("share"), streams).ifPresent(internalServices::add);
+        var receive =
+                new ReceiveService(
+                        wiring.services().members(),
+                        budgets.subscriptions(),
+                        budgets.consume(),
+                        resources,
+                        streams,
+                        Clock.SYSTEM,
+                        dependencies.groups().sessionTimeoutMs());
+        serveOnBothListeners(
+                new ShareGrpcHandler(wiring.services(), receive, calls("share")).bindService());
+        return wiring;
+    }
+
     private TransactService wireTransact(ProduceService produce, GroupService groups) {
         var service =
                 new TransactService(
@@ -499,6 +533,7 @@ public final class ServiceWiring implements AutoCloseable {
                 new ExplainService(
                         resolver,
                         groups,
+                        new ShareGroupExplainer(shares, shareCoordinator, admin),
                         offsets,
                         status.collector()::withoutUnreadRecords,
                         peers,
@@ -614,6 +649,10 @@ public final class ServiceWiring implements AutoCloseable {
 
     TransactionService transactions() {
         return transactions.service();
+    }
+
+    ShareServices shares() {
+        return shares;
     }
 
     TransactionChannel transactionChannel() {

@@ -79,25 +79,29 @@ class PackageDependenciesTest {
                     "gateway: coordinator error group limits metrics net routing security"
                             + " transaction",
                     "resend: error fetch GRPC",
+                    "share: error fetch group limits metadata metrics net routing security GRPC",
+                    "deadletter: admin error fetch group limits metadata produce routing security"
+                            + " share",
                     "audit: admin coordinator error fetch limits metadata problem produce routing"
                             + " security",
-                    "explain: admin coordinator error group metadata net routing security GRPC",
+                    "explain: admin coordinator error group metadata net routing security share"
+                            + " GRPC",
                     "status: admin coordinator error explain group limits metadata metrics net"
-                            + " problem routing security GRPC",
+                            + " problem routing security share GRPC",
                     "health: admin explain group metadata problem security status",
                     "reassignment: admin error explain metadata net security status GRPC",
                     // Parts of the node that only the root package uses.
                     "broker.memory: config coordinator group grpc limits net",
                     "monitoring: console error limits metrics security",
                     // Protocol adapters.
-                    "grpc: connection admin audit catalog config consume coordinator error explain"
-                            + " fetch group health limits metadata metrics net problem produce"
-                            + " reassignment routing security status tls session transaction GRPC",
+                    "grpc: share connection admin audit catalog config consume coordinator error"
+                        + " explain fetch group health limits metadata metrics net problem produce"
+                        + " reassignment routing security status tls session transaction GRPC",
                     "console: connection catalog error fetch limits metadata metrics net resend"
                             + " security tls GRPC",
                     "kafka: connection admin catalog config coordinator error explain fetch gateway"
                         + " group limits metadata metrics net produce reassignment routing security"
-                        + " transaction");
+                        + " share transaction");
 
     private static Map<String, Set<String>> rows(String... rows) {
         return Arrays.stream(rows)
@@ -175,6 +179,10 @@ class PackageDependenciesTest {
         }
         if (each.getSimpleName().equals("package-info")) {
             return "";
+        }
+        // The state machines in `group.share` belong to the group coordinator.
+        if (path.contains("group") && path.contains("share")) {
+            return "group";
         }
         return path.reversed().stream()
                 .filter(ALLOWED_DEPENDENCIES::containsKey)

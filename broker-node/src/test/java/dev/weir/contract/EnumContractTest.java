@@ -43,6 +43,8 @@ class EnumContractTest {
                     "FailoverBenchPlan.Victim",
                     "RefusalCause",
                     "SegmentRecoveryPolicy.Rule",
+                    "ShareGroupSnapshot.Limit",
+                    "ShareProblemTracker.Kind",
                     "TransactionState.Phase");
 
     private static final ClassLoader LOADER = EnumContractTest.class.getClassLoader();

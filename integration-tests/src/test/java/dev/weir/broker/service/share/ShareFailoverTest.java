@@ -1,0 +1,100 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.service.share;
+
+import static dev.weir.broker.TestTransactionalProducer.CALLER;
+import static dev.weir.broker.service.group.share.core.Acknowledgement.Type.ACCEPT;
+import static dev.weir.testkit.Await.await;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.weir.broker.TestCluster;
+import dev.weir.broker.TestShareMember;
+import dev.weir.broker.TestShareMember.Received;
+import dev.weir.client.ConfigResource;
+import dev.weir.client.NewTopic;
+import dev.weir.client.ProducerConfig;
+import dev.weir.client.ProducerRecord;
+import dev.weir.client.WeirClient;
+
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+
+/// Tests share sessions while their coordinator and their partition's leader change.
+@Tag("long")
+class ShareFailoverTest {
+
+    private static final String NAME = "jobs";
+
+    @Test
+    void locksSurviveAFailoverAndAnUncleanElectionRewindsTheGroup(@TempDir Path directory) {
+        try (var cluster = TestCluster.ofThree(directory, Map.of("share.groups.enable", "true"));
+                var client = WeirClient.connect(cluster.bootstrap())) {
+            var admin = TestShareMember.servicesOf(cluster.node(1)).admin();
+            var _ =
+                    await().ignoreExceptions()
+                            .until(
+                                    () -> admin.resetOffsets(NAME, List.of(), CALLER).get(),
+                                    Map::isEmpty);
+            int coordinator = admin.describe(NAME, false, CALLER).join().coordinator();
+            int follower = coordinator % 3 + 1;
+            int home = follower % 3 + 1;
+            client.admin()
+                    .createTopic(
+                            new NewTopic(
+                                    NAME,
+                                    0,
+                                    0,
+                                    Map.of("min.insync.replicas", "1"),
+                                    List.of(List.of(coordinator, follower))));
+            client.admin()
+                    .alterConfigs(
+                            new ConfigResource.Group(NAME),
+                            Map.of("share.record.lock.duration.ms", "600000"),
+                            List.of());
+            cluster.awaitMetadataSync();
+            produce(client, "accepted", "held");
+            var member = new TestShareMember(cluster.node(home), NAME, NAME);
+            assertThat(member.acknowledge(ACCEPT, member.receive(1))).isEmpty();
+            var held = member.receive(1);
+
+            cluster.stop(coordinator);
+            produce(client, "lost-1", "lost-2");
+
+            assertThat(member.receive(2))
+                    .extracting(Received::value)
+                    .containsExactly("lost-1", "lost-2");
+            assertThat(member.acknowledge(ACCEPT, held)).isEmpty();
+
+            cluster.stopWithoutTransfers(follower);
+            cluster.start(coordinator);
+            await("an unclean election")
+                    .ignoreExceptions()
+                    .until(() -> electUncleanly(client) == coordinator);
+            cluster.start(follower);
+            produce(client, "new-1", "new-2", "new-3");
+
+            assertThat(member.receive(3))
+                    .extracting(Received::value)
+                    .containsExactly("new-1", "new-2", "new-3");
+        }
+    }
+
+    /// Requests an election, and returns the leader afterwards.
+    private static int electUncleanly(WeirClient client) {
+        client.admin().electLeaders(NAME, List.of(0), true);
+        return client.admin().describeTopic(NAME).getTopic().getPartitions(0).getLeader();
+    }
+
+    private static void produce(WeirClient client, String... values) {
+        try (var producer = client.producer(ProducerConfig.DEFAULT)) {
+            for (var value : values) {
+                producer.send(ProducerRecord.ofUtf8(NAME, value)).join();
+            }
+        }
+    }
+}
