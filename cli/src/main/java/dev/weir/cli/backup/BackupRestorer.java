@@ -8,6 +8,7 @@ import dev.weir.cli.backup.core.TopicBackup;
 import dev.weir.cli.copy.CommittedOffset;
 import dev.weir.cli.copy.GroupOffsets;
 import dev.weir.cli.copy.MissingGroups;
+import dev.weir.cli.copy.ShareGroupOffsets;
 import dev.weir.client.Admin;
 import dev.weir.client.AdminResults;
 import dev.weir.client.AlterMode;
@@ -232,9 +233,9 @@ public final class BackupRestorer {
             if (planned.action() == Action.CONFIGURE) {
                 copiedTopics.add(topic.name());
             }
-            for (var group : topic.groups().entrySet()) {
-                var offsets = byGroup.computeIfAbsent(group.getKey(), _ -> new HashMap<>());
-                for (var each : group.getValue().entrySet()) {
+            for (var group : topic.groups().keySet()) {
+                var offsets = byGroup.computeIfAbsent(group, _ -> new HashMap<>());
+                for (var each : topic.offsetsToRestore(group).entrySet()) {
                     offsets.put(new TopicPartition(topic.name(), each.getKey()), each.getValue());
                 }
             }
@@ -256,14 +257,22 @@ public final class BackupRestorer {
             Set<String> copiedTopics,
             MissingGroups missing) {
         var target = new GroupOffsets(admin);
+        var shareTarget = new ShareGroupOffsets(admin);
+        boolean isShare = offsets.values().stream().anyMatch(CommittedOffset::isShare);
         var wanted = new HashMap<>(offsets);
         try {
             if (!copiedTopics.isEmpty()) {
-                target.committed(group).keySet().stream()
+                var present =
+                        isShare
+                                ? shareTarget.started(group).keySet()
+                                : target.committed(group).keySet();
+                present.stream()
                         .filter(partition -> copiedTopics.contains(partition.topic()))
                         .forEach(wanted::remove);
             }
-            if (target.advance(group, wanted)) {
+            if (isShare) {
+                shareTarget.reset(group, wanted);
+            } else if (target.advance(group, wanted)) {
                 listener.onWarning(
                         "group %s is ahead of the backup in some partitions: its higher offsets were kept"
                                 .formatted(group));

@@ -7,22 +7,26 @@ import dev.weir.cli.backup.core.BackupManifest;
 import dev.weir.cli.backup.core.GroupOffsetSelector.Reading;
 import dev.weir.cli.copy.CommittedOffset;
 import dev.weir.cli.copy.GroupOffsets;
+import dev.weir.cli.copy.ShareGroupOffsets;
 import dev.weir.client.Admin;
 import dev.weir.client.AdminResults;
 import dev.weir.client.ClientException;
 import dev.weir.client.ErrorReasons;
+import dev.weir.client.TopicPartition;
 
 import org.jspecify.annotations.Nullable;
 
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
 
-/// Reads the committed offsets of all consumer groups for one run of `weir backup create`. Not
-/// thread-safe.
+/// Reads the offsets of all consumer groups and share groups for one run of `weir backup create`.
+/// Not thread-safe.
 final class GroupOffsetReader {
     private final Admin admin;
     private final ClusterRetrier retrier;
@@ -30,6 +34,11 @@ final class GroupOffsetReader {
 
     /// The offsets by topic name, group and partition.
     private final Map<String, Map<String, Map<Integer, CommittedOffset>>> byTopic = new HashMap<>();
+
+    /// The names that belong to a share group in the cluster or in the previous backup.
+    private final Set<String> shareGroups = new HashSet<>();
+
+    private final Set<String> listedShareGroups = new HashSet<>();
 
     private @Nullable ClientException failure;
 
@@ -44,12 +53,10 @@ final class GroupOffsetReader {
         // A listing can miss a group whose coordinator is changing, so known groups are always
         // read.
         var names = new TreeSet<>(previous.groups());
-        Runnable list =
-                () ->
-                        admin.listGroups().getGroupsList().stream()
-                                .map(GroupListing::getGroup)
-                                .forEach(names::add);
-        failure = retrier.tryRun("list the groups", () -> 0, list).orElse(null);
+        for (var topic : previous.currentTopics()) {
+            topic.groups().keySet().stream().filter(topic::isShareGroup).forEach(shareGroups::add);
+        }
+        failure = retrier.tryRun("list the groups", () -> 0, () -> addListed(names)).orElse(null);
         for (var group : names) {
             if (failure != null) {
                 return;
@@ -59,14 +66,21 @@ final class GroupOffsetReader {
                             .orElse(null);
             if (failure != null && failure.reason().equals(ErrorReasons.ACL_DENIED)) {
                 failure = null;
-                keepHidden(group, previous);
+                keepEarlier(group, previous, "this user may not describe group " + group);
+            } else if (failure != null
+                    && listedShareGroups.contains(group)
+                    && ShareGroupOffsets.isUnsupported(failure)) {
+                var cause =
+                        "share group %s cannot be read (%s)"
+                                .formatted(group, ClusterRetrier.describe(failure));
+                failure = null;
+                keepEarlier(group, previous, cause);
             }
         }
     }
 
     private void read(String group) {
-        new GroupOffsets(admin)
-                .committed(group)
+        committed(group)
                 .forEach(
                         (partition, committed) -> {
                             // A Kafka client can commit a negative offset, which means that there
@@ -78,10 +92,31 @@ final class GroupOffsetReader {
                         });
     }
 
-    private void keepHidden(String group, BackupManifest previous) {
-        listener.onWarning(
-                "this user may not describe group %s, so the backup keeps its earlier offsets"
-                        .formatted(group));
+    private void addListed(Set<String> names) {
+        admin.listGroups().getGroupsList().stream().map(GroupListing::getGroup).forEach(names::add);
+        new ShareGroupOffsets(admin).list().forEach(each -> listedShareGroups.add(each.getGroup()));
+        shareGroups.addAll(listedShareGroups);
+        names.addAll(shareGroups);
+    }
+
+    private Map<TopicPartition, CommittedOffset> committed(String group) {
+        if (shareGroups.contains(group)) {
+            try {
+                return new ShareGroupOffsets(admin).committed(group);
+            } catch (ClientException.Rejected e) {
+                boolean isDeleted =
+                        ShareGroupOffsets.isUnsupported(e) && !listedShareGroups.contains(group);
+                if (!isDeleted && !e.reason().equals(ErrorReasons.GROUP_TYPE_MISMATCH)) {
+                    throw e;
+                }
+                // The name may now belong to a consumer group.
+            }
+        }
+        return new GroupOffsets(admin).committed(group);
+    }
+
+    private void keepEarlier(String group, BackupManifest previous, String cause) {
+        listener.onWarning(cause + ", so the backup keeps its earlier offsets");
         for (var topic : previous.currentTopics()) {
             var earlier = topic.groups().get(group);
             if (earlier != null) {
@@ -117,8 +152,7 @@ final class GroupOffsetReader {
             var groups = new TreeMap<>(byTopic.getOrDefault(topic.getName(), Map.of()));
             groups.remove(RestoreMarkers.GROUP);
             if (!knownIds.contains(AdminResults.hex(topic.getId()))) {
-                groups.values()
-                        .forEach(each -> each.replaceAll((_, _) -> new CommittedOffset(0, "")));
+                groups.values().forEach(each -> each.replaceAll((_, offset) -> offset.resetTo(0)));
             }
             byId.put(AdminResults.hex(topic.getId()), groups);
         }

@@ -20,7 +20,11 @@ final class ManifestCodec {
     private static final String KIND = "BKUP";
 
     /// The format version of the whole backup, including its segment files.
-    private static final int VERSION = 4;
+    private static final int VERSION = 5;
+
+    /// The version of a backup without share groups, which older releases would restore as consumer
+    /// groups.
+    private static final int VERSION_WITHOUT_SHARE_GROUPS = 4;
 
     /// The version of a backup that is not incomplete and has no diverged versions. Older releases
     /// would restore any other backup as complete, or prune records that the cluster has lost.
@@ -44,9 +48,12 @@ final class ManifestCodec {
                     "the manifest would have %d bytes, and the limit is %d: back up the topics into several directories with --topic"
                             .formatted(json.length, ChecksummedFrame.MAX_PAYLOAD_BYTES));
         }
+        if (manifest.hasShareGroups()) {
+            return ChecksummedFrame.encode(KIND, VERSION, json);
+        }
         if (BackupShortfall.of(manifest, manifest.topics()).isIncomplete()
                 || manifest.topics().stream().anyMatch(TopicBackup::isDiverged)) {
-            return ChecksummedFrame.encode(KIND, VERSION, json);
+            return ChecksummedFrame.encode(KIND, VERSION_WITHOUT_SHARE_GROUPS, json);
         }
         var security = manifest.security();
         if (security == null || security.isEmpty()) {

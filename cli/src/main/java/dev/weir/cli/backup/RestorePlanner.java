@@ -102,8 +102,8 @@ final class RestorePlanner {
                                     topics.stream()
                                             .noneMatch(topic -> topic.groups().containsKey(group)));
         }
-        requireFilterSupport(groupConfigs);
-        requireInactiveGroups(planned);
+        requireSupportedKeys(groupConfigs);
+        new RestoreGroupCheck(admin, retrier).requireRestorable(planned);
         RestoreSpaceCheck.requireSpace(
                 planned,
                 retrier.call(
@@ -113,25 +113,31 @@ final class RestorePlanner {
         return plan;
     }
 
-    private void requireFilterSupport(Map<String, ? extends Map<String, String>> groupConfigs) {
-        var filtered =
-                groupConfigs.entrySet().stream()
-                        .filter(each -> each.getValue().containsKey(GroupConfigKeys.FILTER.name()))
-                        .findFirst();
-        if (filtered.isEmpty()) {
+    private void requireSupportedKeys(Map<String, ? extends Map<String, String>> groupConfigs) {
+        if (groupConfigs.isEmpty()) {
             return;
         }
         int level =
                 retrier.call(
                         "read the feature level", () -> admin.describeCluster().getFeatureLevel());
-        if (level < FeatureLevels.GROUP_FILTERS_LEVEL) {
-            throw new BackupException(
-                    "group %s has a filter, which needs feature level %d, but the cluster is at level %d: upgrade it first; see 'weir cluster upgrade'"
-                            .formatted(
-                                    filtered.get().getKey(),
-                                    FeatureLevels.GROUP_FILTERS_LEVEL,
-                                    level));
+        for (var group : groupConfigs.entrySet()) {
+            for (var key : group.getValue().keySet()) {
+                int required = requiredLevel(key);
+                if (level < required) {
+                    var setting = key.equals(GroupConfigKeys.FILTER.name()) ? "a filter" : key;
+                    throw new BackupException(
+                            "group %s has %s, which needs feature level %d, but the cluster is at level %d: upgrade it first; see 'weir cluster upgrade'"
+                                    .formatted(group.getKey(), setting, required, level));
+                }
+            }
         }
+    }
+
+    private static int requiredLevel(String groupKey) {
+        if (groupKey.equals(GroupConfigKeys.FILTER.name())) {
+            return FeatureLevels.GROUP_FILTERS_LEVEL;
+        }
+        return GroupConfigKeys.requiresShareGroups(groupKey) ? FeatureLevels.SHARE_GROUPS_LEVEL : 0;
     }
 
     /// A restore removes no configuration. A filter that only the target has would make a restored
@@ -395,22 +401,6 @@ final class RestorePlanner {
                             .formatted(
                                     planned.backup().name(),
                                     ConfigUnit.MILLISECONDS.format(retentionMs)));
-        }
-    }
-
-    private void requireInactiveGroups(List<RestorePlan.Topic> topics) {
-        var restored =
-                topics.stream()
-                        .filter(each -> each.action() != Action.CONFIGURE)
-                        .flatMap(each -> each.backup().groups().keySet().stream())
-                        .collect(Collectors.toSet());
-        for (var group :
-                retrier.call("list the groups", () -> admin.listGroups().getGroupsList())) {
-            if (group.getMembers() > 0 && restored.contains(group.getGroup())) {
-                throw new BackupException(
-                        "group %s has %d active member(s), so its offsets cannot be restored: stop its consumers first"
-                                .formatted(group.getGroup(), group.getMembers()));
-            }
         }
     }
 }

@@ -19,6 +19,7 @@ public final class CopyErrors {
                     ErrorReasons.FEATURE_LEVEL_TOO_LOW,
                     ErrorReasons.GROUP_FULL,
                     ErrorReasons.GROUP_NOT_EMPTY,
+                    ErrorReasons.GROUP_TYPE_MISMATCH,
                     ErrorReasons.HANDSHAKE_FAILED,
                     ErrorReasons.INVALID_CONFIG,
                     ErrorReasons.INVALID_REPLICATION_FACTOR,

@@ -13,6 +13,7 @@ import dev.weir.cli.backup.core.PartitionBackup;
 import dev.weir.cli.backup.core.TopicBackup;
 import dev.weir.cli.copy.CommittedOffset;
 import dev.weir.common.checksum.ChecksummedFrame;
+import dev.weir.common.checksum.ChecksummedFrame.DecodeResult;
 import dev.weir.record.BatchValidationResult;
 import dev.weir.record.BatchValidator;
 import dev.weir.record.Compression;
@@ -144,6 +145,20 @@ class BackupDirectoryTest {
                                                 1,
                                                 json.replace(file, "../" + file).getBytes(UTF_8))))
                 .hasMessageContaining("not a valid manifest");
+    }
+
+    @Test
+    void shareGroupNeedsFormatThatOlderReleasesRefuse() {
+        var plain = manifest(1, PartitionBackup.empty(0));
+        var groups = Map.of("shipping", Map.of(0, CommittedOffset.ofShareGroup(0)));
+        var manifest = plain.withTopics(List.of(plain.topics().getFirst().withGroups(groups)));
+
+        var bytes = ManifestCodec.encode(manifest);
+
+        assertThat(new String(bytes, UTF_8)).contains("\"metadata\":\"\",\"share\":true}");
+        assertThat(ManifestCodec.decode(root, bytes)).isEqualTo(manifest);
+        assertThat(ChecksummedFrame.decode("BKUP", 4, bytes))
+                .isEqualTo(new DecodeResult.UnsupportedVersion(5));
     }
 
     @Test

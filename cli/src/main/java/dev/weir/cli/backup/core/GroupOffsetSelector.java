@@ -160,10 +160,14 @@ public final class GroupOffsetSelector {
             offsets.replaceAll(
                     (partition, committed) -> {
                         var start =
-                                new CommittedOffset(
-                                        topic.partitions().get(partition).logStartOffset(), "");
+                                committed.resetTo(
+                                        topic.partitions().get(partition).logStartOffset());
                         var limit = limits.getOrDefault(partition, start);
-                        var valid = limit.offset() < start.offset() ? start : limit;
+                        // An offset of the other type belongs to an earlier group of this name.
+                        boolean isUsable =
+                                limit.isShare() == committed.isShare()
+                                        && limit.offset() >= start.offset();
+                        var valid = isUsable ? limit : start;
                         return fresh != null && committed.offset() <= valid.offset()
                                 ? committed
                                 : valid;

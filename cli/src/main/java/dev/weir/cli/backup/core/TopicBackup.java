@@ -102,6 +102,31 @@ public record TopicBackup(
         return effectiveConfig(ConfigKeys.CLEANUP_POLICY.name(), "").contains(ConfigKeys.COMPACT);
     }
 
+    /// Returns whether the group's offsets in this topic are those of a share group.
+    public boolean isShareGroup(String group) {
+        return groups.getOrDefault(group, Map.of()).values().stream()
+                .anyMatch(CommittedOffset::isShare);
+    }
+
+    /// Returns the offsets that a restore sets for a group, by partition number.
+    ///
+    /// A share group gets an offset within the log for every partition. In the source cluster, it
+    /// reads a newly added partition from the start. The target does not know that the partition is
+    /// new, and would apply `share.auto.offset.reset`, which may skip its records.
+    public Map<Integer, CommittedOffset> offsetsToRestore(String group) {
+        var offsets = new TreeMap<>(groups.getOrDefault(group, Map.of()));
+        if (isShareGroup(group)) {
+            for (int i = 0; i < partitions.size(); i++) {
+                long start = partitions.get(i).logStartOffset();
+                var stored = offsets.get(i);
+                if (stored == null || stored.offset() < start) {
+                    offsets.put(i, CommittedOffset.ofShareGroup(start));
+                }
+            }
+        }
+        return offsets;
+    }
+
     /// Returns the size of the batches of all partitions.
     public long sizeBytes() {
         return partitions.stream().mapToLong(PartitionBackup::sizeBytes).sum();
@@ -134,11 +159,7 @@ public record TopicBackup(
                     copy.keySet().removeIf(partition -> partition >= partitions.size());
                     copy.replaceAll(
                             (partition, each) ->
-                                    new CommittedOffset(
-                                            Math.min(
-                                                    each.offset(),
-                                                    partitions.get(partition).endOffset()),
-                                            each.metadata()));
+                                    each.atMost(partitions.get(partition).endOffset()));
                     if (!copy.isEmpty()) {
                         capped.put(group, copy);
                     }

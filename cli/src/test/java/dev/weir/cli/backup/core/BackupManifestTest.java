@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.cli.backup.core;
 
+import static dev.weir.cli.copy.CommittedOffset.ofShareGroup;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.cli.backup.core.BatchFingerprint.Continuity;
@@ -80,6 +82,23 @@ class BackupManifestTest {
         assertThat(PARTITION.mayMissTombstones(999, 500)).as("the clock was set back").isTrue();
         assertThat(PARTITION.isOversized(2 << 20)).isFalse();
         assertThat(PARTITION.isOversized((2 << 20) - 1)).isTrue();
+    }
+
+    @Test
+    void restoresShareGroupWithinLogOfEveryPartition() {
+        var topic =
+                topic("t", "a", 1, PARTITION)
+                        .withPartitions(List.of(PARTITION, PARTITION.startingAt(5), PARTITION))
+                        .withGroups(
+                                Map.of(
+                                        "share",
+                                        Map.of(0, ofShareGroup(21), 1, ofShareGroup(0)),
+                                        "consumer",
+                                        Map.of(1, new CommittedOffset(0, ""))));
+
+        assertThat(topic.offsetsToRestore("share"))
+                .isEqualTo(Map.of(0, ofShareGroup(20), 1, ofShareGroup(5), 2, ofShareGroup(0)));
+        assertThat(topic.offsetsToRestore("consumer")).isEqualTo(topic.groups().get("consumer"));
     }
 
     @Test

@@ -87,6 +87,17 @@ class GroupOffsetSelectorTest {
     }
 
     @Test
+    void heldShareGroupKeepsItsTypeAndIgnoresEarlierConsumerGroup() {
+        assertThat(run(10, 10)).isEqualTo(10);
+        var offsets = Map.of("job", Map.of(0, CommittedOffset.ofShareGroup(30)));
+        var reading = new Reading.Succeeded(Map.of("in", offsets, "out", Map.of()));
+        var output = upTo(0, 20).lacking(MissingRange.openTransaction(20, 30));
+
+        assertThat(run(reading, output, Map.of(0, 30L))).isZero();
+        assertThat(manifest.topics().getFirst().isShareGroup("job")).isTrue();
+    }
+
+    @Test
     void offsetsAdvanceAlthoughTransactionsAlwaysOutlastTwoRuns() {
         assertThat(run(100, 0)).isZero();
         assertThat(run(200, 50)).isZero();
