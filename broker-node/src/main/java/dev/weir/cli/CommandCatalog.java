@@ -22,6 +22,7 @@ import dev.weir.cli.migrate.MigrateCommand;
 import dev.weir.cli.produce.ProduceCommand;
 import dev.weir.cli.proto.ProtoCommand;
 import dev.weir.cli.quarantine.QuarantineCommand;
+import dev.weir.cli.queue.QueueCommand;
 import dev.weir.cli.recovery.DiscardHistoryCommand;
 import dev.weir.cli.recovery.RecoverQuorumCommand;
 import dev.weir.cli.resend.ResendCommand;
@@ -101,6 +102,10 @@ final class CommandCatalog {
                         "Prints the records of a topic.",
                         () -> new ConsumeCommand(new ServerFilterCompiler())),
                 new Entry("group", "Manages consumer groups and their offsets.", GroupCommand::new),
+                new Entry(
+                        "queue",
+                        "Manages work queues, also called share groups (preview).",
+                        QueueCommand::new),
                 new Entry(
                         "transaction", "Shows and aborts transactions.", TransactionCommand::new));
     }

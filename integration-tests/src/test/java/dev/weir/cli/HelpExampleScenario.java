@@ -103,6 +103,10 @@ final class HelpExampleScenario implements AutoCloseable {
             prepareSecurity();
             return;
         }
+        if (page.name().startsWith("queue")) {
+            prepareShareGroup();
+            return;
+        }
         switch (page.name()) {
             case "cluster reassign" -> startCluster(1, 2, 3, 4, 5, 6);
             case "topic create", "cluster reassignments", "cluster remove-broker" ->
@@ -221,6 +225,19 @@ final class HelpExampleScenario implements AutoCloseable {
         run("quota set --default-user --producer-byte-rate 1MiB");
         operator.run(
                 page.name().equals("user unblock") ? "user block alice" : "user unblock alice");
+    }
+
+    /// Starts a node with the share group `shipping`, for which all records of `orders` are
+    /// waiting.
+    private void prepareShareGroup() {
+        useEmptyCluster();
+        operator.configureStatically(1, 1);
+        operator.set(1, "share.groups.enable", "true");
+        cluster().start(1);
+        createTopic("orders");
+        run("topic create orders-dlq --config errors.deadletterqueue.group.enable=true");
+        run("group config shipping --config errors.deadletterqueue.topic.name=orders-dlq");
+        run("queue reset-offsets shipping --topic orders --to-earliest");
     }
 
     /// Starts a cluster that stands for a Kafka cluster, or whose files are read or backed up.

@@ -40,7 +40,7 @@ final class HelpExampleShell {
     private static final Pattern PLAIN = Pattern.compile("weir [^|<>&;$~\"]*");
     private static final Pattern NEEDS_PROCESS =
             Pattern.compile(
-                    "weir (produce|consume|quickstart|bench (failover|group)|user"
+                    "weir (produce|consume|queue receive|quickstart|bench (failover|group)|user"
                             + " (create|set-password))\\b.*");
 
     /// The examples that run until they are stopped, and the output that shows that they work.
@@ -48,6 +48,7 @@ final class HelpExampleShell {
             Map.of(
                     ".*weir (dev|server)\\b.*", "\"ready\":true",
                     "weir consume (?!.*--(until-end|max-records)).*", HelpExampleScenario.RECORD,
+                    "weir queue receive (?!.*--max-records).*", HelpExampleScenario.RECORD,
                     "weir cluster metadata --watch", "offset",
                     "weir migrate (?!.*--(dry-run|cutover)).*", "orders");
 

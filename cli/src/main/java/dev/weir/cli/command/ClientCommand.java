@@ -202,6 +202,11 @@ public abstract class ClientCommand implements Callable<Integer> {
         return "docs/reference/configuration.md lists the keys";
     }
 
+    /// Returns the command that manages the type of group that this command operates on.
+    protected String groupCommand() {
+        return "weir group";
+    }
+
     private String describe(ClientException.Rejected e) {
         var topic = topicName();
         if (topic != null && e.reason().equals(ErrorReasons.UNKNOWN_TOPIC_OR_PARTITION)) {
@@ -245,11 +250,14 @@ public abstract class ClientCommand implements Callable<Integer> {
                             ": 'weir user list' lists the users that have a password";
                     case ErrorReasons.USER_EXISTS ->
                             ": 'weir user set-password' changes the password";
-                    case ErrorReasons.UNKNOWN_GROUP -> ": 'weir group list' lists the groups";
+                    case ErrorReasons.UNKNOWN_GROUP ->
+                            ": '%s list' lists the groups".formatted(groupCommand());
+                    case ErrorReasons.GROUP_TYPE_MISMATCH ->
+                            ": use 'weir queue' for share groups, and 'weir group' for others";
                     case ErrorReasons.UNKNOWN_TRANSACTIONAL_ID ->
                             ": 'weir transaction list' lists the ids";
                     case ErrorReasons.GROUP_NOT_EMPTY ->
-                            ": 'weir group describe' lists the members";
+                            ": '%s describe' lists the members".formatted(groupCommand());
                     case ErrorReasons.DELETION_NOT_CONFIRMED ->
                             ": use --dry-run and --yes of 'weir topic alter' or 'weir cluster"
                                     + " config'";

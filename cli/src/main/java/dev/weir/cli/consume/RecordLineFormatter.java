@@ -30,7 +30,7 @@ import java.util.List;
 /// | `%%` | a percent sign |
 ///
 /// Escapes are `\n`, `\t`, `\r`, `\0`, `\\` and `\xHH`.
-final class RecordLineFormatter {
+public final class RecordLineFormatter {
 
     /// One element of a parsed format string.
     private sealed interface Part {
@@ -55,7 +55,7 @@ final class RecordLineFormatter {
     /// Parses a format string.
     ///
     /// @throws CommandFailedException if a field or an escape is unknown
-    static RecordLineFormatter parse(String text) {
+    public static RecordLineFormatter parse(String text) {
         var parts = new ArrayList<Part>();
         var literal = new ByteArrayOutputStream();
         var i = 0;
@@ -82,7 +82,7 @@ final class RecordLineFormatter {
     }
 
     /// Writes one record.
-    void write(OutputStream out, int partition, Record record) throws IOException {
+    public void write(OutputStream out, int partition, Record record) throws IOException {
         for (var part : parts) {
             switch (part) {
                 case Part.Literal literal -> writeBytes(out, literal.bytes());

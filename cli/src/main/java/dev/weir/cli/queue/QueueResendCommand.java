@@ -1,0 +1,78 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.cli.queue;
+
+import dev.weir.api.v1.ResendDeadLettersResponse;
+import dev.weir.cli.command.ConfirmationOptions;
+import dev.weir.cli.output.JsonBuilder;
+import dev.weir.cli.output.ProgressLine;
+import dev.weir.client.ClientException;
+import dev.weir.client.WeirClient;
+import dev.weir.common.text.DisplayText;
+
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
+/// The `weir queue resend` command, which sends a share group's dead letters back to their source
+/// partitions. The nodes copy the records and store the progress, so a repeated command resumes.
+@Command(
+        name = "resend",
+        description = {
+            "Appends a share group's dead letters to their source partitions again.",
+            "Every group that reads those partitions receives the records again.",
+            "Continues after the dead letters that were already resent."
+        },
+        footer = {"", "Examples:", "  weir queue resend shipping --yes"})
+final class QueueResendCommand extends AbstractQueueCommand {
+    private static final int RECORDS_PER_CALL = 500;
+
+    @Option(names = "--yes", description = "Resend without asking. Required without a terminal.")
+    private boolean isConfirmed;
+
+    private long resent;
+    private long skipped;
+
+    @Override
+    protected void run(WeirClient client) {
+        if (!isConfirmed) {
+            err().println("Every group that reads the source topics receives the records again.");
+            ConfirmationOptions.prompt(this, "this would resend records");
+        }
+        try {
+            resendAll(client);
+        } catch (ClientException e) {
+            if (resent > 0) {
+                err().printf("resent at least %s before the error%n", DisplayText.records(resent));
+            }
+            throw e;
+        }
+        if (isJsonOutput()) {
+            out().println(JsonBuilder.object().put("resent", resent).put("skipped", skipped));
+        } else {
+            out().println("resent " + DisplayText.records(resent));
+        }
+        if (skipped > 0) {
+            err().printf(
+                            "warning: skipped %d dead letter(s) whose source is gone or not in the"
+                                + " group%n",
+                            skipped);
+        }
+    }
+
+    private void resendAll(WeirClient client) {
+        var groups = client.admin().shareGroups();
+        var progress = new ProgressLine(err());
+        var last = ResendDeadLettersResponse.getDefaultInstance();
+        try {
+            while (!last.getDone()) {
+                last =
+                        groups.resendDeadLetters(
+                                group(), RECORDS_PER_CALL, last.getEndOffsetsList());
+                resent += last.getResent();
+                skipped += last.getSkipped();
+                progress.update(() -> "resent " + DisplayText.records(resent));
+            }
+        } finally {
+            progress.done();
+        }
+    }
+}
