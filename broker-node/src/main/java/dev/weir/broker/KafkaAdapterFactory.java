@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker;
 
+import dev.weir.broker.foundation.config.BrokerConfigKey;
 import dev.weir.broker.foundation.limits.OpenStreamRegistry;
 import dev.weir.broker.foundation.limits.memory.MemoryBudget;
 import dev.weir.broker.kafka.KafkaAdapter;
@@ -21,6 +22,7 @@ import dev.weir.broker.kafka.records.ListOffsetsHandler;
 import dev.weir.broker.kafka.records.MetadataHandler;
 import dev.weir.broker.kafka.records.OffsetForLeaderEpochHandler;
 import dev.weir.broker.kafka.records.ProduceHandler;
+import dev.weir.broker.kafka.share.ShareHandlerRegistrar;
 import dev.weir.broker.kafka.transaction.TransactionHandlerRegistrar;
 import dev.weir.broker.operations.reassignment.ReassignmentService;
 import dev.weir.broker.service.admin.AdminServices;
@@ -33,6 +35,7 @@ import dev.weir.broker.service.gateway.GatewayService;
 import dev.weir.broker.service.group.GroupService;
 import dev.weir.broker.service.produce.ProduceService;
 import dev.weir.broker.service.produce.ProducerIdService;
+import dev.weir.broker.service.share.model.ShareServices;
 import dev.weir.broker.service.transaction.TransactionService;
 import dev.weir.common.Endpoint;
 import dev.weir.time.Scheduler;
@@ -61,7 +64,9 @@ record KafkaAdapterFactory(
         QuorumProgressService quorum,
         GroupService groups,
         TransactionService transactions,
+        ShareServices shares,
         MemoryBudget fetchSessionMemory,
+        MemoryBudget shareSessionMemory,
         Scheduler timers) {
 
     /// Creates an adapter for the client listener, or for the internal listener, which serves nodes
@@ -90,11 +95,19 @@ record KafkaAdapterFactory(
     ///
     /// @param node the view of the cluster that is advertised to clients
     private KafkaHandlerRegistry handlers(KafkaClusterView node) {
-        var handlers = new KafkaHandlerRegistry(metadata::areTransactionsEnabled);
+        var handlers =
+                new KafkaHandlerRegistry(
+                        metadata::areTransactionsEnabled, shares.members()::isEnabled);
         registerDataHandlers(handlers, node);
         new AdminHandlerRegistrar(admin, reassignments, node, usages, quorum).register(handlers);
-        GroupHandlerRegistrar.register(handlers, groups, transactions, node);
+        GroupHandlerRegistrar.register(handlers, groups, shares.admin(), transactions, node);
         TransactionHandlerRegistrar.register(handlers, transactions, node);
+        // Loading the handlers would slow down the start of a node that never needs them.
+        if (dependencies.config().get(BrokerConfigKey.SHARE_GROUPS_ENABLE)) {
+            var leaders = new LeaderHintResolver(node, dependencies.partitions());
+            new ShareHandlerRegistrar(shares, groups, leaders, shareSessionMemory)
+                    .register(handlers);
+        }
         return handlers;
     }
 

@@ -45,10 +45,11 @@ final class ApiVersionsHandler implements KafkaApiHandler<ApiVersionsRequestData
         var response = new ApiVersionsResponseData().setErrorCode(error.code());
         // Read once: clients fail if they see only some of the versions of KIP-890.
         boolean hasTransactions = handlers.areTransactionsEnabled();
+        boolean hasShareGroups = handlers.areShareGroupsEnabled();
         for (var api : handlers.apis()) {
             short maxVersion =
                     hasTransactions ? api.maxVersion() : api.maxVersionWithoutTransactions();
-            if (maxVersion < 0) {
+            if (maxVersion < 0 || (api.requiresShareGroups() && !hasShareGroups)) {
                 continue;
             }
             response.apiKeys()
@@ -62,8 +63,12 @@ final class ApiVersionsHandler implements KafkaApiHandler<ApiVersionsRequestData
         if (hasTransactions) {
             addFeature(response, "transaction.version", 2);
         }
+        if (hasShareGroups) {
+            addFeature(response, "share.version", 1);
+        }
         // Clients keep the features with the highest epoch that any broker has reported.
-        return response.setFinalizedFeaturesEpoch(hasTransactions ? 1 : 0);
+        return response.setFinalizedFeaturesEpoch(
+                (hasTransactions ? 1 : 0) + (hasShareGroups ? 1 : 0));
     }
 
     /// Advertises a feature as supported and finalized; `group.version` 1 enables server-side

@@ -13,6 +13,8 @@ import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.message.FetchResponseData;
 import org.apache.kafka.common.message.ProduceRequestData;
 import org.apache.kafka.common.message.ProduceResponseData;
+import org.apache.kafka.common.message.ShareFetchRequestData;
+import org.apache.kafka.common.message.ShareFetchResponseData;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.jspecify.annotations.Nullable;
 
@@ -26,7 +28,7 @@ import java.util.concurrent.TimeUnit;
 ///
 /// A Produce request waits before it is read, so it holds no memory. A Fetch request waits for at
 /// most [#MAX_FETCH_DELAY_MS] and then gets an empty response, so it cannot time out or hold up the
-/// heartbeats behind it.
+/// heartbeats behind it. So does a ShareFetch request.
 ///
 /// `request_percentage` delays the reading of every request. `controller_mutation_rate` rejects a
 /// request that creates or deletes partitions, or delays the request if its version predates
@@ -57,11 +59,10 @@ final class ConnectionThrottle {
     /// The monotonic time at which reading last resumed.
     private long resumedMs = Long.MIN_VALUE;
 
+    /// @param admitted handles the request if the quota allows it after the delay
+    /// @param refused handles it without returning records
     private record DelayedFetch(
-            FetchRequestData request,
-            InFlightRequest call,
-            KafkaApiHandler<FetchRequestData> next,
-            Future<?> timer) {}
+            InFlightRequest call, Runnable admitted, Runnable refused, Future<?> timer) {}
 
     ConnectionThrottle(KafkaConnection host, QuotaEnforcer quotas, RequestContext caller) {
         this.host = host;
@@ -88,6 +89,15 @@ final class ConnectionThrottle {
                             var inFlight = (InFlightRequest) call;
                             inFlight.throttle().handleFetch(request, inFlight, next);
                         });
+        if (handlers.find(KafkaApi.SHARE_FETCH.key()).isPresent()) {
+            handlers.<ShareFetchRequestData>wrap(
+                    KafkaApi.SHARE_FETCH,
+                    next ->
+                            (request, call) -> {
+                                var inFlight = (InFlightRequest) call;
+                                inFlight.throttle().handleShareFetch(request, inFlight, next);
+                            });
+        }
         MutationThrottle.wrapHandlers(handlers);
     }
 
@@ -191,15 +201,44 @@ final class ConnectionThrottle {
             next.handle(request, call);
             return;
         }
+        // An empty request also closes the fetch session, which would miss this request's changes.
+        admitOrDelay(
+                call,
+                () ->
+                        next.handle(
+                                request.setMaxBytes(fetch.limitResponseBytes(request.maxBytes())),
+                                call),
+                () -> next.handle(new FetchRequestData().setSessionId(request.sessionId()), call));
+    }
+
+    /// The request's acknowledgements are applied even if it gets no records.
+    private void handleShareFetch(
+            ShareFetchRequestData request,
+            InFlightRequest call,
+            KafkaApiHandler<ShareFetchRequestData> next) {
+        if (!quotas.isActive() || request.maxRecords() == 0) {
+            next.handle(request, call);
+            return;
+        }
+        admitOrDelay(
+                call,
+                () ->
+                        next.handle(
+                                request.setMaxBytes(fetch.limitResponseBytes(request.maxBytes())),
+                                call),
+                () -> next.handle(request.setMaxRecords(0), call));
+    }
+
+    private void admitOrDelay(InFlightRequest call, Runnable admitted, Runnable refused) {
         fetch.setClient(call.caller(), call.clientId());
         if (fetch.tryAdmit(() -> host.execute(this::endFetchDelay))) {
-            next.handle(request.setMaxBytes(fetch.limitResponseBytes(request.maxBytes())), call);
+            admitted.run();
             return;
         }
         var timer =
                 call.eventLoop()
                         .schedule(this::endFetchDelay, MAX_FETCH_DELAY_MS, TimeUnit.MILLISECONDS);
-        delayedFetch = new DelayedFetch(request, call, next, timer);
+        delayedFetch = new DelayedFetch(call, admitted, refused, timer);
         call.onStopping(this::endFetchDelay);
     }
 
@@ -213,13 +252,8 @@ final class ConnectionThrottle {
         if (host.isEnded()) {
             return;
         }
-        var request = delayed.request();
-        // An empty request also closes the fetch session, which would miss this request's changes.
-        var next =
-                fetch.remainingWaitMs() == 0
-                        ? request.setMaxBytes(fetch.limitResponseBytes(request.maxBytes()))
-                        : new FetchRequestData().setSessionId(request.sessionId());
-        delayed.call().runGuarded(() -> delayed.next().handle(next, delayed.call()));
+        delayed.call()
+                .runGuarded(fetch.remainingWaitMs() == 0 ? delayed.admitted() : delayed.refused());
     }
 
     /// Charges the records of a Fetch response, and sets `throttle_time_ms`. Thread-safe.
@@ -231,14 +265,27 @@ final class ConnectionThrottle {
             produced.setThrottleTimeMs(
                     (int) Math.min(produce.delayMs(), MAX_PRODUCE_THROTTLE_TIME_MS));
         } else if (response instanceof FetchResponseData fetched) {
-            fetch.charge(recordBytes(fetched));
-            long waitMs = fetch.remainingWaitMs();
-            fetched.setThrottleTimeMs(
-                    (int) Math.min(waitMs > 0 ? waitMs : fetch.delayMs(), MAX_FETCH_DELAY_MS));
+            fetched.setThrottleTimeMs(chargeFetch(recordBytes(fetched)));
+        } else if (response instanceof ShareFetchResponseData fetched) {
+            fetched.setThrottleTimeMs(chargeFetch(recordBytes(fetched)));
         }
         long delayMs = MutationThrottle.throttleTimeMs(response, quotas, host.caller());
         ThrottleTimeField.raise(
                 response, isTimed() ? Math.max(delayMs, requestTime.delayMs()) : delayMs);
+    }
+
+    /// Charges records that are sent to the client, and returns its throttle time in milliseconds.
+    private int chargeFetch(long bytes) {
+        fetch.charge(bytes);
+        long waitMs = fetch.remainingWaitMs();
+        return (int) Math.min(waitMs > 0 ? waitMs : fetch.delayMs(), MAX_FETCH_DELAY_MS);
+    }
+
+    private static long recordBytes(ShareFetchResponseData response) {
+        return response.responses().stream()
+                .flatMap(topic -> topic.partitions().stream())
+                .mapToLong(partition -> partition.records().sizeInBytes())
+                .sum();
     }
 
     private static long recordBytes(FetchResponseData response) {

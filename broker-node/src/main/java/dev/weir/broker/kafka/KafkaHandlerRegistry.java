@@ -21,12 +21,16 @@ public final class KafkaHandlerRegistry {
 
     private final Map<Short, Registration<?>> byKey = new HashMap<>();
     private final BooleanSupplier areTransactionsEnabled;
+    private final BooleanSupplier areShareGroupsEnabled;
 
     /// Creates an empty registry.
     ///
     /// @param areTransactionsEnabled whether the cluster's current feature level has transactions
-    public KafkaHandlerRegistry(BooleanSupplier areTransactionsEnabled) {
+    /// @param areShareGroupsEnabled whether this node currently serves share groups
+    public KafkaHandlerRegistry(
+            BooleanSupplier areTransactionsEnabled, BooleanSupplier areShareGroupsEnabled) {
         this.areTransactionsEnabled = areTransactionsEnabled;
+        this.areShareGroupsEnabled = areShareGroupsEnabled;
     }
 
     /// An API and its handler.
@@ -88,6 +92,11 @@ public final class KafkaHandlerRegistry {
     /// because a client may have learned of them from a node with newer metadata.
     boolean areTransactionsEnabled() {
         return areTransactionsEnabled.getAsBoolean();
+    }
+
+    /// Returns whether the APIs for share groups are advertised.
+    boolean areShareGroupsEnabled() {
+        return areShareGroupsEnabled.getAsBoolean();
     }
 
     /// Returns the registered APIs, ordered by key.

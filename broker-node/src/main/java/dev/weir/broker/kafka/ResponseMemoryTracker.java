@@ -13,8 +13,8 @@ import java.util.concurrent.atomic.AtomicBoolean;
 
 /// Charges the response to one Kafka request to the listener's [ResponseMemoryLimiter]. If it does
 /// not fit, the connection is closed, because Kafka's protocol has no error code for that. Produce
-/// and Fetch responses are exempt: they are accounted for with their requests and their records,
-/// respectively.
+/// responses are exempt because they are accounted for with their requests, and Fetch and
+/// ShareFetch responses with their records.
 ///
 /// Thread-safe.
 final class ResponseMemoryTracker {
@@ -30,7 +30,8 @@ final class ResponseMemoryTracker {
     ResponseMemoryTracker(KafkaConnection host, KafkaApi api) {
         this.host = host;
         this.api = api;
-        boolean isCounted = api != KafkaApi.PRODUCE && api != KafkaApi.FETCH;
+        boolean isCounted =
+                api != KafkaApi.PRODUCE && api != KafkaApi.FETCH && api != KafkaApi.SHARE_FETCH;
         this.lease = isCounted ? host.context().memory().responses().lease(host.owner()) : null;
     }
 

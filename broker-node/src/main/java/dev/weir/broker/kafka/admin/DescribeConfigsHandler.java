@@ -84,7 +84,13 @@ record DescribeConfigsHandler(KafkaClusterView node)
     private static List<DescribeConfigsResourceResult> ofGroup(List<EffectiveConfigValue> values) {
         var entries = new ArrayList<DescribeConfigsResourceResult>();
         values.forEach(value -> entries.add(entry(value, "group." + value.name())));
-        // Kafka does not have these keys, so they are reported only for the groups that set them.
+        return withoutUnsetExtensions(entries);
+    }
+
+    /// Omits keys that Kafka lacks and that need a feature level, unless they are set. Some tools
+    /// write back every entry, which would fail at a lower level.
+    private static List<DescribeConfigsResourceResult> withoutUnsetExtensions(
+            List<DescribeConfigsResourceResult> entries) {
         entries.removeIf(
                 entry ->
                         (entry.name().equals(GroupConfigKeys.FILTER.name())
@@ -113,7 +119,7 @@ record DescribeConfigsHandler(KafkaClusterView node)
                 entries.add(entry(unset, key.name()));
             }
         }
-        return entries;
+        return withoutUnsetExtensions(entries);
     }
 
     private static List<DescribeConfigsResourceResult> ofBroker(

@@ -7,6 +7,7 @@ import dev.weir.broker.service.group.GroupService;
 import dev.weir.broker.service.group.classic.core.ClassicGroupState;
 import dev.weir.broker.service.group.classic.core.ClassicMember;
 import dev.weir.broker.service.group.core.GroupSnapshot;
+import dev.weir.broker.service.share.model.ShareAdminService;
 
 import org.apache.kafka.common.message.DeleteGroupsRequestData;
 import org.apache.kafka.common.message.DeleteGroupsResponseData;
@@ -24,10 +25,11 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.TreeSet;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 /// Handles the requests that list, describe and delete the consumer groups that this node
-/// coordinates.
-record GroupAdminHandlers(GroupService groups) {
+/// coordinates. Share groups are listed and deleted with the same requests.
+record GroupAdminHandlers(GroupService groups, ShareAdminService shares) {
     /// The first version that reports `GROUP_ID_NOT_FOUND`. Older versions report an unknown group
     /// as `Dead`, without an error.
     private static final int FIRST_WITH_GROUP_NOT_FOUND = 6;
@@ -37,13 +39,29 @@ record GroupAdminHandlers(GroupService groups) {
         var response = new ListGroupsResponseData();
         var _ =
                 groups.listLocal(call.caller(), GroupAdminHandlers::listing)
-                        .thenApply(all -> all.stream().filter(selection(request)))
+                        .thenCombine(shares.listLocal(call.caller()), GroupAdminHandlers::concat)
+                        .thenApply(all -> all.filter(selection(request)))
                         .thenApply(matching -> response.setGroups(matching.toList()))
                         .exceptionally(
                                 _ ->
                                         response.setErrorCode(
                                                 Errors.COORDINATOR_LOAD_IN_PROGRESS.code()))
                         .thenAccept(call::respond);
+    }
+
+    private static Stream<ListedGroup> concat(
+            List<ListedGroup> consumerGroups, List<ShareAdminService.Listing> shareGroups) {
+        return Stream.concat(
+                consumerGroups.stream(),
+                shareGroups.stream().map(GroupAdminHandlers::shareListing));
+    }
+
+    private static ListedGroup shareListing(ShareAdminService.Listing group) {
+        return new ListedGroup()
+                .setGroupId(group.group())
+                .setProtocolType("share")
+                .setGroupState(KafkaGroupStates.ofShareGroup(group.members()))
+                .setGroupType("share");
     }
 
     private static Predicate<ListedGroup> selection(ListGroupsRequestData request) {

@@ -5,6 +5,7 @@ import dev.weir.broker.kafka.KafkaClusterView;
 import dev.weir.broker.kafka.KafkaHandlerRegistry;
 import dev.weir.broker.kafka.protocol.KafkaApi;
 import dev.weir.broker.service.group.GroupService;
+import dev.weir.broker.service.share.model.ShareAdminService;
 import dev.weir.broker.service.transaction.TransactionService;
 
 import org.apache.kafka.common.message.ConsumerGroupDescribeRequestData;
@@ -29,14 +30,16 @@ public final class GroupHandlerRegistrar {
 
     /// Adds the group handlers to `handlers`.
     ///
+    /// @param shares adds the share groups to ListGroups
     /// @param transactions serves FindCoordinator for transactional ids
     public static void register(
             KafkaHandlerRegistry handlers,
             GroupService groups,
+            ShareAdminService shares,
             TransactionService transactions,
             KafkaClusterView node) {
         var classic = new ClassicMemberHandlers(groups);
-        var admin = new GroupAdminHandlers(groups);
+        var admin = new GroupAdminHandlers(groups, shares);
         handlers.register(
                         KafkaApi.FIND_COORDINATOR,
                         FindCoordinatorRequestData::new,

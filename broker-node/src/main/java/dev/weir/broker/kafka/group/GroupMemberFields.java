@@ -10,18 +10,20 @@ import java.util.UUID;
 
 /// Helpers that convert a group member's identifying fields (member id, instance id, client id and
 /// host) between Kafka's and Weir's representations. Stateless.
-final class GroupMemberFields {
+public final class GroupMemberFields {
 
     /// The length to which names are truncated. They are only informational.
     private static final int MAX_NAME_LENGTH = 200;
 
     private GroupMemberFields() {}
 
-    static String orEmpty(@Nullable String value) {
+    /// Converts an optional field of a request.
+    public static String orEmpty(@Nullable String value) {
         return value == null ? "" : value;
     }
 
-    static @Nullable String orNull(String orEmpty) {
+    /// Converts an optional field of a response.
+    public static @Nullable String orNull(String orEmpty) {
         return orEmpty.isEmpty() ? null : orEmpty;
     }
 
@@ -31,7 +33,7 @@ final class GroupMemberFields {
     }
 
     /// Returns the request's client id, truncated to [#MAX_NAME_LENGTH] characters.
-    static String clientId(KafkaCall call) {
+    public static String clientId(KafkaCall call) {
         return truncate(call.clientId());
     }
 
@@ -41,7 +43,7 @@ final class GroupMemberFields {
 
     /// Returns the client's address in Kafka's format, such as `/10.0.0.1`, or an empty string if
     /// it has no IP address.
-    static String host(KafkaCall call) {
+    public static String host(KafkaCall call) {
         var host = call.caller().host();
         return host.isEmpty() ? "" : "/" + host;
     }

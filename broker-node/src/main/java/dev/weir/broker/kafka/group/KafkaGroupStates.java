@@ -7,11 +7,16 @@ import dev.weir.broker.service.group.core.GroupSummary;
 
 /// Maps a group's type and state to the strings that Kafka uses, such as `classic` and
 /// `PreparingRebalance`. Stateless.
-final class KafkaGroupStates {
+public final class KafkaGroupStates {
 
     static final String DEAD = "Dead";
 
     private KafkaGroupStates() {}
+
+    /// Returns the state of a share group, which never rebalances.
+    public static String ofShareGroup(int memberCount) {
+        return memberCount == 0 ? "Empty" : "Stable";
+    }
 
     static String type(GroupSnapshot group) {
         return group.isConsumerProtocol() ? "consumer" : "classic";

@@ -16,7 +16,7 @@ import java.util.function.Function;
 
 /// Helpers that run an asynchronous coordinator operation for each group in a request, with bounded
 /// concurrency, and collect the results. Stateless.
-final class MultiGroupRequests {
+public final class MultiGroupRequests {
 
     private MultiGroupRequests() {}
 
@@ -26,7 +26,7 @@ final class MultiGroupRequests {
     ///
     /// @param onError builds the result for an element that failed
     /// @param response builds the response from all results
-    static <A> void respond(
+    public static <A> void respond(
             KafkaCall call,
             Collection<String> names,
             Function<String, CompletableFuture<A>> operation,

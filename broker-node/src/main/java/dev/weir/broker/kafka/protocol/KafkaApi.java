@@ -71,7 +71,14 @@ public enum KafkaApi {
     CONSUMER_GROUP_HEARTBEAT(68, 0, 1, 0),
     CONSUMER_GROUP_DESCRIBE(69, 0, 1, 0),
     LIST_CONFIG_RESOURCES(74, 0, 1, 0),
-    DESCRIBE_TOPIC_PARTITIONS(75, 0, 0, 0);
+    DESCRIBE_TOPIC_PARTITIONS(75, 0, 0, 0),
+    SHARE_GROUP_HEARTBEAT(76, 1, 1, 0),
+    SHARE_GROUP_DESCRIBE(77, 1, 1, 0),
+    SHARE_FETCH(78, 1, 2, 0),
+    SHARE_ACKNOWLEDGE(79, 1, 2, 0),
+    DESCRIBE_SHARE_GROUP_OFFSETS(90, 0, 1, 0),
+    ALTER_SHARE_GROUP_OFFSETS(91, 0, 0, 0),
+    DELETE_SHARE_GROUP_OFFSETS(92, 0, 0, 0);
 
     private static final Map<Integer, KafkaApi> BY_KEY =
             Arrays.stream(values())
@@ -122,6 +129,21 @@ public enum KafkaApi {
                     TXN_OFFSET_COMMIT ->
                     -1;
             default -> maxVersion();
+        };
+    }
+
+    /// Returns whether the API is advertised only while share groups are enabled.
+    public boolean requiresShareGroups() {
+        return switch (this) {
+            case SHARE_GROUP_HEARTBEAT,
+                    SHARE_GROUP_DESCRIBE,
+                    SHARE_FETCH,
+                    SHARE_ACKNOWLEDGE,
+                    DESCRIBE_SHARE_GROUP_OFFSETS,
+                    ALTER_SHARE_GROUP_OFFSETS,
+                    DELETE_SHARE_GROUP_OFFSETS ->
+                    true;
+            default -> false;
         };
     }
 

@@ -161,6 +161,11 @@ public final class MetadataView {
         return TopicMetadata.of(access.resolveTopic(image, key, caller, Operation.DESCRIBE));
     }
 
+    /// Like [#topic], for a topic whose records the caller may read.
+    public TopicMetadata readableTopic(RequestedTopic key) {
+        return TopicMetadata.of(access.resolveTopic(image, key, caller, Operation.READ));
+    }
+
     /// Returns a topic, or empty if it does not exist or the caller may not describe it.
     public Optional<TopicMetadata> findTopic(String name) {
         return image.topics().topic(name).filter(this::isVisible).map(TopicMetadata::of);
