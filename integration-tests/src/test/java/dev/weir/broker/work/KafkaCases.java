@@ -213,9 +213,11 @@ final class KafkaCases {
         }
     }
 
-    private static int number(String name) {
+    private int number(String name) {
         return switch (name) {
-            case "acks" -> 1;
+            case "acks", "max_records" -> 1;
+            // Only ShareFetch may open a session.
+            case "share_session_epoch" -> api == KafkaApi.SHARE_FETCH ? 0 : 1;
             // A topic.
             case "resource_type" -> 2;
             case "num_partitions",
@@ -237,7 +239,8 @@ final class KafkaCases {
     }
 
     private void writeText(String name, Type type, int index) throws IOException {
-        if (index == OUTSIDE && type.isNullable() && !NAMES.contains(name)) {
+        boolean isRequired = NAMES.contains(name) || api.requiresShareGroups();
+        if (index == OUTSIDE && type.isNullable() && !isRequired) {
             writeLength(type, -1, Short.BYTES);
             return;
         }
@@ -252,8 +255,11 @@ final class KafkaCases {
         }
         return switch (name) {
             case "group_id" -> "group-" + GROUPS.incrementAndGet();
-            // Only in this API does a new member choose its id.
-            case "member_id" -> api == KafkaApi.CONSUMER_GROUP_HEARTBEAT ? "member" : "";
+            // Only in these APIs does a new member choose its id.
+            case "member_id" ->
+                    api == KafkaApi.CONSUMER_GROUP_HEARTBEAT || api.requiresShareGroups()
+                            ? "member"
+                            : "";
             default -> RequestShape.TOPIC;
         };
     }

@@ -113,6 +113,7 @@ record KafkaRows(SecretTopicCluster cluster) {
                         admin(),
                         offsets(),
                         groups(),
+                        new KafkaShareRows(cluster).all(),
                         transactions(),
                         security())
                 .flatMap(List::stream)

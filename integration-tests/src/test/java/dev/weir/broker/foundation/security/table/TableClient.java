@@ -70,13 +70,15 @@ final class TableClient implements AutoCloseable {
 
     Response send(Row row, Row.Subject subject) {
         var messages = row.request().apply(subject);
-        return row.isGrpc()
-                ? sendGrpc(row, messages, new Metadata())
-                : sendKafka(row, (ApiMessage) messages.getFirst());
+        if (row.isGrpc()) {
+            return sendGrpc(row, messages, new Metadata());
+        }
+        // Earlier Kafka requests only prepare the connection, for example by opening a session.
+        return messages.stream().map(each -> sendKafka(row, (ApiMessage) each)).toList().getLast();
     }
 
     private Response sendKafka(Row row, ApiMessage request) {
-        var api = KafkaApi.valueOf(row.api());
+        var api = KafkaApi.find(request.apiKey()).orElseThrow();
         var response =
                 kafka.call(
                         api,
