@@ -243,6 +243,12 @@ enum AllowedDifference {
                             && d.batch().filter(batch -> batch.producerEpoch() >= 0).isPresent()
                             && d.kafka().isNumber()
                             && d.weir().asLong() == -1),
+    SHARE_START_OFFSET(
+            d ->
+                    d.is(ApiKeys.DESCRIBE_SHARE_GROUP_OFFSETS)
+                            && d.path().endsWith("start_offset")
+                            && d.has(ShareGroupRequestGenerator.FINISHED_OFFSET, d.weir().asInt())
+                            && d.kafka().asLong() < d.weir().asLong()),
     NEGATIVE_LEADER_EPOCH(
             d ->
                     d.path().endsWith("committed_leader_epoch")

@@ -46,6 +46,7 @@ class DifferentialIT {
     private static final int FULL_RUN_SEQUENCES = 1_000;
 
     private static final int CLUSTER_SEQUENCES = 120;
+    private static final int SHARE_SEQUENCES = 8;
 
     @TempDir(cleanup = CleanupMode.ON_SUCCESS)
     private Path directory;
@@ -95,6 +96,32 @@ class DifferentialIT {
             assertNoDifferences(run);
             if (count >= CLUSTER_SEQUENCES) {
                 assertThat(completed).containsKeys(ClusterSequenceRunner.Scenario.values());
+            }
+        }
+    }
+
+    @Test
+    void shareGroupsMatchKafkaExceptForDocumentedDifferences() throws Exception {
+        int count = sequenceCount(SHARE_SEQUENCES);
+        try (var brokers = new KafkaAndWeirProcesses(directory, 1)) {
+            var kafka = brokers.startKafka();
+            var weir = brokers.startWeir("share.groups.enable=true");
+            awaitReady(kafka, 0);
+            awaitReady(weir, 0);
+            var run = context(kafka, weir);
+
+            try (var barrier = new MetadataBarrier(kafka, run.prefix() + "barrier")) {
+                for (int i = 0; i < count; i++) {
+                    try (var sequence = new RequestSequence(run, firstSeed() + i)) {
+                        var topics = new SequenceTopicTracker(sequence, barrier);
+                        sequence.run(new ShareGroupRequestGenerator(sequence, topics)::run);
+                    }
+                }
+            }
+
+            assertNoDifferences(run);
+            if (count >= SHARE_SEQUENCES) {
+                assertThat(notExercised(run)).noneMatch(api -> api.contains("Share"));
             }
         }
     }

@@ -89,6 +89,7 @@ final class KafkaAndWeirProcesses implements AutoCloseable {
                 share.coordinator.state.topic.num.partitions=1
                 group.initial.rebalance.delay.ms=0
                 group.consumer.assignment.interval.ms=0
+                group.share.assignment.interval.ms=0
                 group.coordinator.append.linger.ms=0
                 controller.quorum.append.linger.ms=0
                 log.initial.task.delay.ms=%5$d
@@ -166,7 +167,9 @@ final class KafkaAndWeirProcesses implements AutoCloseable {
     }
 
     /// Starts the binary of this build and waits until it is ready.
-    InetSocketAddress startWeir() throws IOException {
+    ///
+    /// @param settings further node settings, each as `KEY=VALUE`
+    InetSocketAddress startWeir(String... settings) throws IOException {
         var log = directory.resolve("weir.log");
         var command =
                 new ArrayList<>(
@@ -176,7 +179,8 @@ final class KafkaAndWeirProcesses implements AutoCloseable {
                                 "--nodes=" + nodes,
                                 "--base-port=0",
                                 "--dir=" + directory.resolve("weir")));
-        sharedConfig().forEach(entry -> command.addAll(List.of("--config", entry)));
+        Stream.concat(sharedConfig().stream(), Stream.of(settings))
+                .forEach(entry -> command.addAll(List.of("--config", entry)));
         var dev = start(new ProcessBuilder(command).redirectError(log.toFile()));
         var ready = dev.inputReader(UTF_8).readLine();
         assertThat(ready)

@@ -138,7 +138,11 @@ final class ResponseNormalizer {
             case "producer_id" -> symbols.symbol("producer", value);
             case "session_id" -> symbols.symbol("session", value);
             case "member_id", "leader" -> symbols.symbol("member", value);
-            case "error_message", "batch_index_error_message", "documentation" -> tree("<text>");
+            case "error_message",
+                    "acknowledge_error_message",
+                    "batch_index_error_message",
+                    "documentation" ->
+                    tree("<text>");
             case "cluster_id", "log_dir" -> value.asText("").isEmpty() ? value : tree("<name>");
             case "port" -> {
                 boolean isOwn = broker.hasPort(value.asInt());
