@@ -74,7 +74,13 @@ final class ShareWiring {
         router = new ShareRouter(feature, groups, new SharePeerClient(others.peers()));
         logs =
                 new ShareLogReader(
-                        others.resolver(), groups.leaders(), router.peers(), others.resources());
+                        others.resolver(),
+                        groups.leaders(),
+                        router.peers(),
+                        others.resources(),
+                        id ->
+                                others.configs()
+                                        .maxMessageBytes(dependencies.metadata().image(), id));
         waits = new WaitingCallLimiter(MAX_WAITING_CALLS, memory);
         var members =
                 new DefaultShareService(

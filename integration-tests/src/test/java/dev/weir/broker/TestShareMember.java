@@ -79,6 +79,19 @@ public final class TestShareMember implements AutoCloseable {
     /// Starts one fetch.
     public CompletableFuture<ShareSession.Response> fetch(
             List<Acknowledgement> acknowledgements, int maxRecords, int maxWaitMs) {
+        return fetch(
+                acknowledgements,
+                maxRecords,
+                maxWaitMs,
+                new FetchMemoryLimiter(1 << 30).lease(CALLER.owner()));
+    }
+
+    /// Starts one fetch, whose batches are counted in `memory`.
+    public CompletableFuture<ShareSession.Response> fetch(
+            List<Acknowledgement> acknowledgements,
+            int maxRecords,
+            int maxWaitMs,
+            FetchMemoryLimiter.Lease memory) {
         var demand =
                 new ShareDemand(
                         new TreeSet<>(Set.of(topicId)),
@@ -88,8 +101,7 @@ public final class TestShareMember implements AutoCloseable {
                         false);
         var request =
                 new ShareSession.Request(acknowledgements, new TreeSet<>(), demand, maxWaitMs);
-        return session.fetch(
-                request, CALLER, new FetchMemoryLimiter(1 << 30).lease(CALLER.owner()));
+        return session.fetch(request, CALLER, memory);
     }
 
     /// Waits until it has acquired exactly `count` records.

@@ -15,12 +15,19 @@ import dev.weir.record.RecordBatch;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.OptionalInt;
-import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 
 /// Reads the records that one poll has locked from their partitions' leaders, within limits on time
-/// and size. The coordinator knows only their offsets. Blocks; not thread-safe.
+/// and size. The coordinator knows only their offsets.
+///
+/// A read returns whole batches, which can be far larger than the acquired records. Each read
+/// therefore reserves its largest possible size before it starts. A poll waits for memory only
+/// while it holds none, so that polls cannot deadlock. Otherwise it delivers what it has read, and
+/// gives back the other records.
+///
+/// Blocks; not thread-safe.
 final class AcquiredRecordReader {
 
     private static final long TIMEOUT_MS = 2_000;
@@ -33,6 +40,18 @@ final class AcquiredRecordReader {
     /// The records to send, and the acknowledgements that give back all other acquired records.
     record Result(List<ShareSession.Delivery> deliveries, List<Acknowledgement> omitted) {}
 
+    /// A read that has started, and the memory for its result.
+    private record Read(
+            CompletableFuture<PartitionBatches> batches, FetchMemoryLimiter.Lease memory)
+            implements AutoCloseable {
+
+        @Override
+        public void close() {
+            batches.cancel(false);
+            memory.close();
+        }
+    }
+
     private final ShareLogReader logs;
     private final ReadableTopics topics;
     private final RequestContext caller;
@@ -41,9 +60,8 @@ final class AcquiredRecordReader {
     private final long limitBytes;
     private final FetchMemoryLimiter.Lease memory;
 
-    /// Accounts for the batches until the result is complete. It shares the limit of `memory`,
-    /// which would otherwise grow without ever making a read wait.
-    private final FetchMemoryLimiter.Lease readMemory;
+    /// The first reads of the next acquisitions, in their order.
+    private final ArrayDeque<Read> firstReads = new ArrayDeque<>();
 
     private final Result result = new Result(new ArrayList<>(), new ArrayList<>());
     private long keptBytes;
@@ -68,81 +86,136 @@ final class AcquiredRecordReader {
         this.acquisitions = polled.acquired();
         this.limitBytes = 2L * maxBytes;
         this.memory = memory;
-        this.readMemory = memory.newSibling();
     }
 
     /// Reads the records, and adds the size of the result to `memory`. May be called once.
     Result read() {
-        try (readMemory) {
-            awaitMemory();
-            var firstReads = new ArrayDeque<CompletableFuture<PartitionBatches>>();
-            var unread = acquisitions.iterator();
-            for (var acquisition : acquisitions) {
-                while (unread.hasNext() && firstReads.size() < MAX_PARALLEL_READS) {
-                    var next = unread.next();
-                    var read =
-                            startRead(
-                                    next, next.ranges().getFirst().firstOffset(), next.sizeBytes());
-                    var _ = read.thenAccept(batches -> readMemory.add(batches.sizeBytes()));
-                    firstReads.add(read);
-                }
-                collect(acquisition, firstReads.remove());
+        try {
+            for (int i = 0; i < acquisitions.size(); i++) {
+                startFirstReads(i);
+                collect(acquisitions.get(i));
             }
-            memory.add(keptBytes);
             return result;
+        } finally {
+            firstReads.forEach(Read::close);
         }
     }
 
-    /// Waits until the estimated size fits. If the time runs out first, no read is started.
-    private void awaitMemory() {
-        long bytes = acquisitions.stream().mapToLong(ShareResult.Acquisition::sizeBytes).sum();
-        if (!readMemory.tryAdd(bytes)) {
-            var reserved = new CompletableFuture<Void>();
-            readMemory.await(bytes, () -> reserved.complete(null));
-            BlockingSteps.awaitAny(caller.deadlineMs(), reserved, cancelled);
+    /// Starts as many reads as fit, for the acquisitions from `index`.
+    private void startFirstReads(int index) {
+        while (firstReads.size() < Math.min(MAX_PARALLEL_READS, acquisitions.size() - index)) {
+            var next = acquisitions.get(index + firstReads.size());
+            var read = startRead(next, next.ranges().getFirst().firstOffset(), next.sizeBytes());
+            if (read.isEmpty()) {
+                return;
+            }
+            firstReads.add(read.get());
         }
     }
 
-    /// Returns a cancelled future if nothing more may be read.
-    private CompletableFuture<PartitionBatches> startRead(
+    /// Returns empty if there is no memory for the read, or nothing more may be read.
+    private Optional<Read> startRead(
             ShareResult.Acquisition acquisition, long offset, long sizeBytes) {
-        if (isFull || cancelled.isDone() || BlockingSteps.nowMs() >= caller.deadlineMs()) {
-            return CompletableFuture.failedFuture(new CancellationException());
+        if (isFull || cancelled.isDone() || isOverdue()) {
+            return Optional.empty();
         }
+        return readCached(acquisition, offset)
+                .or(() -> reserveAndRead(acquisition, offset, sizeBytes));
+    }
+
+    /// Counts the exact size of cached batches, because the poll may keep them after their
+    /// eviction.
+    private Optional<Read> readCached(ShareResult.Acquisition acquisition, long offset) {
+        var lease = memory.newSibling();
+        return logs.findCached(acquisition.partition(), acquisition.leaderEpoch(), offset)
+                .filter(batches -> lease.tryAdd(batches.sizeBytes()))
+                .map(batches -> new Read(CompletableFuture.completedFuture(batches), lease));
+    }
+
+    private Optional<Read> reserveAndRead(
+            ShareResult.Acquisition acquisition, long offset, long sizeBytes) {
         var id = acquisition.partition();
         var errors =
                 new PartitionErrors(
                         topics.require(id.topicId()).name(), id.partition(), OptionalInt.empty());
-        return logs.read(
-                new RouteTarget(id, errors), acquisition.leaderEpoch(), offset, sizeBytes, caller);
+        long reservedBytes = logs.maxResultBytes(id, sizeBytes);
+        var lease = memory.newSibling();
+        Optional<Read> read = Optional.empty();
+        try {
+            if (reserve(lease, reservedBytes)) {
+                var batches =
+                        logs.read(
+                                new RouteTarget(id, errors),
+                                acquisition.leaderEpoch(),
+                                offset,
+                                sizeBytes,
+                                caller);
+                // A batch is larger if the topic's limit was reduced after it was written.
+                var _ =
+                        batches.thenAccept(
+                                found -> lease.add(Math.max(0, found.sizeBytes() - reservedBytes)));
+                read = Optional.of(new Read(batches, lease));
+            }
+            return read;
+        } finally {
+            if (read.isEmpty()) {
+                lease.close();
+            }
+        }
     }
 
-    private void collect(
-            ShareResult.Acquisition acquisition, CompletableFuture<PartitionBatches> firstRead) {
-        var builder = new DeliveryBuilder(acquisition, this::tryKeep);
-        try {
-            var read = firstRead;
-            while (!isFull) {
-                BlockingSteps.awaitAny(caller.deadlineMs(), read, cancelled);
-                if (!builder.add(BlockingSteps.resultNow(read)) || builder.isComplete()) {
-                    break;
-                }
-                read = startRead(acquisition, builder.nextOffset(), builder.nextRangeBytes());
-            }
-        } catch (ApiException _) {
-            // The remaining records are given back, and a later poll acquires them again.
+    private boolean reserve(FetchMemoryLimiter.Lease lease, long bytes) {
+        if (lease.tryAdd(bytes)) {
+            return true;
         }
-        builder.giveUp(isFull ? 0 : FAILURE_DELAY_MS);
+        if (keptBytes > 0 || !firstReads.isEmpty()) {
+            return false;
+        }
+        var reserved = new CompletableFuture<Void>();
+        lease.await(bytes, () -> reserved.complete(null));
+        BlockingSteps.awaitAny(caller.deadlineMs(), reserved, cancelled);
+        return reserved.isDone();
+    }
+
+    private boolean isOverdue() {
+        return BlockingSteps.nowMs() >= caller.deadlineMs();
+    }
+
+    private void collect(ShareResult.Acquisition acquisition) {
+        var builder = new DeliveryBuilder(acquisition, this::tryKeep);
+        var read = Optional.ofNullable(firstReads.poll());
+        while (read.isPresent() && finishRead(read.get(), builder) && !builder.isComplete()) {
+            read = startRead(acquisition, builder.nextOffset(), builder.nextRangeBytes());
+        }
+        boolean lacksSpace = isFull || (read.isEmpty() && !isOverdue());
+        builder.giveUp(lacksSpace ? 0 : FAILURE_DELAY_MS);
         builder.delivery(topics.require(acquisition.partition().topicId()).name())
                 .ifPresent(result.deliveries()::add);
         result.omitted().addAll(builder.omitted());
+    }
+
+    /// Passes the batches of a read to `builder`, and returns whether that has advanced. Only the
+    /// batches that it keeps remain counted.
+    private boolean finishRead(Read read, DeliveryBuilder builder) {
+        try (read) {
+            if (isFull) {
+                return false;
+            }
+            BlockingSteps.awaitAny(caller.deadlineMs(), read.batches(), cancelled);
+            long earlierBytes = keptBytes;
+            boolean hasAdvanced = builder.add(BlockingSteps.resultNow(read.batches()));
+            memory.add(keptBytes - earlierBytes);
+            return hasAdvanced;
+        } catch (ApiException _) {
+            // The remaining records are given back, and a later poll acquires them again.
+            return false;
+        }
     }
 
     private boolean tryKeep(RecordBatch batch) {
         isFull = keptBytes > 0 && keptBytes + batch.sizeBytes() > limitBytes;
         if (!isFull) {
             keptBytes += batch.sizeBytes();
-            readMemory.add(Math.max(0, keptBytes - readMemory.heldBytes()));
         }
         return !isFull;
     }

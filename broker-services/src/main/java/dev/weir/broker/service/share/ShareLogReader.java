@@ -24,8 +24,11 @@ import dev.weir.replica.core.IsolationLevel;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.ToIntFunction;
 
 /// Reads stored batches for share sessions from a partition's leader, on this node or another. It
 /// ignores the isolation level, which the group has already applied in choosing the offsets.
@@ -43,12 +46,16 @@ public final class ShareLogReader {
     private final SharePeerClient peers;
     private final RequestResources resources;
     private final RecentReadCache cache;
+    private final ToIntFunction<UUID> maxBatchBytes;
 
+    /// @param maxBatchBytes returns the `max.message.bytes` for a topic id
     public ShareLogReader(
             RequestPartitionResolver resolver,
             LeaderRouter router,
             SharePeerClient peers,
-            RequestResources resources) {
+            RequestResources resources,
+            ToIntFunction<UUID> maxBatchBytes) {
+        this.maxBatchBytes = maxBatchBytes;
         this.resolver = resolver;
         this.router = router;
         this.peers = peers;
@@ -65,6 +72,21 @@ public final class ShareLogReader {
         return resources.memory(caller).fetch();
     }
 
+    /// Returns the result of [#read] if it is in the cache.
+    Optional<PartitionBatches> findCached(TopicIdPartition id, int leaderEpoch, long offset) {
+        return cache.find(id, leaderEpoch, offset);
+    }
+
+    /// Returns the most that a leader returns for a [#read] of `sizeBytes`, under the topic's
+    /// current limit on the size of a batch.
+    long maxResultBytes(TopicIdPartition id, long sizeBytes) {
+        return Math.max(readBytes(sizeBytes), maxBatchBytes.applyAsInt(id.topicId()));
+    }
+
+    private static int readBytes(long sizeBytes) {
+        return Math.clamp(sizeBytes, MIN_READ_BYTES, MAX_READ_BYTES);
+    }
+
     /// Reads about `sizeBytes` from `offset`, for a caller that is authorized and that accounts for
     /// the memory. The result may start earlier, and may be from another leader epoch.
     CompletableFuture<PartitionBatches> read(
@@ -78,7 +100,7 @@ public final class ShareLogReader {
         if (cached.isPresent()) {
             return CompletableFuture.completedFuture(cached.get());
         }
-        int maxBytes = Math.clamp(sizeBytes, MIN_READ_BYTES, MAX_READ_BYTES);
+        int maxBytes = readBytes(sizeBytes);
         var request =
                 LeaderRequest.of(
                         () ->

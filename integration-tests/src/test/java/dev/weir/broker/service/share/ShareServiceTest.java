@@ -19,6 +19,7 @@ import dev.weir.broker.TestShareMember;
 import dev.weir.broker.TestShareMember.Received;
 import dev.weir.broker.TestTransactionalProducer;
 import dev.weir.broker.foundation.error.ErrorReason;
+import dev.weir.broker.foundation.limits.memory.FetchMemoryLimiter;
 import dev.weir.broker.service.group.share.core.ShareGroupSnapshot;
 import dev.weir.broker.service.share.model.ShareAdminService;
 import dev.weir.broker.service.share.model.ShareGroupDetails;
@@ -28,6 +29,7 @@ import dev.weir.client.StartPosition;
 import dev.weir.client.TopicChange;
 import dev.weir.client.TopicPartition;
 import dev.weir.client.WeirClient;
+import dev.weir.common.limits.ResourceOwner;
 
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -36,6 +38,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Predicate;
@@ -89,6 +93,37 @@ class ShareServiceTest {
                         .contains(new ShareAdminService.Listing("everywhere", 1));
             }
         }
+    }
+
+    @Test
+    void smallRecordsOfLargeBatchesWaitUntilAWholeBatchFits() {
+        create("large", 2, Map.of());
+        var values = Collections.nCopies(50, "x".repeat(10_000)).toArray(String[]::new);
+        append("large", 0, values);
+        append("large", 1, values);
+        // Only one read fits at a time.
+        var memory = new FetchMemoryLimiter(1_200_000);
+        var other = memory.lease(ResourceOwner.SYSTEM);
+        other.add(1_100_000);
+        try (var member = join(1, "large");
+                var lease = memory.lease(ResourceOwner.SYSTEM)) {
+            var fetch = member.fetch(List.of(), 1, 30_000, lease);
+            await().until(() -> memory.waits() > 0 || fetch.isDone());
+
+            assertThat(memory.usedBytes()).isEqualTo(other.heldBytes());
+
+            other.close();
+            var received = new ArrayList<>(TestShareMember.recordsOf(fetch.join()));
+            await().until(
+                            () -> {
+                                lease.release();
+                                var response = member.fetch(List.of(), 100, 1_000, lease).get();
+                                received.addAll(TestShareMember.recordsOf(response));
+                                return received.size() >= 100;
+                            });
+            assertThat(received).extracting(Received::count).hasSize(100).containsOnly(1);
+        }
+        assertThat(memory.usedBytes()).isZero();
     }
 
     @Test
