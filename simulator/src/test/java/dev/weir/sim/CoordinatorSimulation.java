@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.sim;
 
+import dev.weir.broker.service.group.core.GroupEffect;
 import dev.weir.broker.service.group.core.GroupStateRecord;
 
 import java.util.ArrayList;
 import java.util.List;
 
-/// The common part of the consumer group simulations. The simulated nodes run the production
+/// The common part of the group simulations. The simulated nodes run the production
 /// [CoordinatorRuntime], group state machine and record codec. The cluster metadata and the
 /// `__consumer_offsets` partition are replaced by simplified models.
 abstract class CoordinatorSimulation {
@@ -34,6 +35,11 @@ abstract class CoordinatorSimulation {
     ///
     /// @param isLast whether the record ends its batch
     abstract void onCommitted(GroupStateRecord record, boolean isLast);
+
+    /// Receives an effect that is addressed to the coordinator's node instead of a client.
+    void onEffectWithoutCall(SimCoordinatorNode node, GroupEffect effect) {
+        throw new InvariantViolation("BROKEN", effect + " has no recipient");
+    }
 
     final SimulationEngine engine() {
         return engine;

@@ -112,6 +112,7 @@ final class MemberRemovalChecker {
                     GroupEvent.AlterOffsets _,
                     GroupEvent.DescribeGroup _,
                     GroupEvent.DeleteGroup _,
+                    GroupEvent.Share _,
                     GroupEvent.OffsetFetch _,
                     GroupEvent.StableOffsetFetch _,
                     GroupEvent.TransactionalCommit _,

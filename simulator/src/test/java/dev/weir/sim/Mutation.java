@@ -30,6 +30,9 @@ record Mutation(
     private static final String CLASSIC =
             "broker-services/src/main/java/dev/weir/broker/service/group/classic/core/";
 
+    private static final String SHARE =
+            "broker-services/src/main/java/dev/weir/broker/service/group/share/core/";
+
     private static final String FORWARDING =
             "broker-services/src/main/java/dev/weir/broker/service/produce/core/";
 
@@ -60,6 +63,12 @@ record Mutation(
     static Mutation inClassic(
             String name, String invariants, String type, String original, String replacement) {
         return new Mutation(name, invariants, CLASSIC + type + ".java", original, replacement);
+    }
+
+    /// Returns a mutation of share groups.
+    static Mutation inShare(
+            String name, String invariants, String type, String original, String replacement) {
+        return new Mutation(name, invariants, SHARE + type + ".java", original, replacement);
     }
 
     /// Returns a mutation of the coordinator runtime.

@@ -40,6 +40,7 @@ class MutationTest {
                     new Suite(SimulationScenario.GROUPS, GroupMutations.QUICK),
                     new Suite(SimulationScenario.GROUPS, CoordinatorMutations.QUICK),
                     new Suite(SimulationScenario.CLASSIC, ClassicGroupMutations.QUICK),
+                    new Suite(SimulationScenario.SHARE, ShareMutations.QUICK),
                     new Suite(SimulationScenario.FORWARDING, ForwardingMutations.QUICK),
                     new Suite(SimulationScenario.SEARCHES, LeaderSearchMutations.QUICK),
                     new Suite(SimulationScenario.VOTERS, VoterMutations.QUICK),

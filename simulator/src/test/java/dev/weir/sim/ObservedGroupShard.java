@@ -9,11 +9,15 @@ import dev.weir.broker.service.group.core.GroupCoordinatorShard;
 import dev.weir.broker.service.group.core.GroupCoordinatorShard.Input;
 import dev.weir.broker.service.group.core.GroupEffect;
 import dev.weir.broker.service.group.core.GroupEvent;
+import dev.weir.broker.service.group.core.GroupMemoryBudget;
 import dev.weir.broker.service.group.core.GroupSnapshot;
 import dev.weir.broker.service.group.core.GroupStateRecord;
+import dev.weir.broker.service.group.share.core.ShareGroupSnapshot;
+import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.image.ClusterImage;
 
 import java.util.List;
+import java.util.UUID;
 import java.util.function.Supplier;
 
 /// Runs the real state machine of the group coordinator ([GroupCoordinatorShard]) in a simulation,
@@ -26,7 +30,17 @@ abstract class ObservedGroupShard
     private final GroupCoordinatorShard shard;
 
     ObservedGroupShard(GroupCoordinatorSettings settings) {
-        shard = new GroupCoordinatorShard(settings);
+        this(settings, new GroupMemoryBudget(Long.MAX_VALUE));
+    }
+
+    ObservedGroupShard(GroupCoordinatorSettings settings, GroupMemoryBudget memory) {
+        shard =
+                new GroupCoordinatorShard(
+                        settings, memory, new TopicIdPartition(new UUID(0, 0), 0), 0);
+    }
+
+    final List<ShareGroupSnapshot> shareGroups() {
+        return shard.shareGroups(_ -> true, group -> group);
     }
 
     final List<GroupSnapshot> groups() {
@@ -40,6 +54,11 @@ abstract class ObservedGroupShard
     void afterEvent(GroupEvent event) {}
 
     void afterTick() {}
+
+    /// Called for the image with which the shard is loaded, and for each later one.
+    void afterMetadata(ClusterImage image) {}
+
+    void afterClose() {}
 
     /// Called when the shard has been drained; `records` may be empty.
     void afterDrain(List<GroupStateRecord> records) {}
@@ -61,6 +80,7 @@ abstract class ObservedGroupShard
     public final void onLoaded(ClusterImage image, CoordinatorTimestamp time) {
         run(this::afterReplay);
         run(() -> shard.onLoaded(image, time));
+        run(() -> afterMetadata(image));
         run(this::afterLoad);
     }
 
@@ -78,6 +98,7 @@ abstract class ObservedGroupShard
     @Override
     public final void onMetadataChanged(ClusterImage image, CoordinatorTimestamp time) {
         run(() -> shard.onMetadataChanged(image, time));
+        run(() -> afterMetadata(image));
     }
 
     @Override
@@ -123,6 +144,7 @@ abstract class ObservedGroupShard
     @Override
     public final void close() {
         run(shard::close);
+        run(this::afterClose);
     }
 
     private static void run(Runnable call) {

@@ -98,10 +98,7 @@ final class SimCoordinatorNode implements SimulationEngine.Process, CoordinatorE
                             GroupCoordinator.OFFSETS_TOPIC,
                             new GroupStateRecordCodec(),
                             (_, leaderEpoch) -> simulation.newShard(leaderEpoch),
-                            (GroupEffect effect) -> {
-                                throw new InvariantViolation(
-                                        "BROKEN", effect + " has no recipient");
-                            },
+                            (GroupEffect effect) -> simulation.onEffectWithoutCall(this, effect),
                             EXPIRY_MS);
             runtime = new CoordinatorRuntime<>(id, definition, this);
             deliverImage(simulation.metadata().latest());

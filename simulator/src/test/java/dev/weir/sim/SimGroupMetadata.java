@@ -3,7 +3,16 @@ package dev.weir.sim;
 
 import static dev.weir.broker.service.group.GroupCoordinator.OFFSETS_TOPIC;
 
+import dev.weir.common.Endpoint;
+import dev.weir.common.TopicIdPartition;
+import dev.weir.common.config.ConfigScope;
+import dev.weir.common.feature.FeatureLevels;
 import dev.weir.metadata.image.ClusterImage;
+import dev.weir.metadata.record.BrokerFenced;
+import dev.weir.metadata.record.BrokerRegistered;
+import dev.weir.metadata.record.BrokerRegistration;
+import dev.weir.metadata.record.BrokerUnfenced;
+import dev.weir.metadata.record.ConfigSet;
 import dev.weir.metadata.record.MetadataRecord;
 import dev.weir.metadata.record.PartitionChanged;
 import dev.weir.metadata.record.PartitionCreated;
@@ -13,11 +22,12 @@ import dev.weir.metadata.record.TopicDeleted;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.UUID;
 
-/// Models the cluster metadata that consumer groups need: the topics, and the leader of the offsets
-/// partition. Nodes receive changes with a delay, but in order.
+/// Models the cluster metadata that groups need: topics, brokers, group settings, and the leader of
+/// the offsets partition. Nodes receive changes with a delay, but in order.
 final class SimGroupMetadata {
 
     private static final UUID GROUPS = new UUID(0, 1);
@@ -25,6 +35,7 @@ final class SimGroupMetadata {
     private final CoordinatorSimulation simulation;
     private ClusterImage latest = ClusterImage.EMPTY;
     private int topicsCreated;
+    private long registrations;
 
     SimGroupMetadata(CoordinatorSimulation simulation) {
         this.simulation = simulation;
@@ -98,6 +109,46 @@ final class SimGroupMetadata {
         latest.topics()
                 .topic(name)
                 .ifPresent(topic -> change(List.of(new TopicDeleted(topic.topicId()))));
+    }
+
+    /// Starts a leader epoch of a partition other than the offsets partition.
+    void elect(TopicIdPartition id, boolean hasLeader, int epoch) {
+        var next =
+                state(1, epoch, epoch).toBuilder()
+                        .leader(hasLeader ? OptionalInt.of(1) : OptionalInt.empty())
+                        .build();
+        change(List.of(PartitionChanged.to(id.topicId(), id.partition(), next)));
+    }
+
+    void configure(String group, String key, String value) {
+        change(List.of(new ConfigSet(new ConfigScope.Group(group), key, value)));
+    }
+
+    /// Registers and unfences a new incarnation of a node.
+    void register(int node) {
+        long number = ++registrations;
+        var endpoint = new Endpoint("localhost", 9_000 + node);
+        var registration =
+                new BrokerRegistration(
+                        node,
+                        new UUID(3, number),
+                        number,
+                        endpoint,
+                        endpoint,
+                        Optional.empty(),
+                        List.of(new UUID(2, node)),
+                        FeatureLevels.MIN_WEIR_VERSION_LEVEL,
+                        FeatureLevels.MAX_WEIR_VERSION_LEVEL);
+        change(List.of(new BrokerRegistered(registration), new BrokerUnfenced(node, number)));
+    }
+
+    void fence(int node) {
+        var registration = latest.brokers().broker(node).orElseThrow().registration();
+        change(List.of(new BrokerFenced(node, registration.registrationNumber())));
+    }
+
+    UUID incarnation(int node) {
+        return latest.brokers().broker(node).orElseThrow().incarnation();
     }
 
     private PartitionState state(int leader, int leaderEpoch, int partitionEpoch) {

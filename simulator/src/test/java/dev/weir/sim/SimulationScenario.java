@@ -11,6 +11,8 @@ enum SimulationScenario {
     GROUPS,
     /// Consumer groups that use the classic protocol: [ClassicGroupSimulation].
     CLASSIC,
+    /// Share groups, whose members lock individual records: [ShareSimulation].
+    SHARE,
     /// Forwarding of produce requests: [ForwardingSimulation].
     FORWARDING,
     /// Routing of requests and streams to a partition's leader: [LeaderSearchSimulation].
@@ -32,6 +34,7 @@ enum SimulationScenario {
             case CLUSTER -> ClusterSimulation.run(seed, isTracing);
             case GROUPS -> GroupSimulation.run(seed, isTracing);
             case CLASSIC -> ClassicGroupSimulation.run(seed, isTracing);
+            case SHARE -> ShareSimulation.run(seed, isTracing);
             case FORWARDING -> ForwardingSimulation.run(seed, isTracing);
             case SEARCHES -> LeaderSearchSimulation.run(seed, isTracing);
             case VOTERS -> VoterSimulation.run(seed, isTracing);
@@ -52,6 +55,7 @@ enum SimulationScenario {
             case CLUSTER -> new ClusterCounters();
             case GROUPS -> new GroupSimulationCounters();
             case CLASSIC -> new ClassicGroupCounters();
+            case SHARE -> new ShareCounters();
             case FORWARDING -> new ForwardingCounters();
             case SEARCHES -> new LeaderSearchCounters();
             case VOTERS -> new VoterCounters();
@@ -65,7 +69,15 @@ enum SimulationScenario {
     String command(long seed) {
         return switch (this) {
             case CLUSTER -> "./weir-sim " + seed;
-            case GROUPS, CLASSIC, FORWARDING, SEARCHES, VOTERS, TRANSACTIONS, JOURNAL, MISTAKES ->
+            case GROUPS,
+                    CLASSIC,
+                    SHARE,
+                    FORWARDING,
+                    SEARCHES,
+                    VOTERS,
+                    TRANSACTIONS,
+                    JOURNAL,
+                    MISTAKES ->
                     "./weir-sim " + argument() + " " + seed;
         };
     }

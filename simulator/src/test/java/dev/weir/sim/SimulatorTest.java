@@ -42,6 +42,12 @@ class SimulatorTest {
 
     @Test
     @Timeout(value = 1, unit = TimeUnit.HOURS)
+    void shareGroupInvariantsHoldInEverySeed() {
+        assertInvariantsHold(SimulationScenario.SHARE, 30);
+    }
+
+    @Test
+    @Timeout(value = 1, unit = TimeUnit.HOURS)
     void forwardingPreservesOrderInEverySeed() {
         assertInvariantsHold(SimulationScenario.FORWARDING, 200);
     }
@@ -163,6 +169,7 @@ class SimulatorTest {
         "CLUSTER, 21, 60",
         "GROUPS, 51, 100",
         "CLASSIC, 101, 200",
+        "SHARE, 31, 200",
         "TRANSACTIONS, 11, 20",
         "MISTAKES, 16, 200"
     })
@@ -174,7 +181,7 @@ class SimulatorTest {
 
     /// Continues after the seeds of the long tier.
     @ParameterizedTest
-    @CsvSource({"CLUSTER, 81, 390", "GROUPS, 151, 350", "TRANSACTIONS, 31, 70"})
+    @CsvSource({"CLUSTER, 81, 390", "GROUPS, 151, 350", "SHARE, 231, 1000", "TRANSACTIONS, 31, 70"})
     @Tag("simulation")
     @Timeout(value = 1, unit = TimeUnit.HOURS)
     void invariantsHoldInRemainingSeeds(SimulationScenario scenario, long from, long count) {

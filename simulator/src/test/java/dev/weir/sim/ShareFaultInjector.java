@@ -1,0 +1,117 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.sim;
+
+import dev.weir.common.config.GroupConfigKeys;
+
+/// Injects the faults of a [ShareSimulation] at random times, until the simulation heals.
+final class ShareFaultInjector {
+
+    /// The kinds of faults. Those that excuse a missing record occur in few runs, because they
+    /// could hide a loss.
+    enum Fault {
+        CHANGE_COORDINATOR(1_000),
+        /// The previous coordinator does not learn of the change for a while.
+        DEPOSE_COORDINATOR(600),
+        CRASH_NODE(600),
+        PAUSE_NODE(500),
+        KILL_WORKER(700),
+        COMPACT_OFFSETS(700),
+        CHANGE_LEADER(500),
+        ADD_PARTITION(300),
+        FAIL_DEAD_LETTER_TOPIC(500),
+        ELECT_UNCLEANLY(200),
+        DELETE_RECORDS(200),
+        COMPACT_RECORDS(300),
+        RESET_OFFSETS(150);
+
+        /// The share of runs that have this fault.
+        final int runsPerMille;
+
+        Fault(int runsPerMille) {
+            this.runsPerMille = runsPerMille;
+        }
+    }
+
+    private static final int MAX_PARTITIONS = 3;
+
+    private final ShareSimulation simulation;
+    private final SimulationEngine engine;
+
+    ShareFaultInjector(ShareSimulation simulation) {
+        this.simulation = simulation;
+        this.engine = simulation.engine();
+    }
+
+    void scheduleNext() {
+        engine.schedule(1 + engine.nextInt(simulation.plan().faultMs()), "fault", this::inject);
+    }
+
+    private void inject() {
+        if (!simulation.isFaulty()) {
+            return;
+        }
+        var plan = simulation.plan();
+        var fault = plan.faults().get(engine.nextInt(plan.faults().size()));
+        var partition = simulation.randomPartition();
+        engine.trace(fault.name());
+        switch (fault) {
+            case CHANGE_COORDINATOR -> simulation.changeCoordinator();
+            case DEPOSE_COORDINATOR -> {
+                simulation
+                        .coordinatorIn(simulation.metadata().latest())
+                        .blockMetadata(engine.nextInt(1_500));
+                simulation.changeCoordinator();
+            }
+            case CRASH_NODE -> crash(simulation.randomNode());
+            case PAUSE_NODE -> simulation.randomNode().pause(engine.nextInt(1_500));
+            case KILL_WORKER ->
+                    simulation.replaceSession(engine.nextInt(plan.sessions()), engine.chance(800));
+            case COMPACT_OFFSETS -> simulation.log().compact();
+            case CHANGE_LEADER -> {
+                partition.elect(engine.chance(500), 0);
+                engine.schedule(engine.nextInt(600), "elect", () -> partition.elect(true, 0));
+            }
+            case ADD_PARTITION -> {
+                if (simulation.partitions().size() < MAX_PARTITIONS) {
+                    simulation.addPartition();
+                }
+            }
+            case FAIL_DEAD_LETTER_TOPIC -> simulation.failDeadLetterTopic(engine.nextInt(3_000));
+            case ELECT_UNCLEANLY -> partition.elect(true, engine.pick(2, 10, 200));
+            case DELETE_RECORDS -> partition.deletePrefix();
+            case COMPACT_RECORDS -> partition.compact();
+            case RESET_OFFSETS ->
+                    simulation.reset(partition, engine.nextInt((int) partition.endOffset() + 1));
+        }
+        if (plan.ordering() == ShareSimulationPlan.Ordering.CHANGING && engine.chance(300)) {
+            simulation.configure(
+                    GroupConfigKeys.SHARE_ORDERING, engine.chance(500) ? "key" : "none");
+        }
+        scheduleNext();
+    }
+
+    private void crash(SimCoordinatorNode node) {
+        if (!simulation.nodes().stream().allMatch(SimCoordinatorNode::isUp)) {
+            return;
+        }
+        node.crash();
+        simulation.replaceSessionsOf(node);
+        int detectionMs = engine.nextInt(500);
+        engine.schedule(
+                detectionMs,
+                "fence",
+                () -> {
+                    simulation.metadata().fence(node.id());
+                    if (simulation.coordinatorIn(simulation.metadata().latest()).equals(node)) {
+                        simulation.changeCoordinator();
+                    }
+                });
+        engine.schedule(
+                detectionMs + engine.nextInt(1_000),
+                "restart",
+                () -> {
+                    simulation.metadata().register(node.id());
+                    node.start();
+                });
+    }
+}

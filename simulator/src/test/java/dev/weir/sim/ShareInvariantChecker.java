@@ -1,0 +1,437 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.sim;
+
+import dev.weir.broker.service.group.core.GroupEffect;
+import dev.weir.broker.service.group.share.core.Acknowledgement;
+import dev.weir.broker.service.group.share.core.ShareEvent;
+import dev.weir.broker.service.group.share.core.ShareResult;
+import dev.weir.broker.service.group.share.core.ShareSessionId;
+import dev.weir.broker.service.group.share.core.ShareTask;
+import dev.weir.common.TopicIdPartition;
+
+import org.jspecify.annotations.Nullable;
+
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+
+/// Checks the [ShareHistory] of a run against the guarantees of share groups. It uses only
+/// requests, responses and the topic's log, and does not know how the coordinator stores its state.
+///
+/// - `LOST`: every record is accepted or has a dead letter, unless it was removed from the log or
+///   skipped by a reset. Without a dead-letter topic, a record may be given up instead.
+/// - `FINISHED`: no record is acquired after a confirmed accept or reject, or after its dead
+///   letter.
+/// - `HOLDER`: no record is acquired while its previous lock is valid.
+/// - `ACK`: only the holder's acknowledgement is confirmed, and it is not refused while the lock is
+///   valid, even after a failover.
+/// - `ORDER`: with order per key, a record is acquired only after the earlier ones of its key are
+///   finished.
+/// - `COUNT`: the delivery count includes every delivery, excludes responses that are known to be
+///   lost, and stays within the limit.
+/// - `DELAY`: no record is acquired during the retry delay that follows its release.
+/// - `DEAD`: only a record that was rejected or has reached the limit becomes a dead letter.
+/// - `OFFSET`: an acquired offset is that of a record in the reported leader epoch.
+final class ShareInvariantChecker {
+
+    /// What the history so far proves about one record.
+    private static final class Progress {
+        final SimSharePartition.Item item;
+        final List<ShareHistory.Request> requests = new ArrayList<>();
+
+        /// The poll that last acquired the record; null once that lock has certainly ended.
+        ShareEvent.@Nullable Poll holder;
+
+        /// The time before which the lock is certainly valid; 0 if it may have been released.
+        long lockedUntilMs;
+
+        long delayedUntilMs;
+        int count;
+        int minCount;
+
+        /// The highest possible delivery count, minus the number of unanswered polls so far. Each
+        /// such poll may have acquired the record.
+        int maxCountBase;
+
+        boolean mayBeAccepted;
+        boolean mayBeRejected;
+        boolean isAccepted;
+        boolean isArchiving;
+        boolean hasAcquiredSuccessor;
+
+        Progress(SimSharePartition.Item item) {
+            this.item = item;
+        }
+    }
+
+    private record Position(TopicIdPartition partition, long offset) {}
+
+    private final ShareSimulation simulation;
+    private final ShareSimulationPlan plan;
+    private final ShareCounters counters;
+    private final ShareHistory history;
+    private final Map<SimSharePartition.Item, Progress> records = new HashMap<>();
+    private final Map<Position, Progress> locks = new LinkedHashMap<>();
+    private final Map<ShareSessionId, Long> lastSequences = new HashMap<>();
+    private final Map<TopicIdPartition, Long> resetOffsets = new HashMap<>();
+
+    /// The partitions whose last reset has no response. They are not checked until it is repeated.
+    private final Set<TopicIdPartition> resetting = new HashSet<>();
+
+    private int unansweredPolls;
+    private long nowMs;
+
+    ShareInvariantChecker(ShareSimulation simulation, ShareHistory history) {
+        this.simulation = simulation;
+        this.plan = simulation.plan();
+        this.counters = simulation.counters();
+        this.history = history;
+    }
+
+    /// Checks all invariants except `LOST`.
+    void checkHistory() {
+        for (var entry : history.entries()) {
+            switch (entry) {
+                case ShareHistory.Request request -> onRequest(request);
+                case ShareHistory.Unfenced(var incarnations) -> {
+                    for (var record : locks.values()) {
+                        if (record.holder != null
+                                && !incarnations.contains(record.holder.session().incarnation())) {
+                            record.lockedUntilMs = 0;
+                        }
+                    }
+                }
+                case ShareHistory.Drained(var copies, long atMs) -> {
+                    nowMs = atMs;
+                    copies.forEach(this::onCopy);
+                }
+            }
+        }
+    }
+
+    /// Checks `LOST`. Call it after [#checkHistory], if the group reports no unfinished records.
+    void checkNothingIsLost() {
+        nowMs = simulation.engine().nowMs();
+        for (var partition : simulation.partitions()) {
+            for (var item : partition.written()) {
+                var record = progressOf(item);
+                require(
+                        mayBeFinished(record),
+                        "LOST",
+                        record,
+                        "was neither accepted nor copied to the dead-letter topic");
+            }
+        }
+    }
+
+    private void onRequest(ShareHistory.Request request) {
+        nowMs = request.atMs();
+        var response = history.responseTo(request);
+        if (response instanceof GroupEffect.StatusResponse) {
+            return; // A request that fails must change nothing.
+        }
+        if (request.event() instanceof ShareEvent.ResetOffsets(var offsets)) {
+            offsets.forEach((partition, offset) -> onReset(partition, offset, response != null));
+        } else if (request.event() instanceof ShareEvent.Poll poll) {
+            onPoll(
+                    request,
+                    poll,
+                    response instanceof GroupEffect.ShareReply(_, ShareResult.Polled polled)
+                            ? polled
+                            : null);
+        }
+    }
+
+    private void onReset(TopicIdPartition partition, long offset, boolean isConfirmed) {
+        counters.resets++;
+        records.keySet().removeIf(item -> item.partition.equals(partition));
+        locks.keySet().removeIf(position -> position.partition().equals(partition));
+        resetOffsets.put(partition, offset);
+        if (isConfirmed) {
+            resetting.remove(partition);
+        } else {
+            resetting.add(partition);
+        }
+    }
+
+    private void onPoll(
+            ShareHistory.Request request,
+            ShareEvent.Poll poll,
+            ShareResult.@Nullable Polled result) {
+        // The coordinator may ignore a poll that is repeated or overtaken, or follows a last poll.
+        boolean isApplied =
+                result != null && poll.sequence() > lastSequences.getOrDefault(poll.session(), 0L);
+        lastSequences.merge(
+                poll.session(), poll.isLast() ? Long.MAX_VALUE : poll.sequence(), Math::max);
+        var held =
+                locks.values().stream()
+                        .filter(
+                                record ->
+                                        record.holder != null
+                                                && record.holder.session().equals(poll.session()))
+                        .toList();
+        for (var record : held) {
+            long lockSequence = Objects.requireNonNull(record.holder).sequence();
+            if (poll.receivedSequence() < lockSequence && lockSequence < poll.sequence()) {
+                counters.undeliveredLocks++;
+                record.requests.add(request);
+                onUndelivered(record, isApplied && isLocked(record));
+            }
+        }
+        for (int i = 0; i < poll.acknowledgements().size(); i++) {
+            var acknowledgement = poll.acknowledgements().get(i);
+            var meant = held.stream().filter(record -> isMeant(record, acknowledgement)).toList();
+            meant.forEach(record -> record.requests.add(request));
+            boolean isHolder =
+                    meant.size()
+                            == acknowledgement.lastOffset() - acknowledgement.firstOffset() + 1;
+            if (result != null && result.refused().contains(i)) {
+                counters.refusals++;
+                // Kafka's acknowledgements of a partition fail together.
+                if (isHolder
+                        && isApplied
+                        && (!poll.session().isKafka() || result.refused().size() == 1)) {
+                    require(
+                            !meant.stream().allMatch(this::isLocked),
+                            "ACK",
+                            meant.getFirst(),
+                            "is locked, but its holder was refused");
+                }
+            } else if (isHolder) {
+                meant.forEach(record -> onAcknowledged(record, acknowledgement, result != null));
+            } else if (result != null && !resetting.contains(acknowledgement.partition())) {
+                throw new InvariantViolation(
+                        "ACK", "confirmed without a lock: " + acknowledgement + " of " + request);
+            }
+        }
+        for (var record : held) {
+            if (poll.isLast() || poll.abandoned().contains(record.item.partition)) {
+                record.lockedUntilMs = 0;
+            }
+        }
+        locks.values().removeIf(record -> record.holder == null);
+        if (result == null) {
+            counters.unansweredPolls++;
+            unansweredPolls++;
+        } else {
+            result.acquired().forEach(acquisition -> onAcquisition(request, poll, acquisition));
+        }
+    }
+
+    private static boolean isMeant(Progress record, Acknowledgement acknowledgement) {
+        return record.holder != null
+                && record.item.partition.equals(acknowledgement.partition())
+                && record.item.offset >= acknowledgement.firstOffset()
+                && record.item.offset <= acknowledgement.lastOffset()
+                && (acknowledgement.deliveryCount() == 0
+                        || acknowledgement.deliveryCount() == record.count);
+    }
+
+    private void onUndelivered(Progress record, boolean isCertain) {
+        record.minCount = record.count - 1;
+        if (isCertain) {
+            record.maxCountBase = record.minCount - unansweredPolls;
+        }
+        unlock(record, isCertain);
+    }
+
+    private static void unlock(Progress record, boolean isCertain) {
+        record.lockedUntilMs = 0;
+        if (isCertain) {
+            record.holder = null;
+        }
+    }
+
+    private void onAcknowledged(
+            Progress record, Acknowledgement acknowledgement, boolean isConfirmed) {
+        if (isConfirmed) {
+            // The lock still existed, so no earlier attempt took effect.
+            record.mayBeAccepted = false;
+            record.mayBeRejected = false;
+        }
+        switch (acknowledgement.type()) {
+            case ACCEPT, GAP -> {
+                counters.accepts += isConfirmed ? 1 : 0;
+                record.mayBeAccepted = true;
+                record.isAccepted = isConfirmed;
+                unlock(record, isConfirmed);
+            }
+            case REJECT -> {
+                record.mayBeRejected = true;
+                record.isArchiving |= isConfirmed;
+                unlock(record, isConfirmed);
+            }
+            case RELEASE -> {
+                if (isConfirmed) {
+                    int delayMs = acknowledgement.delayMs();
+                    record.delayedUntilMs =
+                            nowMs
+                                    + (delayMs == Acknowledgement.DEFAULT_DELAY
+                                            ? backoffMs(record)
+                                            : delayMs);
+                }
+                unlock(record, isConfirmed);
+            }
+            case RENEW -> {
+                if (isConfirmed) {
+                    counters.renewals++;
+                    record.lockedUntilMs = nowMs + plan.lockMs();
+                }
+            }
+            case UNDELIVERED -> onUndelivered(record, isConfirmed);
+        }
+    }
+
+    private int backoffMs(Progress record) {
+        return Math.min(plan.backoffMs() << (record.count - 1), ShareSimulation.MAX_BACKOFF_MS);
+    }
+
+    private void onAcquisition(
+            ShareHistory.Request request,
+            ShareEvent.Poll poll,
+            ShareResult.Acquisition acquisition) {
+        if (resetting.contains(acquisition.partition())) {
+            return;
+        }
+        for (var range : acquisition.ranges()) {
+            for (long offset = range.firstOffset(); offset <= range.lastOffset(); offset++) {
+                var item =
+                        simulation
+                                .partition(acquisition.partition())
+                                .find(offset, acquisition.leaderEpoch());
+                if (item == null) {
+                    throw new InvariantViolation(
+                            "OFFSET", "no record has offset " + offset + " of " + acquisition);
+                }
+                var record = progressOf(item);
+                record.requests.add(request);
+                checkAcquirable(record, range.deliveryCount());
+                lock(record, poll, range.deliveryCount());
+            }
+        }
+    }
+
+    private void checkAcquirable(Progress record, int count) {
+        require(
+                !record.isAccepted && !record.isArchiving,
+                "FINISHED",
+                record,
+                "was acquired after it was finished");
+        require(!isLocked(record), "HOLDER", record, "was acquired while it was locked");
+        require(
+                nowMs >= record.delayedUntilMs,
+                "DELAY",
+                record,
+                "was acquired during its retry delay");
+        require(
+                count > record.minCount
+                        && count <= Math.min(maxCount(record) + 1, plan.deliveryLimit()),
+                "COUNT",
+                record,
+                "has a wrong delivery count");
+        if (plan.ordering() == ShareSimulationPlan.Ordering.KEY) {
+            require(
+                    !record.hasAcquiredSuccessor,
+                    "ORDER",
+                    record,
+                    "was acquired after a later record of its key");
+            for (var item = record.item.previousOfKey;
+                    item != null && !progressOf(item).hasAcquiredSuccessor;
+                    item = item.previousOfKey) {
+                var earlier = progressOf(item);
+                require(
+                        mayBeFinished(earlier),
+                        "ORDER",
+                        earlier,
+                        "was unfinished when a later record of its key was acquired");
+                earlier.hasAcquiredSuccessor = true;
+            }
+        }
+    }
+
+    private void lock(Progress record, ShareEvent.Poll poll, int count) {
+        counters.acquisitions++;
+        counters.redeliveries += count > 1 ? 1 : 0;
+        counters.expiredLocks += record.lockedUntilMs > 0 ? 1 : 0;
+        record.holder = poll;
+        record.lockedUntilMs = nowMs + plan.lockMs();
+        record.count = count;
+        record.minCount = count;
+        record.maxCountBase = count - unansweredPolls;
+        record.mayBeAccepted = false;
+        record.mayBeRejected = false;
+        locks.put(new Position(record.item.partition, record.item.offset), record);
+    }
+
+    private void onCopy(ShareTask.CopyDeadLetters task) {
+        for (var letter : task.letters()) {
+            var items =
+                    simulation.partition(task.partition()).written().stream()
+                            .filter(item -> item.offset == letter.offset())
+                            .toList();
+            // A task has no leader epoch, so an offset that was reused after a truncation is
+            // ambiguous.
+            if (items.size() == 1 && !resetting.contains(task.partition())) {
+                var record = progressOf(items.getFirst());
+                require(
+                        mayBeGivenUp(record)
+                                && (record.mayBeRejected
+                                        || letter.deliveryCount() >= plan.deliveryLimit()),
+                        "DEAD",
+                        record,
+                        "became a dead letter without a cause");
+                record.isArchiving = true;
+                record.mayBeAccepted = false;
+                unlock(record, true);
+            }
+        }
+    }
+
+    private Progress progressOf(SimSharePartition.Item item) {
+        return records.computeIfAbsent(item, Progress::new);
+    }
+
+    private int maxCount(Progress record) {
+        return record.maxCountBase + unansweredPolls;
+    }
+
+    private boolean isLocked(Progress record) {
+        return nowMs < record.lockedUntilMs
+                && !(record.item.isTruncated() && record.item.removedAtMs <= nowMs);
+    }
+
+    private boolean mayBeGivenUp(Progress record) {
+        return !record.isAccepted
+                && !isLocked(record)
+                && (record.mayBeRejected || maxCount(record) >= plan.deliveryLimit());
+    }
+
+    private boolean mayBeFinished(Progress record) {
+        var item = record.item;
+        return record.mayBeAccepted
+                || (plan.hasDeadLetterTopic() ? item.deadLetterAtMs <= nowMs : mayBeGivenUp(record))
+                || (item.removedAtMs <= nowMs && !isLocked(record))
+                || item.offset < resetOffsets.getOrDefault(item.partition, 0L);
+    }
+
+    private void require(boolean holds, String invariant, Progress record, String problem) {
+        if (!holds) {
+            for (var request : record.requests) {
+                simulation
+                        .engine()
+                        .trace(
+                                "history of the record: "
+                                        + request
+                                        + " -> "
+                                        + history.responseTo(request));
+            }
+            throw new InvariantViolation(
+                    invariant, "at %d ms, %s %s".formatted(nowMs, record.item, problem));
+        }
+    }
+}

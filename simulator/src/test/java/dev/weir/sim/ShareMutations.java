@@ -1,0 +1,121 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.sim;
+
+import static dev.weir.sim.Mutation.inGroup;
+import static dev.weir.sim.Mutation.inShare;
+
+import java.util.List;
+
+/// Bugs that are injected into share groups to check that the simulator detects them. Each
+/// invariant has at least one.
+final class ShareMutations {
+
+    static final List<Mutation> QUICK =
+            List.of(
+                    inShare(
+                            "does not store that a record is finished",
+                            "FINISHED ORDER DEAD STUCK",
+                            "UnfinishedRecords",
+                            "byOffset.remove(record.offset); onChanged.accept(record.offset);",
+                            "byOffset.remove(record.offset);"),
+                    inShare(
+                            "makes an accepted record available again",
+                            "FINISHED DEAD",
+                            "PartitionDeliveries",
+                            "range.forEach(records::finish); accepted +=",
+                            "range.forEach(accepted == 0 ? records::makeWaiting : records::finish);"
+                                    + " accepted +="),
+                    inShare(
+                            "ends locks after half their duration",
+                            "HOLDER",
+                            "RecordLock",
+                            "= context.config.lockDurationMs;",
+                            "= context.config.lockDurationMs / 2;"),
+                    inShare(
+                            "forgets locks in a failover",
+                            "ACK HOLDER",
+                            "PartitionDeliveries",
+                            "records.makeAcquired(record, locks.computeIfAbsent(status, newLock));",
+                            "{}"),
+                    inShare(
+                                    "accepts the acknowledgement of another session",
+                                    "ACK",
+                                    "PartitionDeliveries",
+                                    "&& record.lock.holder.equals(holder)",
+                                    "")
+                            .withLikelySeed(19),
+                    inShare(
+                                    "confirms a renewal without a commit",
+                                    "ACK",
+                                    "PollProcessor",
+                                    "context.host.confirmLeadership();",
+                                    "")
+                            .withLikelySeed(54),
+                    inShare(
+                            "does not block a key during a retry delay",
+                            "ORDER",
+                            "UnfinishedRecords",
+                            "previous.keyHash == record.keyHash",
+                            "previous.keyHash == record.keyHash && previous.state !="
+                                    + " RecordState.DELAYED"),
+                    inShare(
+                                    "finishes records whose dead letters were not written",
+                                    "LOST ORDER",
+                                    "SharePartition",
+                                    "outcome.copied().forEach(",
+                                    "outcome.task().letters().stream().map(ShareTask.DeadLetter::offset).forEach(")
+                            .withLikelySeed(8),
+                    inShare(
+                                    "writes the header before the pages",
+                                    "LOST ORDER",
+                                    "SharePartition",
+                                    "pages.write(records); writeHeader();",
+                                    "writeHeader(); pages.write(records);")
+                            .withLikelySeed(9),
+                    inShare(
+                                    "skips the records that do not fit a limit",
+                                    "LOST ORDER",
+                                    "SharePartition",
+                                    "return run.firstOffset() + i;",
+                                    "return summary.nextOffset();")
+                            .withLikelySeed(7),
+                    inShare(
+                                    "counts a lost response as a delivery",
+                                    "COUNT DEAD",
+                                    "PollProcessor",
+                                    "holder.undoLocksAfter(poll.receivedSequence());",
+                                    "")
+                            .withLikelySeed(3),
+                    inShare(
+                            "forgets retry delays in a failover",
+                            "DELAY",
+                            "PartitionDeliveries",
+                            "case Status.Delayed status -> delay(record, status);",
+                            "case Status.Delayed status -> {}"),
+                    inShare(
+                            "gives a record up one delivery too early",
+                            "DEAD LOST ORDER",
+                            "PartitionDeliveries",
+                            "record.deliveryCount >= limit",
+                            "record.deliveryCount >= limit - 1"),
+                    inShare(
+                            "keeps truncated records",
+                            "OFFSET",
+                            "SharePartition",
+                            "deliveries.removeFrom(nextOffset);",
+                            ""),
+                    inShare(
+                            "does not wake waiting sessions",
+                            "STUCK",
+                            "ShareGroup",
+                            "waiters.wakeFor(partition);",
+                            ""),
+                    inGroup(
+                            "keeps the memory of records after a failover",
+                            "MEMORY",
+                            "ShareGroupTable",
+                            "recordCharges.resize(0, null);",
+                            ""));
+
+    private ShareMutations() {}
+}

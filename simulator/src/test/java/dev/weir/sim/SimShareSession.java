@@ -1,0 +1,298 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.sim;
+
+import dev.weir.broker.service.group.share.core.Acknowledgement;
+import dev.weir.broker.service.group.share.core.AcquiredRange;
+import dev.weir.broker.service.group.share.core.ShareDemand;
+import dev.weir.broker.service.group.share.core.ShareEvent;
+import dev.weir.broker.service.group.share.core.ShareLimits;
+import dev.weir.broker.service.group.share.core.ShareResult;
+import dev.weir.broker.service.group.share.core.ShareSessionId;
+import dev.weir.common.TopicIdPartition;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.UUID;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+
+/// Models a worker of a share group together with its session on the node that it is connected to.
+/// The session has one poll in flight, and retries it with a new sequence number. While faults are
+/// injected, the worker also releases, rejects and renews records, and outlasts its locks.
+final class SimShareSession {
+
+    private static final int TIMEOUT_MS = 400;
+    private static final int HEARTBEAT_MS = 10_000;
+
+    /// An acknowledgement that the worker will send.
+    private record Decision(long dueMs, Acknowledgement acknowledgement) {}
+
+    private final ShareSimulation simulation;
+    private final SimulationEngine engine;
+    private final SimCoordinatorNode node;
+    private final ShareSessionId id;
+    private final int window;
+    private final int maxBytes;
+    private final List<Decision> decisions = new ArrayList<>();
+    private long sequence;
+    private long receivedSequence;
+    private int memberEpoch;
+    private boolean isClosed;
+
+    /// Rises whenever the session stops waiting, which invalidates earlier responses and timers.
+    private long step;
+
+    SimShareSession(ShareSimulation simulation, SimCoordinatorNode node, ShareSessionId id) {
+        this.simulation = simulation;
+        this.engine = simulation.engine();
+        this.node = node;
+        this.id = id;
+        this.window = engine.pick(1, 4, 10, 30);
+        this.maxBytes = engine.pick(250, 1 << 20, 1 << 20);
+    }
+
+    SimCoordinatorNode node() {
+        return node;
+    }
+
+    void start() {
+        if (simulation.plan().hasMembers()) {
+            heartbeat();
+        }
+        after(50, () -> fetch(false));
+    }
+
+    /// Ends the session. Without a last poll, its locks remain until they expire.
+    void close(boolean sendsLastPoll) {
+        isClosed = true;
+        step++;
+        if (sendsLastPoll) {
+            poll(takeDue());
+            simulation.call(node, heartbeatOf(-1), _ -> {});
+        }
+    }
+
+    private String memberId() {
+        return "m" + id.number();
+    }
+
+    private ShareEvent heartbeatOf(int epoch) {
+        return new ShareEvent.Heartbeat(
+                memberId(),
+                epoch,
+                "client",
+                "host",
+                "",
+                Optional.of(new TreeSet<>(Set.of(ShareSimulation.TOPIC))));
+    }
+
+    private void heartbeat() {
+        if (!isClosed) {
+            simulation.call(
+                    node,
+                    heartbeatOf(memberEpoch),
+                    result ->
+                            memberEpoch =
+                                    result.orElse(null) instanceof ShareResult.Membership member
+                                            ? member.epoch()
+                                            : 0);
+            engine.scheduleOn(
+                    node,
+                    memberEpoch == 0 ? TIMEOUT_MS : HEARTBEAT_MS,
+                    "heartbeat",
+                    this::heartbeat);
+        }
+    }
+
+    private void fetch(boolean wasEmpty) {
+        var due = takeDue();
+        boolean hasCapacity = decisions.size() < window;
+        if (!due.isEmpty() || (hasCapacity && !wasEmpty)) {
+            poll(due);
+            return;
+        }
+        long waitMs = simulation.isFaulty() ? 2_000 : ShareLimits.MAX_WAIT_MS;
+        if (hasCapacity) {
+            call(
+                    new ShareEvent.Await(id, demand(), (int) waitMs),
+                    result -> fetch(!((ShareResult.Awaited) result).hasRecords()),
+                    () -> fetch(false));
+        }
+        waitMs += TIMEOUT_MS;
+        for (var decision : decisions) {
+            waitMs = Math.min(waitMs, decision.dueMs() - engine.nowMs());
+        }
+        after(waitMs, () -> fetch(true));
+    }
+
+    private List<Acknowledgement> takeDue() {
+        Predicate<Decision> isDue = decision -> decision.dueMs() <= engine.nowMs();
+        var due = decisions.stream().filter(isDue).map(Decision::acknowledgement).toList();
+        decisions.removeIf(isDue);
+        return due;
+    }
+
+    private ShareDemand demand() {
+        if (isClosed || decisions.size() >= window) {
+            return ShareDemand.NONE;
+        }
+        var topics = new TreeSet<UUID>();
+        var partitions = new TreeSet<TopicIdPartition>();
+        if (id.isKafka()) {
+            simulation.partitions().forEach(partition -> partitions.add(partition.id()));
+        } else {
+            topics.add(ShareSimulation.TOPIC_ID);
+        }
+        return new ShareDemand(
+                topics, partitions, window - decisions.size(), maxBytes, id.isKafka());
+    }
+
+    private void poll(List<Acknowledgement> acknowledgements) {
+        var abandoned = new TreeSet<TopicIdPartition>();
+        if (id.isKafka() && simulation.isFaulty() && engine.chance(20)) {
+            abandoned.add(simulation.randomPartition().id());
+        }
+        var poll =
+                new ShareEvent.Poll(
+                        id,
+                        memberId(),
+                        ++sequence,
+                        receivedSequence,
+                        acknowledgements,
+                        abandoned,
+                        demand(),
+                        isClosed);
+        // A real session eventually gives up its acknowledgements too.
+        Runnable retry =
+                () ->
+                        poll(
+                                simulation.isFaulty() && engine.chance(50)
+                                        ? List.of()
+                                        : acknowledgements);
+        call(poll, result -> onPolled((ShareResult.Polled) result), retry);
+        after(TIMEOUT_MS, retry);
+    }
+
+    private void onPolled(ShareResult.Polled polled) {
+        if (!isClosed) {
+            receivedSequence = sequence;
+            for (var acquisition : polled.acquired()) {
+                acquisition.ranges().forEach(range -> read(acquisition, range));
+            }
+            fetch(polled.acquired().isEmpty());
+        }
+    }
+
+    /// Reads acquired records from the log, and passes them to the worker in parts of random
+    /// length.
+    private void read(ShareResult.Acquisition acquisition, AcquiredRange range) {
+        var log = simulation.partition(acquisition.partition());
+        if (log.epoch() != acquisition.leaderEpoch() || simulation.isUnlucky()) {
+            decide(0, log.id(), range, Acknowledgement.Type.UNDELIVERED, engine.pick(0, 500));
+            return;
+        }
+        long first = range.firstOffset();
+        for (long last = first; last <= range.lastOffset(); last++) {
+            boolean isGap = log.read(last) == null;
+            if (last == range.lastOffset()
+                    || isGap != (log.read(last + 1) == null)
+                    || engine.chance(400)) {
+                var part = new AcquiredRange(first, last, id.isKafka() ? 0 : range.deliveryCount());
+                if (isGap) {
+                    simulation.counters().gaps++;
+                    decide(0, log.id(), part, Acknowledgement.Type.GAP);
+                } else {
+                    process(log.id(), part);
+                }
+                first = last + 1;
+            }
+        }
+    }
+
+    private void process(TopicIdPartition partition, AcquiredRange range) {
+        int workMs = simulation.isFaulty() ? engine.pick(0, 0, 20, 150) : 0;
+        int lockMs = simulation.plan().lockMs();
+        if (!simulation.isFaulty() || !engine.chance(simulation.plan().failurePerMille())) {
+            decide(workMs, partition, range, Acknowledgement.Type.ACCEPT);
+            return;
+        }
+        switch (engine.nextInt(8)) {
+            case 0 -> decide(workMs, partition, range, Acknowledgement.Type.REJECT);
+            case 1 ->
+                    decide(
+                            lockMs + engine.nextInt(500),
+                            partition,
+                            range,
+                            Acknowledgement.Type.ACCEPT);
+            case 2 -> {
+                decide(lockMs / 2, partition, range, Acknowledgement.Type.RENEW);
+                decide(lockMs + 200, partition, range, Acknowledgement.Type.ACCEPT);
+            }
+            case 3 ->
+                    decide(
+                            workMs,
+                            partition,
+                            range,
+                            Acknowledgement.Type.RELEASE,
+                            engine.pick(0, 100, 1_500));
+            case 4 -> {
+                // The worker never acknowledges these records.
+            }
+            default -> decide(workMs, partition, range, Acknowledgement.Type.RELEASE);
+        }
+    }
+
+    private void decide(
+            int afterMs,
+            TopicIdPartition partition,
+            AcquiredRange range,
+            Acknowledgement.Type type) {
+        decide(afterMs, partition, range, type, Acknowledgement.DEFAULT_DELAY);
+    }
+
+    private void decide(
+            int afterMs,
+            TopicIdPartition partition,
+            AcquiredRange range,
+            Acknowledgement.Type type,
+            int delayMs) {
+        var reason = type == Acknowledgement.Type.REJECT ? "rejected by " + memberId() : "";
+        decisions.add(
+                new Decision(
+                        engine.nowMs() + afterMs,
+                        new Acknowledgement(
+                                partition,
+                                range.firstOffset(),
+                                range.lastOffset(),
+                                type,
+                                range.deliveryCount(),
+                                delayMs,
+                                reason)));
+    }
+
+    private void call(ShareEvent event, Consumer<ShareResult> onResult, Runnable retry) {
+        long inStep = step;
+        simulation.call(
+                node,
+                event,
+                result ->
+                        endStep(
+                                inStep,
+                                () -> result.ifPresentOrElse(onResult, () -> after(100, retry))));
+    }
+
+    private void after(long delayMs, Runnable next) {
+        long inStep = step;
+        engine.scheduleOn(node, delayMs, "session timer", () -> endStep(inStep, next));
+    }
+
+    private void endStep(long inStep, Runnable next) {
+        if (step == inStep) {
+            step++;
+            next.run();
+        }
+    }
+}
