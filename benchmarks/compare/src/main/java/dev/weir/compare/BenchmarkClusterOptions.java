@@ -35,7 +35,7 @@ final class BenchmarkClusterOptions {
             description = {
                 "When Weir acknowledges a record: once it is in the page cache of every in-sync"
                         + " replica, as in Kafka (replicated), or on their stable storage (fsync).",
-                "Default: fsync for transactions, otherwise replicated."
+                "Default: fsync for transactions and queue, otherwise replicated."
             })
     private @Nullable String durability;
 
@@ -46,7 +46,7 @@ final class BenchmarkClusterOptions {
             description =
                     "Make Kafka flush every batch (flush.messages=1), which it does not do by"
                             + " default.")
-    private boolean isKafkaFsync;
+    boolean isKafkaFsync;
 
     @Option(
             names = "--warm-gb",

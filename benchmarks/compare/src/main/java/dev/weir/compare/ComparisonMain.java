@@ -24,6 +24,7 @@ import picocli.CommandLine.Command;
             ConsumeScenario.class,
             LatencyScenario.class,
             TransactionScenario.class,
+            QueueScenario.class,
             FailoverScenario.class,
             BaselineScenario.class,
             FlushScenario.class

@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.compare;
 
+import dev.weir.compare.load.KafkaBacklogGenerator;
 import dev.weir.compare.load.KafkaClientSecurity;
 import dev.weir.compare.load.KafkaConsumeLoadGenerator;
 import dev.weir.compare.load.KafkaLatencyLoadGenerator;
 import dev.weir.compare.load.KafkaProduceLoadGenerator;
+import dev.weir.compare.load.KafkaQueueLoadGenerator;
 import dev.weir.compare.load.KafkaTransactionLoadGenerator;
 
 import java.nio.file.Path;
@@ -147,6 +149,35 @@ record KafkaClientLauncher(
                 json.get("commitP99").asDouble(),
                 json.get("endToEndP50").asDouble(),
                 json.get("endToEndP99").asDouble());
+    }
+
+    void writeBacklog(SystemUnderTest.ThroughputWorkload load) {
+        run(
+                "kafka-backlog",
+                KafkaBacklogGenerator.class.getName(),
+                bootstrap,
+                load.topic(),
+                String.valueOf(load.recordSize()),
+                String.valueOf(load.records()));
+    }
+
+    SystemUnderTest.QueueResult work(SystemUnderTest.QueueWorkload load) {
+        var result =
+                run(
+                        "kafka-queue",
+                        KafkaQueueLoadGenerator.class.getName(),
+                        bootstrap,
+                        load.topic(),
+                        String.valueOf(load.records()),
+                        String.valueOf(load.workers()),
+                        String.valueOf(load.recordsPerPoll()),
+                        String.valueOf(load.warmUpSeconds()),
+                        String.valueOf(load.seconds()));
+        var json = WeirSystemUnderTest.parse(result.lastLine());
+        return new SystemUnderTest.QueueResult(
+                json.get("records").asLong(),
+                json.get("seconds").asDouble(),
+                json.get("unconfirmed").asLong());
     }
 
     private SystemUnderTest.ThroughputResult runLoadGenerator(

@@ -183,8 +183,8 @@ final class KafkaSystemUnderTest implements SystemUnderTest {
     }
 
     @Override
-    public TransactionResult transact(TransactionWorkload load) {
-        return clients.transact(load);
+    public KafkaClientLauncher kafkaClients() {
+        return clients;
     }
 
     private TopicDescription describeTopic(String topic) {

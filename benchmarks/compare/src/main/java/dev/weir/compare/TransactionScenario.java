@@ -164,7 +164,7 @@ final class TransactionScenario extends ClusterScenario {
         session.checkDisk(load.gigabytes() * BenchmarkClusterOptions.NODES);
         system.createTopic(cluster.topic(system, load.topic(), partitions));
         double cpuBefore = CpuTime.seconds(system.nodePids());
-        var result = system.transact(load);
+        var result = system.kafkaClients().transact(load);
         double cpuSeconds = CpuTime.seconds(system.nodePids()) - cpuBefore;
         session.deleteTopic(system, load.topic());
         return Map.of(

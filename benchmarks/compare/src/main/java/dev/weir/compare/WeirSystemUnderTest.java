@@ -33,6 +33,7 @@ final class WeirSystemUnderTest implements SystemUnderTest {
     private final String name;
     private final String binary;
     private final String version;
+    private final List<String> settings;
     private final Map<String, String> environment;
     private final SortedMap<Integer, Long> pids = new TreeMap<>();
     private final Map<Integer, Path> configs = new HashMap<>();
@@ -45,17 +46,20 @@ final class WeirSystemUnderTest implements SystemUnderTest {
     ///
     /// @param binary the path of the `weir` binary
     /// @param extraEnvironment additional environment variables for all of its processes
+    /// @param settings `key=value` settings for all nodes
     /// @param directory the data directory; its last component is the system's name in the results
     WeirSystemUnderTest(
             ChildProcessManager processes,
             String binary,
             Map<String, String> extraEnvironment,
+            List<String> settings,
             int nodes,
             Path directory,
             boolean usesTls) {
         this.processes = processes;
         this.name = directory.getFileName().toString();
         this.binary = binary;
+        this.settings = settings;
         // This also unpacks the binary on first use.
         this.version =
                 String.join(
@@ -89,17 +93,25 @@ final class WeirSystemUnderTest implements SystemUnderTest {
 
     private void startServer(int id) {
         var config = configs.get(id);
-        var command = List.of(binary, "server", "--config", config.toString());
+        var command = withSettings("--override", binary, "server", "--config", config.toString());
         pids.put(
                 id,
                 processes.start(command, environment, config.resolveSibling("server.log")).pid());
+    }
+
+    /// Returns a command line with one `option` for each node setting.
+    private List<String> withSettings(String option, String... command) {
+        var all = new ArrayList<>(List.of(command));
+        settings.forEach(setting -> all.addAll(List.of(option, setting)));
+        return all;
     }
 
     private void startDev(int nodes, Path directory) {
         environment.put("WEIR_PROFILE", "");
         var dev =
                 processes.startPiped(
-                        List.of(
+                        withSettings(
+                                "--config",
                                 binary,
                                 "dev",
                                 "--nodes",
@@ -124,6 +136,7 @@ final class WeirSystemUnderTest implements SystemUnderTest {
     static WeirSystemUnderTest buildAndStart(
             ChildProcessManager processes,
             Map<String, String> extraEnvironment,
+            List<String> settings,
             int nodes,
             Path directory,
             boolean usesTls) {
@@ -137,6 +150,7 @@ final class WeirSystemUnderTest implements SystemUnderTest {
                 processes,
                 target.resolve("weir").toString(),
                 environment,
+                settings,
                 nodes,
                 directory,
                 usesTls);
@@ -277,11 +291,11 @@ final class WeirSystemUnderTest implements SystemUnderTest {
     }
 
     @Override
-    public TransactionResult transact(TransactionWorkload load) {
+    public KafkaClientLauncher kafkaClients() {
         if (kafka == null) {
-            throw new IllegalStateException("transactions are measured only with Kafka's clients");
+            throw new IllegalStateException("the scenario has not selected Kafka's clients");
         }
-        return kafka.transact(load);
+        return kafka;
     }
 
     @Override
