@@ -15,6 +15,7 @@ import dev.weir.time.Clock;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import java.util.function.ToLongFunction;
 
 /// Exports totals over the share groups that this node coordinates. No series names a group, so
@@ -38,6 +39,7 @@ final class ShareGroupGauges {
     private final RequestContext self;
     private final ShareAdminService admin;
     private final NodeMetrics metrics;
+    private final Consumer<ShareGroupDetails> onBacklog;
 
     /// Empty while unknown.
     private volatile Optional<List<ShareGroupSnapshot>> sample = Optional.of(List.of());
@@ -45,7 +47,13 @@ final class ShareGroupGauges {
     private volatile Lag lag = Lag.UNKNOWN;
     private volatile long nextLagMs = Long.MIN_VALUE;
 
-    ShareGroupGauges(int nodeId, ShareAdminService admin, NodeMetrics metrics) {
+    /// @param onBacklog receives each measurement of a group, on any thread
+    ShareGroupGauges(
+            int nodeId,
+            ShareAdminService admin,
+            NodeMetrics metrics,
+            Consumer<ShareGroupDetails> onBacklog) {
+        this.onBacklog = onBacklog;
         this.self = RequestContext.ofNode(nodeId);
         this.admin = admin;
         this.metrics = metrics;
@@ -108,14 +116,9 @@ final class ShareGroupGauges {
     }
 
     private void measureLag(List<String> groups) {
-        var caller = self.withTimeout(Clock.SYSTEM.monotonicMs(), LAG_PERIOD_MS);
         var total = CompletableFuture.completedFuture(Lag.NONE);
         for (var group : groups) {
-            total =
-                    total.thenCompose(
-                            before ->
-                                    admin.describe(group, true, caller)
-                                            .thenApply(details -> before.plus(lagOf(details))));
+            total = total.thenCompose(before -> measureGroup(group).thenApply(before::plus));
         }
         var _ =
                 total.whenComplete(
@@ -123,6 +126,18 @@ final class ShareGroupGauges {
                             lag = failure == null ? measured : Lag.UNKNOWN;
                             nextLagMs = Clock.SYSTEM.monotonicMs() + LAG_PERIOD_MS;
                         });
+    }
+
+    /// A group that fails or is slow does not keep the later ones from being measured.
+    private CompletableFuture<Lag> measureGroup(String group) {
+        var caller = self.withTimeout(Clock.SYSTEM.monotonicMs(), LAG_PERIOD_MS);
+        return admin.describe(group, true, caller)
+                .thenApply(
+                        details -> {
+                            onBacklog.accept(details);
+                            return lagOf(details);
+                        })
+                .exceptionally(_ -> Lag.UNKNOWN);
     }
 
     private static Lag lagOf(ShareGroupDetails details) {

@@ -4,10 +4,10 @@ package dev.weir.broker.operations.diagnostics.status;
 import dev.weir.broker.foundation.error.MessageSanitizer;
 import dev.weir.broker.foundation.metrics.NodeMetrics;
 import dev.weir.broker.foundation.problem.NodeProblemRegistry;
-import dev.weir.broker.operations.diagnostics.status.core.ShareProblemTracker;
 import dev.weir.broker.service.group.GroupCoordinator;
 import dev.weir.broker.service.group.share.core.ShareGroupSnapshot;
 import dev.weir.broker.service.share.model.ShareAdminService;
+import dev.weir.broker.service.share.model.ShareGroupDetails;
 import dev.weir.common.limits.ResourceOwner;
 import dev.weir.common.text.DisplayText;
 import dev.weir.metadata.image.ClusterImage;
@@ -64,7 +64,7 @@ public final class ShareGroupMonitor implements ImageListener {
         this.coordinator = coordinator;
         this.problems = problems;
         this.timers = timers;
-        this.gauges = new ShareGroupGauges(nodeId, admin, metrics);
+        this.gauges = new ShareGroupGauges(nodeId, admin, metrics, this::onBacklog);
     }
 
     /// Starts sampling, unless it is running. Cheap enough to call for every task of a group.
@@ -126,6 +126,14 @@ public final class ShareGroupMonitor implements ImageListener {
         if (hasActivity) {
             onActivity();
         }
+    }
+
+    private void onBacklog(ShareGroupDetails details) {
+        schedule(
+                0,
+                () ->
+                        tracker.onBacklog(
+                                details, Clock.SYSTEM.monotonicMs(), System.currentTimeMillis()));
     }
 
     private void report(Map<ShareProblemTracker.Kind, SortedSet<String>> found) {

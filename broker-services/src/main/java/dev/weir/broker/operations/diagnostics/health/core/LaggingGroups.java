@@ -5,6 +5,7 @@ import dev.weir.broker.foundation.problem.core.HealthCode;
 import dev.weir.broker.operations.diagnostics.health.core.ClusterFinding.Subject;
 import dev.weir.broker.operations.diagnostics.status.core.GroupLag;
 import dev.weir.broker.operations.diagnostics.status.core.GroupLag.PartitionLag;
+import dev.weir.broker.operations.diagnostics.status.core.LagThresholds;
 import dev.weir.broker.operations.diagnostics.status.core.LagTrend;
 import dev.weir.broker.operations.diagnostics.status.core.NodeReport.GroupReport;
 import dev.weir.common.text.DisplayText;
@@ -28,15 +29,6 @@ import java.util.TreeMap;
 /// @param ignored the number of groups without members whose lag does not count
 /// @param unknown the number of groups with members and a partition whose lag is unknown
 record LaggingGroups(List<LaggingGroup> groups, int ignored, int unknown) {
-
-    /// The time lag at which a group whose lag is not growing is reported.
-    private static final long STEADY_LAG_THRESHOLD_MS = 10 * 60_000;
-
-    /// The time lag at which a group is reported if its lag is growing or it has no consumer.
-    private static final long GROWING_LAG_THRESHOLD_MS = 60_000;
-
-    /// A group without members or commits for this long is abandoned.
-    private static final long ABANDONED_AFTER_MS = 24 * 3_600_000;
 
     private static final Comparator<LaggingGroup> WORST_FIRST =
             Comparator.comparing(LaggingGroup::isGrowing)
@@ -93,9 +85,10 @@ record LaggingGroups(List<LaggingGroup> groups, int ignored, int unknown) {
         boolean hasMembers = report.summary().members() > 0;
         boolean isGrowing = facts.trends().getOrDefault(name, LagTrend.NONE).isFallingBehind();
         long idleMs = hasMembers ? 0 : facts.clusterStatus().atMs() - report.idleSinceMs();
-        boolean isStopped = idleMs >= GROWING_LAG_THRESHOLD_MS;
+        boolean isStopped = idleMs >= LagThresholds.STOPPED_AFTER_MS;
         // Consumers that assign partitions themselves commit without being members.
-        if (idleMs >= ABANDONED_AFTER_MS || (!hasMembers && !isStopped && !isGrowing)) {
+        if (idleMs >= LagThresholds.ABANDONED_AFTER_MS
+                || (!hasMembers && !isStopped && !isGrowing)) {
             return Optional.empty();
         }
         var partitions =
@@ -155,10 +148,7 @@ record LaggingGroups(List<LaggingGroup> groups, int ignored, int unknown) {
         var findings = new ArrayList<ClusterFinding>();
         for (var group : groups) {
             boolean isStopped = group.stoppedSinceMs.isPresent();
-            if (group.lagMs
-                    >= (isStopped || group.isGrowing
-                            ? GROWING_LAG_THRESHOLD_MS
-                            : STEADY_LAG_THRESHOLD_MS)) {
+            if (LagThresholds.isReached(group.lagMs, isStopped || group.isGrowing)) {
                 var finding = isStopped ? withoutMembers(group) : lagging(group);
                 var command = DisplayText.command("weir explain group", group.name);
                 findings.add(

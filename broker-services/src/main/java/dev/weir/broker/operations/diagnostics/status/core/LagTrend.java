@@ -126,7 +126,8 @@ public record LagTrend(List<Sample> samples) {
                 maxBytes);
     }
 
-    private LagTrend with(Sample sample, long maxBytes) {
+    /// Like [#with(GroupLag, long, long)], for a sample that the caller has taken.
+    public LagTrend with(Sample sample, long maxBytes) {
         if (!samples.isEmpty() && sample.atMs - samples.getLast().atMs < MIN_SAMPLE_INTERVAL_MS) {
             return this;
         }

@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-package dev.weir.broker.operations.diagnostics.status.core;
+package dev.weir.broker.operations.diagnostics.status;
 
 import dev.weir.broker.foundation.problem.core.HealthCode;
 import dev.weir.broker.foundation.problem.core.NodeProblem;
 import dev.weir.broker.foundation.problem.core.Severity;
 import dev.weir.broker.service.group.share.core.ShareGroupSnapshot;
+import dev.weir.broker.service.share.model.ShareGroupDetails;
 import dev.weir.common.TopicIdPartition;
 
 import java.util.EnumMap;
@@ -14,20 +15,25 @@ import java.util.List;
 import java.util.Map;
 import java.util.SortedSet;
 import java.util.TreeSet;
+import java.util.stream.Collectors;
 
 /// Decides from periodic samples which share groups need an operator. Not thread-safe.
 ///
 /// A busy group often reaches a limit, and a read fails at every change of leader. Either is a
 /// problem only if the partition also finishes no record for a minute.
-public final class ShareProblemTracker {
+final class ShareProblemTracker {
 
     private static final long STALLED_MS = 60_000;
-    private static final long REMOVAL_REPORTED_MS = 3_600_000;
+    static final long REMOVAL_REPORTED_MS = 3_600_000;
 
     /// The problems of share groups.
-    public enum Kind {
+    enum Kind {
         DEAD_LETTERS(
                 HealthCode.DEAD_LETTERS_FAILING, "cannot write dead letters; the records are kept"),
+        LAGGING(HealthCode.GROUP_LAGGING, "cannot keep up; check the workers, or start more"),
+        WITHOUT_MEMBERS(
+                HealthCode.GROUP_WITHOUT_MEMBERS,
+                "had no members for a minute while records were waiting; start a worker"),
         STALLED(
                 HealthCode.SHARE_GROUP_STALLED,
                 "made no progress for a minute in a partition that is unreadable or at a limit"),
@@ -43,12 +49,12 @@ public final class ShareProblemTracker {
             this.text = text;
         }
 
-        public HealthCode code() {
+        HealthCode code() {
             return code;
         }
 
         /// Describes the problem without naming groups, because ACLs do not filter the text.
-        public NodeProblem problem(int groupCount) {
+        NodeProblem problem(int groupCount) {
             return new NodeProblem(
                     code,
                     Severity.DEGRADED,
@@ -62,17 +68,28 @@ public final class ShareProblemTracker {
     private record Stall(long finished, long sinceMs) {}
 
     private Map<Key, Stall> stalls = Map.of();
+    private final Map<String, ShareBacklogHistory> backlogs = new HashMap<>();
+
+    /// Takes a measurement of one group's backlog for the next [#update], which describes the
+    /// times.
+    void onBacklog(ShareGroupDetails details, long nowMs, long wallMs) {
+        backlogs.computeIfAbsent(details.group().name(), _ -> new ShareBacklogHistory(nowMs))
+                .update(details, nowMs, wallMs);
+    }
 
     /// Takes a sample of all groups, and returns the ids of the groups with each current problem.
     ///
     /// @param nowMs the monotonic time
     /// @param wallMs the time in milliseconds since the Unix epoch
-    public Map<Kind, SortedSet<String>> update(
-            List<ShareGroupSnapshot> groups, long nowMs, long wallMs) {
+    Map<Kind, SortedSet<String>> update(List<ShareGroupSnapshot> groups, long nowMs, long wallMs) {
         var found = new EnumMap<Kind, SortedSet<String>>(Kind.class);
         var current = new HashMap<Key, Stall>();
         for (var group : groups) {
             var kinds = EnumSet.noneOf(Kind.class);
+            var backlog = backlogs.get(group.name());
+            if (backlog != null) {
+                kinds.addAll(backlog.problems());
+            }
             for (var partition : group.partitions()) {
                 if (partition.counts().archiving() > 0
                         && !partition.deadLetterFailure().isEmpty()) {
@@ -96,6 +113,9 @@ public final class ShareProblemTracker {
                     kind -> found.computeIfAbsent(kind, _ -> new TreeSet<>()).add(group.name()));
         }
         stalls = current;
+        backlogs.keySet()
+                .retainAll(
+                        groups.stream().map(ShareGroupSnapshot::name).collect(Collectors.toSet()));
         return found;
     }
 

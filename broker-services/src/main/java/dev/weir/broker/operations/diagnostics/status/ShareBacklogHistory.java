@@ -1,0 +1,113 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.operations.diagnostics.status;
+
+import dev.weir.broker.operations.diagnostics.status.ShareProblemTracker.Kind;
+import dev.weir.broker.operations.diagnostics.status.core.LagThresholds;
+import dev.weir.broker.operations.diagnostics.status.core.LagTrend;
+import dev.weir.broker.service.share.model.ShareGroupDetails;
+
+import java.util.EnumSet;
+import java.util.HashSet;
+import java.util.Set;
+
+/// Decides from periodic measurements of one share group's backlog whether the group lags, lacks
+/// workers, or has been passed by retention. The group's own state cannot show this, because it
+/// reads a partition only while it has work to deliver there. Not thread-safe.
+final class ShareBacklogHistory {
+
+    private final Set<Kind> problems = EnumSet.noneOf(Kind.class);
+    private LagTrend trend = LagTrend.NONE;
+    private long lastActiveMs;
+    private long finished = -1;
+
+    /// The sum of the end offsets when the group was last active; -1 if unknown.
+    private long endsWhenActive = -1;
+
+    private long removed;
+    private long removalReportedUntilMs = Long.MIN_VALUE;
+
+    ShareBacklogHistory(long nowMs) {
+        lastActiveMs = nowMs;
+    }
+
+    Set<Kind> problems() {
+        return Set.copyOf(problems);
+    }
+
+    /// Adds a measurement. An incomplete one can show a problem, but not that one has ended.
+    void update(ShareGroupDetails details, long nowMs, long wallMs) {
+        var sums = new Sums(details, wallMs);
+        boolean hasMembers = !details.group().members().isEmpty();
+        if (hasMembers || (finished >= 0 && finished != sums.finished)) {
+            lastActiveMs = nowMs;
+            endsWhenActive = sums.isComplete ? sums.ends : -1;
+            problems.remove(Kind.WITHOUT_MEMBERS);
+        }
+        finished = sums.finished;
+        if (sums.removed > removed) {
+            removalReportedUntilMs = nowMs + ShareProblemTracker.REMOVAL_REPORTED_MS;
+        }
+        removed = sums.isComplete ? sums.removed : Math.max(removed, sums.removed);
+        trend = trend.with(sums.toSample(wallMs), 0);
+
+        long idleMs = nowMs - lastActiveMs;
+        if (idleMs >= LagThresholds.ABANDONED_AFTER_MS) {
+            problems.clear();
+            return;
+        }
+        if (sums.isComplete) {
+            problems.clear();
+        }
+        if (nowMs < removalReportedUntilMs) {
+            problems.add(Kind.REMOVED);
+        }
+        boolean isGrowing = trend.isFallingBehind();
+        if (idleMs >= LagThresholds.STOPPED_AFTER_MS) {
+            if (sums.ends != endsWhenActive && LagThresholds.isReached(sums.lagMs, true)) {
+                problems.add(Kind.WITHOUT_MEMBERS);
+            }
+        } else if ((hasMembers || isGrowing) && LagThresholds.isReached(sums.lagMs, isGrowing)) {
+            problems.add(Kind.LAGGING);
+        }
+    }
+
+    /// One measurement over all partitions. If there are members, only their topics count.
+    private static final class Sums {
+        long finished;
+        long ends;
+        long removed;
+        long lag;
+        long lagMs;
+        int partitionsHash;
+        boolean isComplete = true;
+
+        Sums(ShareGroupDetails details, long wallMs) {
+            var members = details.group().members();
+            var subscribed = new HashSet<String>();
+            members.forEach(member -> subscribed.addAll(member.topics()));
+            for (var partition : details.group().partitions()) {
+                var totals = partition.totals();
+                finished += totals.accepted() + totals.deadLettered() + totals.discarded();
+                boolean isCounted = members.isEmpty() || subscribed.contains(partition.topic());
+                var backlog = details.backlogs().get(partition.id());
+                if (backlog == null) {
+                    isComplete &= partition.nextOffset() < 0;
+                    continue;
+                }
+                ends += backlog.endOffset();
+                if (isCounted) {
+                    partitionsHash = 31 * partitionsHash + partition.id().hashCode();
+                    removed += Math.max(0, backlog.logStartOffset() - partition.nextOffset());
+                    lag += backlog.lag();
+                    lagMs = Math.max(lagMs, wallMs - backlog.oldestTimestampMs().orElse(wallMs));
+                    isComplete &= backlog.lag() == 0 || backlog.oldestTimestampMs().isPresent();
+                }
+            }
+        }
+
+        LagTrend.Sample toSample(long wallMs) {
+            return new LagTrend.Sample(
+                    wallMs, lag, lagMs, finished, ends, partitionsHash, isComplete);
+        }
+    }
+}

@@ -1,0 +1,136 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.operations.diagnostics.status;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.weir.broker.operations.diagnostics.status.ShareProblemTracker.Kind;
+import dev.weir.broker.service.group.share.core.ShareGroupSnapshot;
+import dev.weir.broker.service.group.share.core.ShareGroupSnapshot.Counts;
+import dev.weir.broker.service.group.share.core.ShareGroupSnapshot.Limit;
+import dev.weir.broker.service.group.share.core.ShareGroupSnapshot.Member;
+import dev.weir.broker.service.group.share.core.ShareGroupSnapshot.PartitionState;
+import dev.weir.broker.service.group.share.core.ShareGroupSnapshot.Totals;
+import dev.weir.broker.service.share.model.ShareGroupDetails;
+import dev.weir.broker.service.share.model.ShareGroupDetails.Backlog;
+import dev.weir.common.TopicIdPartition;
+
+import org.junit.jupiter.api.Test;
+
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.UUID;
+
+/// Tests when the state of a share group becomes a health problem.
+class ShareProblemTrackerTest {
+
+    private final ShareProblemTracker tracker = new ShareProblemTracker();
+
+    @Test
+    void limitIsReportedOnlyAfterAMinuteWithoutProgress() {
+        assertThat(sample(0, Limit.LOCKS, 1, 0)).isEmpty();
+        assertThat(sample(60_000, Limit.LOCKS, 2, 0)).isEmpty();
+        assertThat(sample(119_999, Limit.LOCKS, 2, 0)).isEmpty();
+        assertThat(sample(120_000, Limit.LOCKS, 2, 0)).containsExactly(Kind.STALLED);
+        assertThat(sample(125_000, Limit.NONE, 2, 0)).isEmpty();
+        assertThat(sample(130_000, Limit.LOCKS, 2, 0)).isEmpty();
+    }
+
+    @Test
+    void removalIsReportedForAnHour() {
+        assertThat(sample(3_600_000, Limit.NONE, 0, 1)).containsExactly(Kind.REMOVED);
+        assertThat(sample(3_600_001, Limit.NONE, 0, 1)).isEmpty();
+    }
+
+    @Test
+    void steadyLagIsReportedAfterTenMinutesUntilItIsKnownToHaveEnded() {
+        assertThat(measure(599_999, true, backlog(0, 200))).isEmpty();
+        assertThat(measure(600_000, true, backlog(0, 200))).containsExactly(Kind.LAGGING);
+        assertThat(measure(630_000, true, Optional.empty())).containsExactly(Kind.LAGGING);
+        assertThat(measure(660_000, true, backlog(0, 100))).isEmpty();
+    }
+
+    @Test
+    void growingLagIsReportedAfterAMinute() {
+        assertThat(measure(0, true, backlog(0, 200))).isEmpty();
+        assertThat(measure(30_000, true, backlog(0, 300))).isEmpty();
+        assertThat(measure(60_000, true, backlog(0, 400))).containsExactly(Kind.LAGGING);
+    }
+
+    @Test
+    void newRecordsWithoutMembersAreReportedForADay() {
+        assertThat(measure(0, true, backlog(0, 200))).isEmpty();
+        assertThat(measure(60_000, false, backlog(0, 200))).isEmpty();
+        assertThat(measure(90_000, false, backlog(0, 201))).containsExactly(Kind.WITHOUT_MEMBERS);
+        assertThat(measure(86_400_000, false, backlog(0, 202))).isEmpty();
+    }
+
+    @Test
+    void retentionThatPassesAnIdleGroupIsReportedForAnHour() {
+        assertThat(measure(0, false, backlog(100, 100))).isEmpty();
+        assertThat(measure(30_000, false, backlog(101, 101))).containsExactly(Kind.REMOVED);
+        assertThat(measure(3_630_000, false, backlog(101, 101))).isEmpty();
+    }
+
+    /// Returns the backlog of a group at offset 100, in a log whose records have timestamp 0.
+    private static Optional<Backlog> backlog(long logStart, long end) {
+        long lag = end - Math.max(100, logStart);
+        return Optional.of(
+                new Backlog(
+                        logStart,
+                        end,
+                        0,
+                        lag,
+                        lag > 0 ? OptionalLong.of(0) : OptionalLong.empty()));
+    }
+
+    private Set<Kind> measure(long nowMs, boolean hasMember, Optional<Backlog> backlog) {
+        var id = new TopicIdPartition(new UUID(1, 1), 0);
+        var partition =
+                new PartitionState(
+                        "jobs",
+                        id,
+                        100,
+                        100,
+                        new Counts(0, 0, 0, 0, 0),
+                        new Totals(100, 0, 0, 0, 0),
+                        Limit.NONE,
+                        "",
+                        "",
+                        0);
+        var member = new Member("m", 1, "", "", "", List.of("jobs"), 0);
+        var group =
+                new ShareGroupSnapshot(
+                        "workers",
+                        1,
+                        hasMember ? List.of(member) : List.of(),
+                        List.of(partition),
+                        new TreeMap<>());
+        var backlogs = new TreeMap<TopicIdPartition, Backlog>();
+        backlog.ifPresent(known -> backlogs.put(id, known));
+        tracker.onBacklog(new ShareGroupDetails(group, 1, false, "", backlogs), nowMs, nowMs);
+        return tracker.update(List.of(group), nowMs, nowMs).keySet();
+    }
+
+    private Set<Kind> sample(long nowMs, Limit limit, long accepted, long lastRemovalMs) {
+        var partition =
+                new PartitionState(
+                        "jobs",
+                        new TopicIdPartition(new UUID(1, 1), 0),
+                        0,
+                        100,
+                        new Counts(0, 0, 100, 0, 0),
+                        new Totals(accepted, 0, 0, 0, 0),
+                        limit,
+                        "",
+                        "",
+                        lastRemovalMs);
+        var member = new Member("m", 1, "", "", "", List.of("jobs"), 100);
+        var group =
+                new ShareGroupSnapshot(
+                        "workers", 1, List.of(member), List.of(partition), new TreeMap<>());
+        return tracker.update(List.of(group), nowMs, nowMs).keySet();
+    }
+}
