@@ -51,10 +51,7 @@ final class QueueResendCommand extends AbstractQueueCommand {
             out().println("resent " + DisplayText.records(resent));
         }
         if (skipped > 0) {
-            err().printf(
-                            "warning: skipped %d dead letter(s) whose source is gone or not in the"
-                                + " group%n",
-                            skipped);
+            err().printf("warning: skipped %d dead letter(s) whose source is gone%n", skipped);
         }
     }
 

@@ -8,6 +8,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import dev.weir.api.internal.v1.SaveResendOffsetRequest;
+import dev.weir.api.internal.v1.SharePeerServiceGrpc;
 import dev.weir.api.v1.ResendDeadLettersResponse;
 import dev.weir.api.v1.ShareGroupPartition;
 import dev.weir.api.v1.StoredRecord;
@@ -25,6 +27,8 @@ import dev.weir.client.WeirClient;
 import dev.weir.client.Worker;
 import dev.weir.client.WorkerConfig;
 import dev.weir.record.RecordHeader;
+
+import io.grpc.ManagedChannelBuilder;
 
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -130,6 +134,10 @@ class DeadLettersTest {
         append("forged-dead", "other topic", origin("forged", "payments"));
         append("forged-dead", "own", origin("forged", "forged"));
 
+        assertThatThrownBy(() -> resend("forged")).hasMessageContaining("below offset 3");
+        client.admin()
+                .deleteRecords(Map.of(new TopicPartition("forged-dead", 0), StartPosition.at(3)));
+
         DENIED.add(write("forged"));
         assertThatThrownBy(() -> resend("forged")).hasMessageContaining("WRITE");
         DENIED.remove(write("forged"));
@@ -140,6 +148,49 @@ class DeadLettersTest {
                 .extracting(record -> record.getValue().toStringUtf8())
                 .containsExactly("own");
         assertThat(read("payments")).isEmpty();
+    }
+
+    @Test
+    void letterIsKeptWhileTheGroupHasNoOffsetsForItsTopic() {
+        create("left", Map.of(ENABLE, "true"));
+        var groups = client.admin().shareGroups();
+        var offsets = Map.of(new TopicPartition("left", 0), 0L);
+        groups.resetShareOffsets("left", offsets);
+        append("left-dead", "deleted topic", origin("left", "gone"));
+        append("left-dead", "job", origin("left", "left"));
+        groups.deleteShareOffsets("left", List.of("left"));
+
+        assertThatThrownBy(() -> resend("left")).hasMessageContaining("at offset 1");
+
+        groups.resetShareOffsets("left", offsets);
+        assertThat(resend("left").getResent()).isEqualTo(1);
+    }
+
+    @Test
+    void resendOffsetAboveTheEndOfTheLogStartsAgain() {
+        create("cut", Map.of(ENABLE, "true"));
+        var groups = client.admin().shareGroups();
+        groups.resetShareOffsets("cut", Map.of(new TopicPartition("cut", 0), 0L));
+        append("cut-dead", "job", origin("cut", "cut"));
+        resend("cut");
+        // Stores the offset that a truncation from five letters to one would leave.
+        var request = SaveResendOffsetRequest.newBuilder().setGroup("cut").setOffset(5);
+        request.getPartitionBuilder()
+                .setTopicId(groups.describe("cut").getResendOffsets(0).getTopicId());
+        var address = cluster.internalAddress(1);
+        var channel =
+                ManagedChannelBuilder.forAddress(address.host(), address.port())
+                        .usePlaintext()
+                        .build();
+        try {
+            var _ = SharePeerServiceGrpc.newBlockingStub(channel).saveResendOffset(request.build());
+        } finally {
+            channel.shutdownNow();
+        }
+        append("cut-dead", "new", origin("cut", "cut"));
+
+        assertThat(resend("cut").getResent()).isEqualTo(2);
+        assertThat(resend("cut").getResent()).isZero();
     }
 
     @Test

@@ -33,7 +33,9 @@ import java.util.stream.Stream;
 /// saved after the records are appended, so a failure can repeat records but not skip them.
 ///
 /// Anyone who may write to the dead-letter topic can forge the headers that name the source.
-/// Records are therefore appended only to the group's own topics. Not thread-safe.
+/// Records are therefore appended only to the group's own topics. Resending stops at a letter for
+/// another existing topic, because the group's offsets for it may only have been deleted. Not
+/// thread-safe.
 final class DeadLetterResend {
 
     /// The most dead letters of one step.
@@ -89,18 +91,33 @@ final class DeadLetterResend {
         for (int number = 0; number < ends.size(); number++) {
             var partition = topic.partition(number);
             long end = Math.min(ends.get(number), logEnds.get(number));
-            long offset = details.group().resendOffsets().getOrDefault(partition, 0L);
+            long offset = startOffset(partition, logEnds.get(number));
             while (offset < end) {
                 if (isFull()) {
                     return new DeadLetterService.ResendStep(resent, skipped, ends, false);
                 }
                 offset = resendRange(partition, offset, end);
-                var progress = new ShareEvent.SaveResendOffset(partition, offset);
-                transfer.await(coordinator.saveResendOffset(group, progress, transfer.caller()));
+                save(partition, offset);
                 hasProgress = true;
             }
         }
         return new DeadLetterService.ResendStep(resent, skipped, ends, true);
+    }
+
+    /// A stored offset above the end shows that the log was truncated. New letters may have been
+    /// written at any lower offset since then, so only starting again skips none.
+    private long startOffset(TopicIdPartition partition, long logEnd) {
+        long stored = details.group().resendOffsets().getOrDefault(partition, 0L);
+        if (stored <= logEnd) {
+            return stored;
+        }
+        save(partition, 0);
+        return 0;
+    }
+
+    private void save(TopicIdPartition partition, long offset) {
+        var progress = new ShareEvent.SaveResendOffset(partition, offset);
+        transfer.await(coordinator.saveResendOffset(group, progress, transfer.caller()));
     }
 
     private ResolvedTopic deadLetterTopic() {
@@ -128,9 +145,16 @@ final class DeadLetterResend {
                 next = letter.offset();
                 break;
             }
-            DeadLetterFormat.origin(letter)
-                    .filter(origin -> origin.group().equals(group))
-                    .ifPresent(origin -> collect(letter, origin, records));
+            var origin = DeadLetterFormat.origin(letter).filter(each -> each.group().equals(group));
+            if (origin.isPresent() && isOutsideGroup(origin.get().topic())) {
+                if (letter.offset() == offset) {
+                    throw outsideGroup(partition, offset, origin.get().topic());
+                }
+                // The earlier letters are resent first.
+                next = letter.offset();
+                break;
+            }
+            origin.ifPresent(each -> collect(letter, each, records));
             hasProgress = true;
             if (transfer.isMemoryFull()) {
                 next = letter.offset() + 1;
@@ -139,6 +163,33 @@ final class DeadLetterResend {
         }
         transfer.append(records);
         return next;
+    }
+
+    /// Returns whether a topic exists, but is not among the group's topics that the caller sees.
+    private boolean isOutsideGroup(String topic) {
+        if (sourceTopics.containsKey(topic)) {
+            return false;
+        }
+        // The outcome must not reveal whether a hidden topic exists.
+        return !services.access().mayDescribeTopic(transfer.caller(), topic)
+                || services.metadata().image().topics().topic(topic).isPresent();
+    }
+
+    private ApiException outsideGroup(TopicIdPartition partition, long offset, String topic) {
+        if (!services.access().mayDescribeTopic(transfer.caller(), topic)) {
+            return services.access().denyTopicsOfGroup(transfer.caller(), group);
+        }
+        return new ApiException(
+                ApiError.badField(
+                        "group",
+                        ("has no offsets for topic %s, the source of the dead letter at offset %d"
+                             + " of partition %d; reset the group's offsets for that topic, or"
+                             + " delete the dead letters below offset %d")
+                                .formatted(
+                                        MessageSanitizer.quote(topic),
+                                        offset,
+                                        partition.partition(),
+                                        offset + 1)));
     }
 
     private void collect(
@@ -154,14 +205,10 @@ final class DeadLetterResend {
         resent++;
     }
 
-    /// Returns the partition to append to, or empty if it is not one of the group's.
+    /// Returns the partition to append to, or empty if it no longer exists.
     private Optional<TopicIdPartition> source(Origin origin) {
         var topicId = sourceTopics.get(origin.topic());
         if (topicId == null) {
-            if (details.hasHiddenTopics()) {
-                // Skipping it would also skip it for a later caller who may resend it.
-                throw services.access().denyTopicsOfGroup(transfer.caller(), group);
-            }
             return Optional.empty();
         }
         var topic = resolve(new RequestedTopic.ById(topicId), Operation.WRITE);
