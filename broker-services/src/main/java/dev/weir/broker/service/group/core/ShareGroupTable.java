@@ -164,7 +164,7 @@ final class ShareGroupTable {
     <T> List<T> summarize(Predicate<String> isSelected, Function<ShareGroupSnapshot, T> summarize) {
         return groups.values().stream()
                 .filter(hosted -> isSelected.test(hosted.name))
-                .map(hosted -> summarize.apply(hosted.group.snapshot()))
+                .map(hosted -> summarize.apply(hosted.group.summary()))
                 .toList();
     }
 

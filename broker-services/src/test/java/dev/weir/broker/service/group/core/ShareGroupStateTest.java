@@ -33,6 +33,15 @@ class ShareGroupStateTest {
     private final ShareGroupFixture.Session session = group.grpcSession();
 
     @Test
+    void readingAllGroupsOmitsPartitionsWithoutState() {
+        group.apply(ShareGroupFixture.newPartition(1));
+
+        assertThat(group.snapshot().partitions()).hasSize(2);
+        assertThat(coordinator.shard.shareGroups(_ -> true, each -> each.partitions().size()))
+                .containsExactly(0);
+    }
+
+    @Test
     void epochRisesOnlyWithTheAssignment() {
         assertThat(((ShareResult.Membership) group.call(heartbeat(1))).epoch()).isOne();
         assertThat(group.errorOf(heartbeat(2))).isEqualTo(GroupError.FENCED_EPOCH);

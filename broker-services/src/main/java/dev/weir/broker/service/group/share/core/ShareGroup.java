@@ -106,7 +106,9 @@ public final class ShareGroup {
             case ShareEvent.DeleteOffsets(var topicIds) ->
                     complete(callId, deleteOffsets(topicIds));
             case ShareEvent.Describe _ ->
-                    host.respond(callId, new ShareResult.Described(snapshot()));
+                    host.respond(
+                            callId,
+                            new ShareResult.Described(snapshot(), topics.isolationByName()));
             case ShareEvent.Inspect(var id, long offset) ->
                     host.respond(callId, inspect(id, offset));
         }
@@ -313,11 +315,21 @@ public final class ShareGroup {
 
     /// Returns the current state, which includes changes that are not committed yet.
     public ShareGroupSnapshot snapshot() {
+        return snapshotWith(topics.snapshot());
+    }
+
+    /// Like [#snapshot], for reading all groups at once. It omits the partitions in which the group
+    /// has no state, because no memory budget limits their number.
+    public ShareGroupSnapshot summary() {
+        return snapshotWith(topics.summary());
+    }
+
+    private ShareGroupSnapshot snapshotWith(List<ShareGroupSnapshot.PartitionState> partitions) {
         return new ShareGroupSnapshot(
                 context.group,
                 members.groupEpoch(),
                 members.snapshot(holders.acquiredByMember()),
-                topics.snapshot(),
+                partitions,
                 Collections.unmodifiableSortedMap(new TreeMap<>(resendOffsets)));
     }
 }

@@ -2,8 +2,10 @@
 package dev.weir.broker.service.group.share.core;
 
 import dev.weir.common.TopicIdPartition;
+import dev.weir.replica.core.IsolationLevel;
 
 import java.util.List;
+import java.util.Map;
 import java.util.OptionalLong;
 import java.util.UUID;
 
@@ -48,7 +50,10 @@ public sealed interface ShareResult {
     record Awaited(boolean hasRecords) implements ShareResult {}
 
     /// The state of the group.
-    record Described(ShareGroupSnapshot group) implements ShareResult {}
+    ///
+    /// @param isolationByTopic the level at which the group reads each of its topics, by name
+    record Described(ShareGroupSnapshot group, Map<String, IsolationLevel> isolationByTopic)
+            implements ShareResult {}
 
     /// The state of one record.
     ///

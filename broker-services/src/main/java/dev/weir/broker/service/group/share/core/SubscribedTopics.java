@@ -6,6 +6,7 @@ import dev.weir.broker.service.group.share.core.ShareGroupSnapshot.Limit;
 import dev.weir.broker.service.group.share.core.ShareGroupSnapshot.Totals;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.image.TopicImage;
+import dev.weir.replica.core.IsolationLevel;
 
 import org.jspecify.annotations.Nullable;
 
@@ -254,6 +255,15 @@ final class SubscribedTopics {
         }
     }
 
+    Map<String, IsolationLevel> isolationByName() {
+        var levels = new TreeMap<String, IsolationLevel>();
+        byName.forEach(
+                (name, topic) ->
+                        levels.put(
+                                name, context.config.isolation(topic.stored.hasKafkaDefaults())));
+        return levels;
+    }
+
     List<ShareGroupSnapshot.PartitionState> snapshot() {
         var states = new ArrayList<ShareGroupSnapshot.PartitionState>();
         for (var topic : byName.values()) {
@@ -265,6 +275,26 @@ final class SubscribedTopics {
                                 ? notStarted(topic, new TopicIdPartition(image.topicId(), i))
                                 : partition.snapshot());
             }
+        }
+        return List.copyOf(states);
+    }
+
+    /// Returns the partitions that have state, and each topic's first one that lacks memory for it.
+    List<ShareGroupSnapshot.PartitionState> summary() {
+        var states = new ArrayList<ShareGroupSnapshot.PartitionState>();
+        for (var topic : byName.values()) {
+            var byNumber = new TreeMap<Integer, ShareGroupSnapshot.PartitionState>();
+            topic.partitions.forEach((number, each) -> byNumber.put(number, each.snapshot()));
+            int missing = 0;
+            while (byNumber.containsKey(missing)) {
+                missing++;
+            }
+            var image = topic.image;
+            if (topic.lacksMemory && image != null && missing < image.partitions().size()) {
+                byNumber.put(
+                        missing, notStarted(topic, new TopicIdPartition(image.topicId(), missing)));
+            }
+            states.addAll(byNumber.values());
         }
         return List.copyOf(states);
     }
