@@ -89,7 +89,6 @@ final class KafkaAndWeirProcesses implements AutoCloseable {
                 share.coordinator.state.topic.num.partitions=1
                 group.initial.rebalance.delay.ms=0
                 group.consumer.assignment.interval.ms=0
-                group.share.assignment.interval.ms=0
                 group.coordinator.append.linger.ms=0
                 controller.quorum.append.linger.ms=0
                 log.initial.task.delay.ms=%5$d

@@ -83,8 +83,11 @@ final class ShareGroupRequestGenerator {
     }
 
     private void prepare() {
-        var config = object("name", "share.auto.offset.reset", "value", "earliest");
-        var resource = object("resource_type", 32, "resource_name", group, "configs", list(config));
+        var configs =
+                list(
+                        object("name", "share.auto.offset.reset", "value", "earliest"),
+                        object("name", "share.assignment.interval.ms", "value", "0"));
+        var resource = object("resource_type", 32, "resource_name", group, "configs", configs);
         sequence.exchange(ApiKeys.INCREMENTAL_ALTER_CONFIGS, object("resources", list(resource)));
         topics.create("a", 1, Map.of());
         var records =
