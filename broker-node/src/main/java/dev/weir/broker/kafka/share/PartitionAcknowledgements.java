@@ -2,7 +2,6 @@
 package dev.weir.broker.kafka.share;
 
 import dev.weir.broker.service.group.share.core.Acknowledgement;
-import dev.weir.broker.service.group.share.core.Acknowledgement.Type;
 import dev.weir.common.TopicIdPartition;
 
 import org.jspecify.annotations.Nullable;
@@ -19,8 +18,13 @@ import java.util.Optional;
 final class PartitionAcknowledgements {
 
     /// Indexed by Kafka's code.
-    private static final List<Type> TYPES =
-            List.of(Type.GAP, Type.ACCEPT, Type.RELEASE, Type.REJECT, Type.RENEW);
+    private static final List<Acknowledgement.Type> TYPES =
+            List.of(
+                    Acknowledgement.Type.GAP,
+                    Acknowledgement.Type.ACCEPT,
+                    Acknowledgement.Type.RELEASE,
+                    Acknowledgement.Type.REJECT,
+                    Acknowledgement.Type.RENEW);
 
     private final TopicIdPartition partition;
     private final boolean allowsRenewal;
@@ -68,7 +72,7 @@ final class PartitionAcknowledgements {
             if (type < 0 || type >= TYPES.size()) {
                 return "the acknowledge type must be from 0 to 4, not " + type;
             }
-            if (TYPES.get(type) == Type.RENEW && !allowsRenewal) {
+            if (TYPES.get(type) == Acknowledgement.Type.RENEW && !allowsRenewal) {
                 return "a request that renews locks must set IsRenewAck";
             }
         }

@@ -151,9 +151,9 @@ public enum ErrorReason {
     OFFSET_MISMATCH(
             Retry.NO,
             "The condition of a conditional append does not hold. Nothing was stored, and no"
-                + " sequence number was used.",
+                    + " sequence number was used.",
             "Read the partition at least up to `read_to`, decide again, and append with the new"
-                + " offset."),
+                    + " offset."),
     POLICY_VIOLATION(
             Retry.NO,
             "Records cannot be deleted from a topic with `cleanup.policy=compact`, which retains"

@@ -15,6 +15,7 @@ import dev.weir.metadata.image.ClusterImage;
 
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.SortedMap;
@@ -72,7 +73,7 @@ public final class DeadLetterPrincipal {
             ClusterImage image,
             AccessControl access,
             RequestContext caller) {
-        if (DEAD_LETTER_KEYS.stream().noneMatch(changes::containsKey)) {
+        if (Collections.disjoint(DEAD_LETTER_KEYS, changes.keySet())) {
             return changes;
         }
         var result = new TreeMap<>(changes);

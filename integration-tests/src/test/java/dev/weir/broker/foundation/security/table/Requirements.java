@@ -102,7 +102,7 @@ final class Requirements {
                 grpc("ShareGroupService/ResendDeadLetters", "READ group")
                         .note(
                                 "Also needs `READ` on the dead-letter topic, and `WRITE` on the"
-                                    + " source topics."));
+                                        + " source topics."));
     }
 
     private static List<Requirement> grpcStatus() {
