@@ -74,6 +74,7 @@ class AuditCommandTest {
     void recordsEachResetAndDeletionOnceButNoOrdinaryCommit() throws Exception {
         try (var cluster = TestCluster.ofThree(directory)) {
             cluster.createTopic("orders", 1);
+            cluster.awaitMetadataSync();
             // Two of the nodes forward the requests to the coordinator.
             for (int id = 1; id <= 3; id++) {
                 commit(cluster, id, 10 * id, true);

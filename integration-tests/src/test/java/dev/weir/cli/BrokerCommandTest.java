@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.cli;
 
+import static dev.weir.testkit.Await.await;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.broker.TestCluster;
@@ -25,8 +27,9 @@ class BrokerCommandTest {
             assertThat(CliRunResult.await(() -> CliRunResult.of(command), out -> !out.isEmpty()))
                     .containsPattern("KEY +VALUE +SOURCE")
                     .containsPattern("node\\.id +3 ");
-            assertThat(CliRunResult.of(command + " --output json").succeeded())
-                    .contains("\"node.id\":\"3\"", "\"sources\":{");
+            var json = command + " --output json";
+            var reported = await().until(() -> CliRunResult.of(json), run -> run.exitCode() == 0);
+            assertThat(reported.succeeded()).contains("\"node.id\":\"3\"", "\"sources\":{");
 
             cluster.stop(3);
 

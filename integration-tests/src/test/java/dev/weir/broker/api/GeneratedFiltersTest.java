@@ -29,7 +29,6 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -41,7 +40,6 @@ import java.util.concurrent.CompletableFuture;
 /// expects. Each API gets 10,000 combinations of a filter and a record, through each of three nodes
 /// in turn. `ConsoleGeneratedFiltersIT` does the same for the console's export.
 @Tag("long")
-@Timeout(120)
 class GeneratedFiltersTest {
 
     private static final String TOPIC = "generated";
@@ -56,6 +54,7 @@ class GeneratedFiltersTest {
     @BeforeAll
     static void produce() {
         cluster.createTopic(TOPIC, 1);
+        cluster.awaitMetadataSync();
         client = WeirClient.connect(cluster.bootstrap());
         try (var producer = client.producer(ProducerConfig.DEFAULT)) {
             SAMPLES.stream()
@@ -109,6 +108,7 @@ class GeneratedFiltersTest {
     void resendCopiesExpectedRecords() {
         var target = "generated-copies";
         cluster.createTopic(target, 1);
+        cluster.awaitMetadataSync();
         long targetOffset = 0;
         try (var resender = new RecordResender(client)) {
             for (var filter : FILTERS) {

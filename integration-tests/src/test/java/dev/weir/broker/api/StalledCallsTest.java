@@ -164,11 +164,12 @@ class StalledCallsTest {
     }
 
     @Test
+    @Timeout(60)
     void consumeClientMayLeaveDeliveriesUnreadUntilItsProcessingTimeout() {
         var call = open(GroupServiceGrpc.getConsumeMethod());
         call.sendMessage(
                 ConsumeRequest.newBuilder()
-                        .setStart(start("unread").setProcessingTimeoutMs(4_000))
+                        .setStart(start("unread").setProcessingTimeoutMs(8_000))
                         .build());
         awaitOpenStreams("group", 1);
 

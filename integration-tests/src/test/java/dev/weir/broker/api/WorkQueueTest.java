@@ -264,6 +264,7 @@ class WorkQueueTest {
         try (var cluster = TestCluster.ofThree(directory, SETTINGS);
                 var own = WeirClient.connect(cluster.bootstrap())) {
             cluster.createTopic("jobs", 1);
+            cluster.awaitMetadataSync();
             var producer = new TestApiClient(cluster.channel(2));
             producer.append(TestApiClient.topic("jobs"), batch("skipped", "a"));
             var admin = own.admin().shareGroups();

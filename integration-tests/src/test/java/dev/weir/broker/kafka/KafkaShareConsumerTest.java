@@ -68,7 +68,7 @@ class KafkaShareConsumerTest {
 
             assertThat(offsets).isEqualTo(LongStream.rangeClosed(1, 10_000).boxed().toList());
             assertThat(queues.offsets("held").startOffset()).isZero();
-            assertThat(queues.offsets("held").lag()).contains(1L);
+            assertThat(awaitLag("held")).isEqualTo(1L);
         }
     }
 
@@ -155,7 +155,7 @@ class KafkaShareConsumerTest {
         }
 
         admin.alterShareGroupOffsets("managed", Map.of(partition, 3L)).all().get();
-        assertThat(queues.offsets("managed").lag()).contains(2L);
+        assertThat(awaitLag("managed")).isEqualTo(2L);
         try (var consumer = queues.consumer("managed")) {
             assertThat(receive(consumer, 2, AcknowledgeType.REJECT))
                     .extracting(ConsumerRecord::value)
@@ -166,6 +166,13 @@ class KafkaShareConsumerTest {
         assertThat(queues.offsets("managed")).isNull();
         admin.deleteShareGroups(List.of("managed")).all().get();
         assertThat(list(ListGroupsOptions.forShareGroups())).doesNotContain("managed");
+    }
+
+    /// The node omits the lag if its lookup takes more than two seconds.
+    private static long awaitLag(String name) {
+        return await("a known lag")
+                .until(() -> queues.offsets(name).lag(), lag -> lag.isPresent())
+                .orElseThrow();
     }
 
     private static List<String> list(ListGroupsOptions options) throws Exception {

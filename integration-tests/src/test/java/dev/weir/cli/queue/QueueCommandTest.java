@@ -63,9 +63,15 @@ class QueueCommandTest {
         assertThat(receive("jobs", "--max-records 2")).isEqualTo("a\nb\n");
 
         assertThat(run("queue list").succeeded()).containsPattern("jobs +0");
-        var described = run("queue describe jobs");
-        assertThat(described.succeeded()).containsPattern("jobs +0 +2 +2 +0 +0 +0 +0 +\\d");
-        assertThat(described.err()).contains("the group has no members");
+        // The node omits the backlog if its lookup takes more than two seconds.
+        await("the backlog")
+                .untilAsserted(
+                        () -> {
+                            var described = run("queue describe jobs");
+                            assertThat(described.succeeded())
+                                    .containsPattern("jobs +0 +2 +2 +0 +0 +0 +0 +\\d");
+                            assertThat(described.err()).contains("the group has no members");
+                        });
         assertThat(receive("jobs", "--max-records 1 --output json"))
                 .contains("\"value\":\"c\"", "\"deliveryCount\":1");
     }

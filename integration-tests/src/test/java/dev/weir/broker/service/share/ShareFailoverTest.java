@@ -54,7 +54,9 @@ class ShareFailoverTest {
             client.admin()
                     .alterConfigs(
                             new ConfigResource.Group(NAME),
-                            Map.of("share.record.lock.duration.ms", "600000"),
+                            Map.of(
+                                    "share.record.lock.duration.ms", "600000",
+                                    "share.session.timeout.ms", "600000"),
                             List.of());
             cluster.awaitMetadataSync();
             produce(client, "accepted", "held");

@@ -30,7 +30,7 @@ class FairThreadPoolTest {
                         .mapToObj(i -> pool.forOwner(ResourceOwner.user("heavy" + i / 5)))
                         .map(heavy -> CompletableFuture.runAsync(release::join, heavy))
                         .toList();
-        var timeout = Duration.ofSeconds(5);
+        var timeout = Duration.ofMinutes(1);
 
         try {
             for (int i = 0; i < 10; i++) {

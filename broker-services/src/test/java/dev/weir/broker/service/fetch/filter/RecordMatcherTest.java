@@ -192,6 +192,7 @@ class RecordMatcherTest {
 
     /// Covers the parser's error paths, where any other exception would be an internal error.
     @Test
+    @Timeout(value = 120, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
     void compilesOrRejectsRandomTokens() {
         var tokens =
                 "value header key .a . ( ) [ ] { } == != ! - ? : , && 1 1e999 'a' ' \\ ` in has( .all(x, x .matches( \n // 😀"
