@@ -1,11 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.common.config;
 
-import java.time.Duration;
-import java.time.format.DateTimeParseException;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.regex.Pattern;
 
 /// The configuration keys of consumer groups (KIP-848) and share groups (KIP-932). Stateless.
 ///
@@ -232,6 +231,11 @@ public final class GroupConfigKeys {
                     unused("streams.num.standby.replicas", 0, 0),
                     unused("streams.session.timeout.ms", 1, 45_000));
 
+    private static final Pattern RESET_DURATION =
+            Pattern.compile(
+                    "by_duration:P(?=.)(?:(\\d+)D)?"
+                            + "(?:T(?=.)(?:(\\d+)H)?(?:(\\d+)M)?(?:(\\d+(?:\\.\\d*)?)S)?)?");
+
     private GroupConfigKeys() {}
 
     private static ConfigKey number(String name, int min, int max, int defaultValue, String doc) {
@@ -258,11 +262,18 @@ public final class GroupConfigKeys {
     /// Returns the milliseconds in a `by_duration:` value of [#SHARE_AUTO_OFFSET_RESET], or empty
     /// if it has no valid ISO 8601 duration.
     public static Optional<Long> parseResetDurationMs(String value) {
-        try {
-            return Optional.of(Duration.parse(value.substring(value.indexOf(':') + 1)).toMillis());
-        } catch (DateTimeParseException | ArithmeticException e) {
+        // The state machines that use this class may not depend on java.time.
+        var parts = RESET_DURATION.matcher(value);
+        if (!parts.matches()) {
             return Optional.empty();
         }
+        double[] unitsMs = {86_400_000, 3_600_000, 60_000, 1_000};
+        double totalMs = 0;
+        for (int i = 0; i < unitsMs.length; i++) {
+            var amount = parts.group(i + 1);
+            totalMs += amount == null ? 0 : Double.parseDouble(amount) * unitsMs[i];
+        }
+        return Optional.of(Math.round(totalMs));
     }
 
     /// Returns whether a key of a group or topic is unknown to versions without share groups.
