@@ -394,14 +394,14 @@ class ForwardedMessagesTest {
         Map.ofEntries(
                         Map.entry(Subscribe.getDescriptor(), 11),
                         Map.entry(FetchResponse.getDescriptor(), 10),
-                        Map.entry(ProduceRequest.getDescriptor(), 10),
+                        Map.entry(ProduceRequest.getDescriptor(), 11),
                         // Only the node that the client contacts sets throttle_time_ms.
                         Map.entry(ProduceResponse.getDescriptor(), 6),
                         Map.entry(DescribeQuorumResponse.getDescriptor(), 7),
                         Map.entry(QuorumVoter.getDescriptor(), 5),
                         Map.entry(DescribeReplicasRequest.getDescriptor(), 1),
                         Map.entry(ExplainPartitionRequest.getDescriptor(), 2),
-                        Map.entry(ExplainRecordRequest.getDescriptor(), 3),
+                        Map.entry(ExplainRecordRequest.getDescriptor(), 4),
                         Map.entry(ExplainGroupRequest.getDescriptor(), 1),
                         Map.entry(DescribeGroupRequest.getDescriptor(), 1),
                         Map.entry(DeleteGroupRequest.getDescriptor(), 1),

@@ -44,6 +44,9 @@ class GrpcConsumeStreamTest {
         }
 
         @Override
+        public void setOnCloseHandler(Runnable handler) {}
+
+        @Override
         public void setOnReadyHandler(Runnable handler) {}
 
         @Override
