@@ -19,6 +19,9 @@ final class BoundedRequestReader extends ByteBufferAccessor {
     private final int maxParts;
     private int parts;
 
+    /// The position after the last single byte that was read.
+    private int lastByteEnd = -1;
+
     BoundedRequestReader(ByteBuffer bytes, int maxParts) {
         super(bytes);
         this.maxParts = maxParts;
@@ -36,6 +39,17 @@ final class BoundedRequestReader extends ByteBufferAccessor {
                             + maxParts
                             + " fields and list elements; split it into several");
         }
+    }
+
+    /// Counts consecutive bytes, which can be the elements of a list. A lone flag creates no
+    /// object.
+    @Override
+    public byte readByte() {
+        if (buffer().position() == lastByteEnd) {
+            count();
+        }
+        lastByteEnd = buffer().position() + 1;
+        return super.readByte();
     }
 
     @Override

@@ -24,6 +24,7 @@ import org.apache.kafka.common.message.MetadataResponseData;
 import org.apache.kafka.common.message.ProduceRequestData;
 import org.apache.kafka.common.message.ProduceResponseData;
 import org.apache.kafka.common.message.ProduceResponseData.PartitionProduceResponse;
+import org.apache.kafka.common.message.ShareAcknowledgeRequestData.AcknowledgementBatch;
 import org.apache.kafka.common.protocol.ByteBufferAccessor;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.protocol.ObjectSerializationCache;
@@ -281,6 +282,20 @@ class KafkaConnectionTest {
         client.sendBytes(frame);
 
         assertThat(client.isClosed()).isTrue();
+    }
+
+    @Test
+    void countsTheElementsOfAListOfBytes() {
+        short version = 1;
+        var bytes = ByteBuffer.allocate(2_000);
+        var cache = new ObjectSerializationCache();
+        var batch =
+                new AcknowledgementBatch()
+                        .setAcknowledgeTypes(Collections.nCopies(1_000, (byte) 1));
+        batch.write(new ByteBufferAccessor(bytes), cache, version);
+
+        assertThatThrownBy(() -> batch.read(new BoundedRequestReader(bytes.flip(), 500), version))
+                .hasMessageContaining("split it into several");
     }
 
     @Test

@@ -10,9 +10,6 @@ public final class ShareLimits {
     /// The most records that one poll acquires or one scan reports.
     public static final int MAX_RECORDS = 10_000;
 
-    /// The most acknowledgements in one poll.
-    public static final int MAX_ACKNOWLEDGEMENTS = 20_000;
-
     /// The length to which the reason for a rejection is truncated, in characters.
     public static final int MAX_REASON_LENGTH = 256;
 
