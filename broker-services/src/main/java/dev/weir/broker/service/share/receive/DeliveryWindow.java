@@ -5,16 +5,22 @@ import dev.weir.broker.foundation.error.ApiError;
 import dev.weir.broker.foundation.error.ApiException;
 import dev.weir.broker.foundation.error.ErrorReason;
 import dev.weir.broker.service.group.share.core.Acknowledgement;
+import dev.weir.broker.service.share.model.ShareSession;
 import dev.weir.common.TopicIdPartition;
 
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.Queue;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.IntFunction;
+import java.util.function.UnaryOperator;
+import java.util.stream.LongStream;
 
 /// Tracks the deliveries of one [ReceiveStream] until the client has learned the result of their
 /// acknowledgements, and translates delivery ids into the offset ranges that the coordinator knows.
@@ -48,7 +54,15 @@ final class DeliveryWindow {
         }
     }
 
-    private record RecordLock(LockGroup group, long offset) {}
+    private record RecordLock(LockGroup group, long offset) {
+
+        /// Returns a copy that the coordinator refuses, because no record has its delivery count.
+        RecordLock invalidated() {
+            return new RecordLock(
+                    new LockGroup(group.partition, Integer.MAX_VALUE, group.firstId, group.renewal),
+                    offset);
+        }
+    }
 
     private record Queued(RecordLock lock, DeliveryAcknowledgement decision) {
 
@@ -91,6 +105,27 @@ final class DeliveryWindow {
         this.limit = limit;
     }
 
+    /// Invalidates the earlier deliveries of the offsets that a fetch has acquired again. After an
+    /// unclean election, such an offset can have another record with the same delivery count, which
+    /// a late acknowledgement must not finish.
+    synchronized void invalidateReacquired(List<ShareSession.Delivery> fetched) {
+        var acquired = new HashMap<TopicIdPartition, Set<Long>>();
+        for (var delivery : fetched) {
+            var offsets = acquired.computeIfAbsent(delivery.partition(), _ -> new HashSet<>());
+            for (var range : delivery.ranges()) {
+                LongStream.rangeClosed(range.firstOffset(), range.lastOffset())
+                        .forEach(offsets::add);
+            }
+        }
+        UnaryOperator<RecordLock> check =
+                lock ->
+                        acquired.getOrDefault(lock.group.partition, Set.of()).contains(lock.offset)
+                                ? lock.invalidated()
+                                : lock;
+        held.replaceAll((_, lock) -> check.apply(lock));
+        queued.replaceAll((_, each) -> new Queued(check.apply(each.lock), each.decision));
+    }
+
     /// Assigns delivery ids to the records of one fetch.
     synchronized List<ReceiveUpdate.Delivery> add(List<AcquiredRecords.Entry> records) {
         var deliveries = new ArrayList<ReceiveUpdate.Delivery>(records.size());
@@ -124,7 +159,7 @@ final class DeliveryWindow {
                     ApiError.badField(
                             "delivery_id",
                             "is unknown in too many acknowledgements; acknowledge each delivery"
-                                + " once, on its own stream"));
+                                    + " once, on its own stream"));
         }
     }
 

@@ -374,6 +374,7 @@ public final class ReceiveStream implements OpenStreamRegistry.Stream {
     }
 
     private void deliver(List<ShareSession.Delivery> fetched) {
+        window.invalidateReacquired(fetched);
         var records = wantsRecords() ? allowance.decode(fetched) : AcquiredRecords.omitAll(fetched);
         if (!wantsRecords()) {
             // The stream may also have begun to end while it waited for a decompression thread.

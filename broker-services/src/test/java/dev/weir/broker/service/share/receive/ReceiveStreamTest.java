@@ -115,6 +115,20 @@ class ReceiveStreamTest {
     }
 
     @Test
+    void lateAcknowledgementCannotFinishAnotherRecordAtTheSameOffset() throws Exception {
+        start(2);
+        next(session.fetches).deliver(1, 1, 0);
+        var afterTruncation = next(session.fetches);
+
+        acknowledge(ACCEPT, 1);
+        afterTruncation.deliver(1, 1, 0);
+
+        assertThat(next(session.fetches).request.acknowledgements())
+                .singleElement()
+                .satisfies(late -> assertThat(late.deliveryCount()).isGreaterThan(1));
+    }
+
+    @Test
     void reportsMissingRecordsAsGap() throws Exception {
         start(5);
 
