@@ -61,7 +61,7 @@ final class QueueScenario extends ClusterScenario {
             defaultValue = "0",
             description =
                     "The number of records in the topic, or 0 for 1.5 GB. Default:"
-                        + " ${DEFAULT-VALUE}.")
+                            + " ${DEFAULT-VALUE}.")
     private int records;
 
     @Option(

@@ -111,7 +111,7 @@ final class CallReceiveBuffer {
                     .addKeyValue("client", channel.remoteAddress())
                     .log(
                             "Resetting a gRPC call whose client does not read: others need the"
-                                + " memory");
+                                    + " memory");
             resetIfBlocked();
         }
     }

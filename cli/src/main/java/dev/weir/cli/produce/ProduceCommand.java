@@ -198,7 +198,7 @@ public final class ProduceCommand extends ClientCommand {
                 paramLabel = "OFFSET",
                 description =
                         "Store all input as one batch, and only if the partition ends at OFFSET."
-                            + " Otherwise, fail with OFFSET_MISMATCH.")
+                                + " Otherwise, fail with OFFSET_MISMATCH.")
         private @Nullable Long endOffset;
 
         @Option(
@@ -206,8 +206,8 @@ public final class ProduceCommand extends ClientCommand {
                 paramLabel = "OFFSET",
                 description =
                         "Store all input as one batch, and only if none of its keys was written at"
-                            + " or above this offset of the partition. The topic needs"
-                            + " conditional.append.enable=true.")
+                                + " or above this offset of the partition. The topic needs"
+                                + " conditional.append.enable=true.")
         private long unchangedSince;
 
         AppendCondition condition() {
@@ -269,7 +269,7 @@ public final class ProduceCommand extends ClientCommand {
         if (acks != Acks.ALL || compression != Compression.NONE) {
             throw new CommandFailedException(
                     "a conditional append is uncompressed and uses acks=all: omit --acks and"
-                        + " --compression");
+                            + " --compression");
         }
         if (partition == null && description.getPartitionsCount() > 1) {
             throw new CommandFailedException(

@@ -235,6 +235,18 @@ class DeadLettersTest {
                         "SHARE_RECORD_ARCHIVING", "MESSAGE_TOO_LARGE", "RECORD_READABLE");
     }
 
+    @Test
+    void recordIsKeptWhileTheDeadLetterTopicIsCompacted() {
+        create("compact", Map.of(ENABLE, "true", "cleanup.policy", "compact"));
+        append("compact", "job", Map.of());
+
+        try (var _ = rejectAll("compact")) {
+            awaitState("compact", state -> state.getDeadLetterFailure().contains("compacted"));
+        }
+
+        assertThat(read("compact-dead")).isEmpty();
+    }
+
     private static void create(String name, Map<String, String> deadLetterConfigs) {
         cluster.createTopic(name, 1);
         cluster.createTopic(name + "-dead", 1, deadLetterConfigs);

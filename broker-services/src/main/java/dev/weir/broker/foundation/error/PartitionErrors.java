@@ -152,7 +152,7 @@ public record PartitionErrors(String topic, int partition, OptionalInt requestEp
                     error(
                             ErrorReason.HIGH_WATERMARK_NOT_READY,
                             "the leader of %s cannot decide the condition until its followers have"
-                                + " connected; retry the request");
+                                    + " connected; retry the request");
             case ProduceOutcome.InvalidCondition(var reason) ->
                     error(ErrorReason.INVALID_REQUEST, "%s rejected the batch: " + reason)
                             .withViolation("conditional", reason);

@@ -150,7 +150,7 @@ public final class ShareTaskRunner {
                                         ? outcome
                                         : new ScanOutcome.Failed(
                                                 "the metadata quorum did not confirm the group's"
-                                                    + " filter"));
+                                                        + " filter"));
     }
 
     private void report(ShareTask task, ResourceOwner owner, ShareEvent outcome) {

@@ -232,7 +232,7 @@ final class WorkerStream implements StreamObserver<ReceiveResponse> {
                             Status.Code.FAILED_PRECONDITION,
                             ErrorReasons.INVALID_RECORD_STATE,
                             "the acknowledgement was not sent, because the stream of its delivery"
-                                + " has ended, which releases the record",
+                                    + " has ended, which releases the record",
                             Map.of(),
                             Optional.empty());
             next.result().completeExceptionally(error);

@@ -104,6 +104,13 @@ final class DeadLetterCopy {
         if (!enabled.equals(Optional.of("true"))) {
             return Optional.of("needs the setting " + key + "=true");
         }
+        var policy =
+                services.configs()
+                        .resolver(image)
+                        .forTopic(ConfigKeys.CLEANUP_POLICY, target.topicId(), 1);
+        if (policy.value().contains(ConfigKeys.COMPACT)) {
+            return Optional.of("must not be compacted; set cleanup.policy=delete");
+        }
         // An append would hold its memory while it waits for a leader.
         return target.partitions().get(partition).leader().isEmpty()
                 ? Optional.of("has no leader for partition " + partition)

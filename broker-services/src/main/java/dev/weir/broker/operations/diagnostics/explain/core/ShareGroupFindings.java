@@ -182,12 +182,12 @@ public record ShareGroupFindings(
                     paused(partitions, "the members hold the maximum number of locks")
                             .withAdvice(
                                     "acknowledge sooner, or raise"
-                                        + " share.partition.max.record.locks");
+                                            + " share.partition.max.record.locks");
             case PENDING_RECORDS ->
                     paused(partitions, "too many records are delayed, blocked or archiving")
                             .withAdvice(
                                     "fix the failing records, or raise"
-                                        + " share.partition.max.pending.records");
+                                            + " share.partition.max.pending.records");
             case MEMORY ->
                     paused(partitions, "the coordinator has no more memory for the group's owner")
                             .withAdvice("delete unused groups, or increase WEIR_HEAP");
