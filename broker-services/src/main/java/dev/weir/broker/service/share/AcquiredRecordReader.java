@@ -30,7 +30,7 @@ import java.util.concurrent.CompletableFuture;
 /// Blocks; not thread-safe.
 final class AcquiredRecordReader {
 
-    private static final long TIMEOUT_MS = 2_000;
+    private static final long TIMEOUT_MS = 5_000;
 
     /// How long records that could not be read stay unavailable.
     private static final int FAILURE_DELAY_MS = 500;
