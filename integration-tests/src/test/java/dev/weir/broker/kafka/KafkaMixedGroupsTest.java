@@ -18,6 +18,7 @@ import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.GroupType;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.errors.RebalanceInProgressException;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.AfterEach;
@@ -62,6 +63,7 @@ class KafkaMixedGroupsTest {
         private final KafkaConsumer<String, String> consumer;
         private final Thread thread;
         private volatile boolean isStopping;
+        private boolean isClosing;
 
         /// @param kind `consumer`, `eager` or `cooperative`
         /// @param instanceId empty for a dynamic member
@@ -90,13 +92,23 @@ class KafkaMixedGroupsTest {
         private void run() {
             try (consumer) {
                 consumer.subscribe(List.of(name), this);
-                while (!isStopping) {
+                while (!(isStopping && tryCommit())) {
                     consumer.poll(Duration.ofMillis(50)).forEach(each -> read.add(each.value()));
                 }
-                consumer.commitSync();
+                isClosing = true;
                 owners.values().removeIf(this::equals);
             } catch (RuntimeException e) {
                 failures.add(e);
+            }
+        }
+
+        /// Kafka's client requires a poll if another member's departure has started a rebalance.
+        private boolean tryCommit() {
+            try {
+                consumer.commitSync();
+                return true;
+            } catch (RebalanceInProgressException e) {
+                return false;
             }
         }
 
@@ -111,7 +123,7 @@ class KafkaMixedGroupsTest {
 
         @Override
         public void onPartitionsRevoked(Collection<TopicPartition> partitions) {
-            if (!isStopping) {
+            if (!isClosing) {
                 consumer.commitSync();
             }
             partitions.forEach(partition -> owners.remove(partition, this));
