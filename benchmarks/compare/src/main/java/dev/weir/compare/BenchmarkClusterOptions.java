@@ -18,7 +18,7 @@ import java.util.Map;
 final class BenchmarkClusterOptions {
 
     static final int NODES = 3;
-    private static final int MIN_IN_SYNC = 2;
+    static final int MIN_IN_SYNC = 2;
     private static final int WARM_PARTITIONS = 6;
     private static final int WARM_RECORD_SIZE = 1024;
 
@@ -35,7 +35,7 @@ final class BenchmarkClusterOptions {
             description = {
                 "When Weir acknowledges a record: once it is in the page cache of every in-sync"
                         + " replica, as in Kafka (replicated), or on their stable storage (fsync).",
-                "Default: fsync for transactions and queue, otherwise replicated."
+                "Default: fsync for transactions, otherwise replicated."
             })
     private @Nullable String durability;
 

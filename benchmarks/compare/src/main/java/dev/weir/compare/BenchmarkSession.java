@@ -24,19 +24,12 @@ final class BenchmarkSession implements AutoCloseable {
     private static final ObjectMapper JSON = new ObjectMapper();
 
     private final CommonBenchmarkOptions options;
-    private final List<String> weirSettings;
     private final Path directory;
     private final ChildProcessManager processes;
     private final Thread shutdownHook = new Thread(this::cleanUp, "clean-up");
 
     BenchmarkSession(CommonBenchmarkOptions options) {
-        this(options, List.of());
-    }
-
-    /// @param weirSettings `key=value` settings for all Weir nodes
-    BenchmarkSession(CommonBenchmarkOptions options, List<String> weirSettings) {
         options.validate();
-        this.weirSettings = weirSettings;
         this.options = options;
         try {
             directory =
@@ -78,12 +71,12 @@ final class BenchmarkSession implements AutoCloseable {
         var home = directory.resolve(WeirSystemUnderTest.NAME);
         return options.weirBinary == null
                 ? WeirSystemUnderTest.buildAndStart(
-                        processes, weirEnvironment(), weirSettings, nodes, home, usesTls)
+                        processes, weirEnvironment(), options.weirSettings, nodes, home, usesTls)
                 : new WeirSystemUnderTest(
                         processes,
                         options.weirBinary.toAbsolutePath().toString(),
                         weirEnvironment(),
-                        weirSettings,
+                        options.weirSettings,
                         nodes,
                         home,
                         usesTls);
@@ -104,7 +97,7 @@ final class BenchmarkSession implements AutoCloseable {
                         processes,
                         binary,
                         weirEnvironment(),
-                        weirSettings,
+                        options.weirSettings,
                         nodes,
                         directory.resolve("before"),
                         kafka.usesTls);

@@ -5,7 +5,6 @@ import dev.weir.compare.metrics.ComparisonResult;
 
 import picocli.CommandLine.Mixin;
 
-import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
 
@@ -29,11 +28,6 @@ abstract class ClusterScenario implements Callable<Integer> {
     /// @throws ComparisonException if an option is invalid
     void validate() {}
 
-    /// Returns the `key=value` settings that the scenario needs on Weir's nodes.
-    List<String> weirSettings() {
-        return List.of();
-    }
-
     /// Runs the workload on the warmed-up clusters.
     ///
     /// @param parameters receives the scenario's own parameters for the JSON result
@@ -43,7 +37,7 @@ abstract class ClusterScenario implements Callable<Integer> {
     @Override
     public final Integer call() {
         validate();
-        try (var session = new BenchmarkSession(common, weirSettings())) {
+        try (var session = new BenchmarkSession(common)) {
             var weir = session.startWeir(BenchmarkClusterOptions.NODES, kafka);
             var reference =
                     session.startReference(BenchmarkClusterOptions.NODES, kafka, weir.tls());

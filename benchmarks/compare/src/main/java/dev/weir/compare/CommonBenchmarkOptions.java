@@ -6,6 +6,8 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 
 /// The command-line options shared by all benchmark scenarios.
 final class CommonBenchmarkOptions {
@@ -87,6 +89,12 @@ final class CommonBenchmarkOptions {
                     "The heap of each node of both systems, such as 2g. Default: each system's own,"
                             + " or 512m in 'growth'.")
     @Nullable String heap;
+
+    @Option(
+            names = "--weir-config",
+            paramLabel = "KEY=VALUE",
+            description = "Add this setting to every Weir node, including those of --before.")
+    List<String> weirSettings = new ArrayList<>();
 
     /// Validates the options.
     ///

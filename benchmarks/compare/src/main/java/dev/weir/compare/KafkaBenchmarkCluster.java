@@ -189,7 +189,8 @@ final class KafkaBenchmarkCluster {
                 "share.coordinator.state.topic.min.isr=" + minInSync);
     }
 
-    private static List<Integer> freePorts(int count) {
+    /// Returns distinct ports of 127.0.0.1 that are not in use.
+    static List<Integer> freePorts(int count) {
         var sockets = new ArrayList<ServerSocket>();
         try {
             for (var i = 0; i < count; i++) {

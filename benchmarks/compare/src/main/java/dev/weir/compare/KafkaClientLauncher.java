@@ -6,7 +6,6 @@ import dev.weir.compare.load.KafkaClientSecurity;
 import dev.weir.compare.load.KafkaConsumeLoadGenerator;
 import dev.weir.compare.load.KafkaLatencyLoadGenerator;
 import dev.weir.compare.load.KafkaProduceLoadGenerator;
-import dev.weir.compare.load.KafkaQueueLoadGenerator;
 import dev.weir.compare.load.KafkaTransactionLoadGenerator;
 
 import java.nio.file.Path;
@@ -159,25 +158,6 @@ record KafkaClientLauncher(
                 load.topic(),
                 String.valueOf(load.recordSize()),
                 String.valueOf(load.records()));
-    }
-
-    SystemUnderTest.QueueResult work(SystemUnderTest.QueueWorkload load) {
-        var result =
-                run(
-                        "kafka-queue",
-                        KafkaQueueLoadGenerator.class.getName(),
-                        bootstrap,
-                        load.topic(),
-                        String.valueOf(load.records()),
-                        String.valueOf(load.workers()),
-                        String.valueOf(load.recordsPerPoll()),
-                        String.valueOf(load.warmUpSeconds()),
-                        String.valueOf(load.seconds()));
-        var json = WeirSystemUnderTest.parse(result.lastLine());
-        return new SystemUnderTest.QueueResult(
-                json.get("records").asLong(),
-                json.get("seconds").asDouble(),
-                json.get("unconfirmed").asLong());
     }
 
     private SystemUnderTest.ThroughputResult runLoadGenerator(

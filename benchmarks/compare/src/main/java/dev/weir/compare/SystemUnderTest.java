@@ -76,25 +76,6 @@ interface SystemUnderTest {
             double endToEndP50Ms,
             double endToEndP99Ms) {}
 
-    /// A workload in which a new share group accepts the records of a topic for a limited time.
-    ///
-    /// @param records the number of records in the topic
-    /// @param warmUpSeconds the unmeasured time before the measured `seconds`
-    record QueueWorkload(
-            String topic,
-            long records,
-            int workers,
-            int recordsPerPoll,
-            long warmUpSeconds,
-            long seconds) {}
-
-    /// The result of a [QueueWorkload].
-    ///
-    /// @param records the number of records whose acceptance was confirmed in the measured
-    ///   `seconds`
-    /// @param unconfirmed the number of records whose acceptance failed, including the warm-up
-    record QueueResult(long records, double seconds, long unconfirmed) {}
-
     /// The result of a completed throughput client process.
     ///
     /// @param records the number of records acknowledged or consumed

@@ -5,6 +5,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
@@ -14,7 +15,7 @@ import java.util.function.BooleanSupplier;
 final class WaitUtils {
 
     private static final long TIMEOUT_NS = TimeUnit.SECONDS.toNanos(120);
-    private static final long POLL_INTERVAL_NS = TimeUnit.MILLISECONDS.toNanos(100);
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
 
     private WaitUtils() {}
 
@@ -23,6 +24,11 @@ final class WaitUtils {
     /// @param description the condition, for the error message
     /// @throws ComparisonException if it is not true within two minutes
     static void until(String description, BooleanSupplier condition) {
+        until(description, POLL_INTERVAL, condition);
+    }
+
+    /// Like [#until(String, BooleanSupplier)], with a given time between checks.
+    static void until(String description, Duration pollInterval, BooleanSupplier condition) {
         var startNs = System.nanoTime();
         while (!condition.getAsBoolean()) {
             if (System.nanoTime() - startNs > TIMEOUT_NS) {
@@ -31,7 +37,7 @@ final class WaitUtils {
                                 .formatted(
                                         TimeUnit.NANOSECONDS.toSeconds(TIMEOUT_NS), description));
             }
-            LockSupport.parkNanos(POLL_INTERVAL_NS);
+            LockSupport.parkNanos(pollInterval.toNanos());
         }
     }
 

@@ -8,8 +8,7 @@ import org.apache.kafka.common.serialization.ByteArraySerializer;
 
 import java.util.Map;
 
-/// Fills the partitions of a topic evenly for [KafkaQueueLoadGenerator]. Runs as a separate
-/// process.
+/// Fills the partitions of a topic evenly for the work queue benchmark. Runs as a separate process.
 ///
 /// It keeps the producer's default batch size of 16 KiB, because a broker sends a whole batch even
 /// to a share consumer that acquires one of its records.
