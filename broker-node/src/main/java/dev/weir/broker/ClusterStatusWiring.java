@@ -17,6 +17,7 @@ import dev.weir.broker.operations.diagnostics.status.LocalNodeReporter;
 import dev.weir.broker.operations.diagnostics.status.NodeSymptomSampler;
 import dev.weir.broker.operations.diagnostics.status.OutageStartTracker;
 import dev.weir.broker.operations.diagnostics.status.ResourceOwnerMonitor;
+import dev.weir.broker.operations.diagnostics.status.ShareGroupReporter;
 import dev.weir.broker.operations.diagnostics.status.TrafficSampler;
 import dev.weir.broker.operations.diagnostics.status.UnreadRecordFinder;
 import dev.weir.broker.operations.diagnostics.status.connectivity.PeerReachabilityMonitor;
@@ -44,10 +45,11 @@ record ClusterStatusWiring(
             AccessControl access,
             PeerClient peers,
             OffsetLookupService offsets,
+            ShareGroupReporter shareGroups,
             Scheduler timers) {
         var metadata = dependencies.metadata();
         var disks = new DiskSpaceReader(directories(dependencies.config()));
-        var reporter = localReporter(dependencies, disks, peers, timers);
+        var reporter = localReporter(dependencies, disks, peers, shareGroups, timers);
         var collector = new ClusterStatusCollector(reporter, peers, metadata, offsets, timers);
         var owners = new ResourceOwnerMonitor(dependencies.node().resourceUsage());
         owners.start(timers);
@@ -103,6 +105,7 @@ record ClusterStatusWiring(
             ServiceWiring.Dependencies dependencies,
             DiskSpaceReader disks,
             PeerClient client,
+            ShareGroupReporter shareGroups,
             Scheduler timers) {
         var metrics = dependencies.metrics();
         int nodeId = dependencies.identity().nodeId();
@@ -138,6 +141,7 @@ record ClusterStatusWiring(
                 dependencies.partitions(),
                 new UnreadRecordFinder(dependencies.partitions()),
                 dependencies.groups(),
+                shareGroups,
                 traffic,
                 dependencies.node().resourceUsage());
     }

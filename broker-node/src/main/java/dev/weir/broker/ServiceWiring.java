@@ -49,6 +49,7 @@ import dev.weir.broker.grpc.status.ClusterStatusGrpcHandler;
 import dev.weir.broker.grpc.transaction.TransactionGrpcHandler;
 import dev.weir.broker.kafka.KafkaAdapter;
 import dev.weir.broker.kafka.KafkaListenerContext;
+import dev.weir.broker.kafka.share.ShareSessionRegistry;
 import dev.weir.broker.memory.MemoryLimits;
 import dev.weir.broker.memory.NodeBudgets;
 import dev.weir.broker.operations.diagnostics.explain.ExplainService;
@@ -56,6 +57,7 @@ import dev.weir.broker.operations.diagnostics.explain.ShareGroupExplainer;
 import dev.weir.broker.operations.diagnostics.status.ClusterStatusService;
 import dev.weir.broker.operations.diagnostics.status.ConnectionListService;
 import dev.weir.broker.operations.diagnostics.status.OutageStartTracker;
+import dev.weir.broker.operations.diagnostics.status.ShareGroupReporter;
 import dev.weir.broker.operations.reassignment.ClusterUsageCollector;
 import dev.weir.broker.operations.reassignment.DecommissionService;
 import dev.weir.broker.operations.reassignment.JoinBalancer;
@@ -286,7 +288,7 @@ public final class ServiceWiring implements AutoCloseable {
         shares = shareWiring.services();
         shareCoordinator = shareWiring.coordinator();
 
-        var clusterStatus = wireStatus(groups.router());
+        var clusterStatus = wireStatus(groups.router(), shareWiring.reporter());
         var submitter =
                 new CommandSubmitter(dependencies.metadata(), dependencies.node().assignedOffset());
         auditTopic = new AuditTopic(nodeId, submitter, produce);
@@ -313,7 +315,7 @@ public final class ServiceWiring implements AutoCloseable {
                         transactions.service(),
                         shares,
                         budgets.fetchSessions(),
-                        budgets.subscriptions(),
+                        new ShareSessionRegistry(shares.members(), budgets.subscriptions()),
                         timers);
     }
 
@@ -440,7 +442,7 @@ public final class ServiceWiring implements AutoCloseable {
                         dependencies,
                         new ShareWiring.Collaborators(
                                 groups, fetch, produce, resolver, peers, resources, configs));
-        wiring.start(this::subscribe, calls("share"), streams).ifPresent(internalServices::add);
+        internalServices.add(wiring.start(this::subscribe, calls("share"), streams));
         var receive =
                 new ReceiveService(
                         wiring.services().members(),
@@ -526,8 +528,10 @@ public final class ServiceWiring implements AutoCloseable {
                         .bindServices());
     }
 
-    private ClusterStatusWiring wireStatus(GroupRouter groups) {
-        var status = ClusterStatusWiring.start(dependencies, access, peers, offsets, timers);
+    private ClusterStatusWiring wireStatus(GroupRouter groups, ShareGroupReporter shareGroups) {
+        var status =
+                ClusterStatusWiring.start(
+                        dependencies, access, peers, offsets, shareGroups, timers);
         subscribe(status.incidents());
         var explain =
                 new ExplainService(

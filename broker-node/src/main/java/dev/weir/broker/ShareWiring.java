@@ -2,13 +2,13 @@
 package dev.weir.broker;
 
 import dev.weir.broker.cluster.routing.RequestPartitionResolver;
-import dev.weir.broker.foundation.config.BrokerConfigKey;
 import dev.weir.broker.foundation.limits.OpenStreamRegistry;
 import dev.weir.broker.foundation.limits.request.RequestResources;
 import dev.weir.broker.foundation.net.PeerClient;
 import dev.weir.broker.grpc.UnaryCallExecutor;
 import dev.weir.broker.grpc.share.SharePeerGrpcHandler;
 import dev.weir.broker.operations.diagnostics.status.ShareGroupMonitor;
+import dev.weir.broker.operations.diagnostics.status.ShareGroupReporter;
 import dev.weir.broker.service.admin.EffectiveConfigs;
 import dev.weir.broker.service.fetch.FetchService;
 import dev.weir.broker.service.group.GroupService;
@@ -31,11 +31,10 @@ import dev.weir.metadata.watch.ImageListener;
 
 import io.grpc.ServerServiceDefinition;
 
-import java.util.Optional;
 import java.util.function.Consumer;
 
-/// Creates the services for share groups. While `share.groups.enable` is off, they exist only to
-/// reject requests: nothing runs in the background, and other nodes are offered no service.
+/// Creates the services for share groups. They use no thread or timer while the node has no share
+/// group.
 final class ShareWiring {
 
     /// Waiting calls may use a quarter of a connection between nodes.
@@ -57,6 +56,7 @@ final class ShareWiring {
     private final ShareLogReader logs;
     private final WaitingCallLimiter waits;
     private final ShareServices services;
+    private final ShareGroupMonitor monitor;
 
     /// Set by [#start], because the monitor and the admin service need each other.
     private volatile Runnable onReset = () -> {};
@@ -66,11 +66,7 @@ final class ShareWiring {
         this.others = others;
         var groups = others.groups().router();
         var memory = dependencies.node().budgets().subscriptions();
-        var feature =
-                new ShareFeature(
-                        groups.nodeId(),
-                        dependencies.config().get(BrokerConfigKey.SHARE_GROUPS_ENABLE),
-                        dependencies.metadata());
+        var feature = new ShareFeature(dependencies.metadata());
         router = new ShareRouter(feature, groups, new SharePeerClient(others.peers()));
         logs =
                 new ShareLogReader(
@@ -94,23 +90,38 @@ final class ShareWiring {
                         router,
                         others.groups(),
                         new RemoteShareAdmin(others.peers()),
-                        new ShareBacklogReader(groups.nodeId(), others.fetch(), others.resources()),
+                        new ShareBacklogReader(
+                                groups.nodeId(), others.fetch(), logs, others.resources()),
                         () -> onReset.run());
         var deadLetters =
                 new DefaultDeadLetterService(
                         dependencies.metadata(),
                         dependencies.access(),
                         others.fetch(),
+                        logs,
                         others.produce(),
                         others.resources(),
                         router,
                         admin,
                         others.configs());
         services = new ShareServices(members, admin, deadLetters);
+        monitor =
+                new ShareGroupMonitor(
+                        groups.nodeId(),
+                        dependencies.groups(),
+                        admin,
+                        dependencies.node().problems(),
+                        dependencies.metrics(),
+                        groups.leaders().scheduler());
     }
 
     ShareServices services() {
         return services;
+    }
+
+    ShareGroupReporter reporter() {
+        return new ShareGroupReporter(
+                dependencies.groups(), dependencies.metadata()::image, monitor::problemCodes);
     }
 
     ShareCoordinator coordinator() {
@@ -120,26 +131,13 @@ final class ShareWiring {
     /// Starts to run the tasks of this node's share groups, and to monitor the groups.
     ///
     /// @param subscribe subscribes a listener to the metadata until the node stops
-    /// @return the service for the internal listener, or empty if share groups are disabled
-    Optional<ServerServiceDefinition> start(
+    /// @return the service for the internal listener
+    ServerServiceDefinition start(
             Consumer<ImageListener> subscribe,
             UnaryCallExecutor calls,
             OpenStreamRegistry streams) {
         var coordinator = dependencies.groups();
-        if (!router.feature().isConfigured()) {
-            // Groups from a time when the setting was on are kept, but make no progress.
-            coordinator.setShareTaskHandler(_ -> {});
-            return Optional.empty();
-        }
         var leaders = router.groups().leaders();
-        var monitor =
-                new ShareGroupMonitor(
-                        leaders.nodeId(),
-                        coordinator,
-                        services.admin(),
-                        dependencies.node().problems(),
-                        dependencies.metrics(),
-                        leaders.scheduler());
         subscribe.accept(monitor);
         onReset = monitor::onActivity;
         var scans =
@@ -156,8 +154,7 @@ final class ShareWiring {
                     monitor.onActivity();
                     tasks.run(task);
                 });
-        return Optional.of(
-                new SharePeerGrpcHandler(services.members(), router, scans, logs, calls, streams)
-                        .bindService());
+        return new SharePeerGrpcHandler(services.members(), router, scans, logs, calls, streams)
+                .bindService();
     }
 }

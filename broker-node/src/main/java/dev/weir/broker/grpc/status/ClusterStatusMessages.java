@@ -138,6 +138,8 @@ final class ClusterStatusMessages {
                         .setLagMs(lag.lagMs())
                         .setMeasuredLag(MeasurementCodec.write(lag.measuredLag()))
                         .setMeasuredLagMs(MeasurementCodec.write(lag.measuredLagMs()))
+                        .setShare(lag.share().isPresent())
+                        .addAllShareProblemCodes(lag.shareProblemCodes())
                         .setFallingBehind(row.trend().isFallingBehind());
         lag.lastCommitMs().ifPresent(message::setLastCommitMs);
         for (var sample : row.trend().samples()) {

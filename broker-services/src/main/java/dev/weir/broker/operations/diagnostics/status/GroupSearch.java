@@ -16,8 +16,7 @@ import java.util.Map;
 import java.util.UUID;
 import java.util.stream.Stream;
 
-/// Filters, sorts and paginates the consumer groups in a [ClusterStatus], with their lag.
-/// Stateless.
+/// Filters, sorts and paginates the groups in a [ClusterStatus], with their lag. Stateless.
 public final class GroupSearch {
 
     private static final int MAX_TOPICS = 10;
@@ -30,7 +29,9 @@ public final class GroupSearch {
         ALL,
         FALLING_BEHIND,
         EMPTY,
-        UNKNOWN_PROGRESS
+        UNKNOWN_PROGRESS,
+        SHARE,
+        SHARE_PROBLEM
     }
 
     /// The sort key.
@@ -108,6 +109,8 @@ public final class GroupSearch {
             case ALL -> true;
             case FALLING_BEHIND -> row.lag.summary().members() > 0 && row.trend.isFallingBehind();
             case EMPTY -> row.lag.summary().members() == 0;
+            case SHARE -> row.lag.share().isPresent();
+            case SHARE_PROBLEM -> !row.lag.shareProblemCodes().isEmpty();
             case UNKNOWN_PROGRESS ->
                     row.lag.summary().members() > 0
                             && !row.trend.isFallingBehind()

@@ -24,6 +24,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /// Builds this node's status report, which covers the process, the partitions that it leads and the
 /// groups that it coordinates. Thread-safe; never blocks, and completes even if a disk hangs.
@@ -43,6 +44,7 @@ public record LocalNodeReporter(
         PartitionRegistry partitions,
         UnreadRecordFinder unreadRecords,
         GroupCoordinator groups,
+        ShareGroupReporter shareGroups,
         TrafficSampler traffic,
         ResourceUsageRegistry resources) {
 
@@ -59,27 +61,38 @@ public record LocalNodeReporter(
                         .map(LocalNodeReporter::describeLedPartition)
                         .toList();
         var coordinated = groups.groups();
+        var shares = shareGroups.reports();
         var pending = new ArrayList<CompletableFuture<?>>(ledPartitions);
         pending.add(coordinated);
+        pending.add(shares);
         return allWithinTimeout(pending)
                 .thenCombine(
                         disks.read(),
-                        (_, directories) -> report(ledPartitions, coordinated, directories));
+                        (_, directories) ->
+                                report(ledPartitions, coordinated, shares, directories));
     }
 
     private NodeReport report(
             List<CompletableFuture<Optional<LedPartition>>> ledPartitions,
             CompletableFuture<Optional<List<GroupSnapshot>>> coordinated,
+            CompletableFuture<Optional<List<GroupReport>>> shares,
             List<Directory> directories) {
         var completed = ledPartitions.stream().filter(LocalNodeReporter::hasSucceeded).toList();
         var snapshots = coordinated.getNow(Optional.empty());
+        var shareReports = shares.getNow(Optional.empty());
+        var reports =
+                Stream.concat(
+                        snapshots.orElse(List.of()).stream().map(LocalNodeReporter::group),
+                        shareReports.orElse(List.of()).stream());
         return new NodeReport(
                 nodeId,
                 processInfo(directories),
                 monitor.diagnostics(),
                 completed.stream().flatMap(future -> future.join().stream()).toList(),
-                snapshots.orElse(List.of()).stream().map(LocalNodeReporter::group).toList(),
-                completed.size() == ledPartitions.size() && snapshots.isPresent());
+                reports.toList(),
+                completed.size() == ledPartitions.size()
+                        && snapshots.isPresent()
+                        && shareReports.isPresent());
     }
 
     private static boolean hasSucceeded(CompletableFuture<?> future) {

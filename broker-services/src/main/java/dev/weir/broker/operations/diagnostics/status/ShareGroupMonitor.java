@@ -49,8 +49,8 @@ public final class ShareGroupMonitor implements ImageListener {
     /// Whether a group may have appeared since the latest sample began.
     private volatile boolean hasActivity;
 
-    /// Used only by the timer thread, like the tracker.
-    private Map<ShareProblemTracker.Kind, SortedSet<String>> reported = Map.of();
+    /// Replaced only by the timer thread, which also runs the tracker.
+    private volatile Map<ShareProblemTracker.Kind, SortedSet<String>> reported = Map.of();
 
     /// Registers the metrics.
     public ShareGroupMonitor(
@@ -74,6 +74,14 @@ public final class ShareGroupMonitor implements ImageListener {
             gauges.invalidate();
             schedule(FIRST_DELAY_MS, this::sample);
         }
+    }
+
+    /// Returns the names of the health codes under which a group is currently reported.
+    public List<String> problemCodes(String group) {
+        return reported.entrySet().stream()
+                .filter(each -> each.getValue().contains(group))
+                .map(each -> each.getKey().code().name())
+                .toList();
     }
 
     @Override

@@ -60,6 +60,8 @@ record LaggingGroups(List<LaggingGroup> groups, int ignored, int unknown) {
         for (var node : facts.clusterStatus().nodes().values()) {
             node.groups().forEach(report -> reports.put(report.summary().group(), report));
         }
+        // The coordinator of a share group reports its problems.
+        reports.values().removeIf(report -> report.share().isPresent());
         var groups = new ArrayList<LaggingGroup>();
         int ignored = 0;
         int unknown = 0;

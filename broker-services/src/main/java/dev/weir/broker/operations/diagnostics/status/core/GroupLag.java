@@ -12,12 +12,14 @@ import org.jspecify.annotations.Nullable;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.UUID;
 
-/// The lag of a consumer group, in records and in time, in total and per partition. Immutable.
+/// The lag of a consumer group or a share group, in records and in time, in total and per
+/// partition. Immutable.
 ///
 /// @param lag an upper bound on the number of unconsumed records, since offsets may have gaps.
 ///   Excludes partitions whose lag is unknown
@@ -27,6 +29,7 @@ import java.util.UUID;
 /// @param committedOffsetSum the sum of the committed offsets, used to derive the consumption rate
 /// @param endOffsetSum the sum of the high watermarks, used to derive the production rate
 /// @param partitions the partitions that the group subscribes to or has committed offsets for
+/// @param share empty for a consumer group
 public record GroupLag(
         GroupSummary summary,
         long lag,
@@ -34,7 +37,8 @@ public record GroupLag(
         OptionalLong lastCommitMs,
         long committedOffsetSum,
         long endOffsetSum,
-        List<PartitionLag> partitions) {
+        List<PartitionLag> partitions,
+        Optional<ShareProgress> share) {
 
     /// Takes the place of the first unconsumed record's timestamp if the remaining offsets hold no
     /// record for a consumer, but only transaction markers or aborted records.
@@ -70,6 +74,11 @@ public record GroupLag(
         return new Measurement(lagMs, partitions.stream().allMatch(PartitionLag::isTimeLagKnown));
     }
 
+    /// Returns [ShareProgress#problemCodes], or none for a consumer group.
+    public List<String> shareProblemCodes() {
+        return share.map(ShareProgress::problemCodes).orElse(List.of());
+    }
+
     /// Returns the number of partitions whose lag is unknown.
     public int unknownLagPartitions() {
         return (int) partitions.stream().filter(partition -> partition.lag.isEmpty()).count();
@@ -81,7 +90,7 @@ public record GroupLag(
                 partitions.stream().filter(each -> topicIds.contains(each.id.topicId())).toList();
         long keptLag = kept.stream().mapToLong(each -> each.lag.orElse(0)).sum();
         long keptLagMs = kept.stream().mapToLong(PartitionLag::lagMs).max().orElse(0);
-        return new GroupLag(summary, keptLag, keptLagMs, lastCommitMs, 0, 0, kept);
+        return new GroupLag(summary, keptLag, keptLagMs, lastCommitMs, 0, 0, kept, share);
     }
 
     /// Computes the lag of a group.
@@ -109,10 +118,11 @@ public record GroupLag(
             lagMs = Math.max(lagMs, partitionLag.lagMs);
             var committed = group.offsets().get(id);
             if (committed != null && ends.containsKey(id)) {
-                committedSum += committed.offset();
+                var position = position(group, id, committed.offset());
+                committedSum += position.nextOffset() - position.unfinishedRecords();
                 endSum += Math.max(committed.offset(), ends.get(id).endOffset());
             }
-            if (committed != null) {
+            if (committed != null && group.share().isEmpty()) {
                 lastCommitMs =
                         OptionalLong.of(
                                 Math.max(lastCommitMs.orElse(0), committed.committedAtMs()));
@@ -125,7 +135,8 @@ public record GroupLag(
                 lastCommitMs,
                 committedSum,
                 endSum,
-                List.copyOf(partitions));
+                List.copyOf(partitions),
+                group.share());
     }
 
     private static PartitionLag ofPartition(
@@ -141,15 +152,23 @@ public record GroupLag(
             return new PartitionLag(id, owner, committed, OptionalLong.empty(), 0, false);
         }
         long next = firstUnread(offset.offset(), led);
-        long lag =
-                new LogBounds(led.startOffset(), led.endOffset(), led.lastStableOffset())
-                        .lag(offset.offset());
+        var position = position(group, id, offset.offset());
+        var bounds = new LogBounds(led.startOffset(), led.endOffset(), led.lastStableOffset());
+        long lag = position.unfinishedRecords() + bounds.lag(position.nextOffset());
         long timeMs =
                 lag == 0
                         ? NO_UNREAD_RECORD
                         : firstUnreadTimestamps.getOrDefault(new RecordPosition(id, next), 0L);
         long lagMs = timeMs > 0 ? Math.max(1, nowMs - timeMs) : 0;
         return new PartitionLag(id, owner, committed, OptionalLong.of(lag), lagMs, timeMs != 0);
+    }
+
+    /// A consumer group has finished exactly the records below its committed offset.
+    private static ShareProgress.Position position(
+            GroupReport group, TopicIdPartition id, long committed) {
+        return group.share()
+                .map(share -> share.positions().get(id))
+                .orElseGet(() -> new ShareProgress.Position(committed, 0));
     }
 
     /// Returns the next offset that the group can read. Records below the log start offset have

@@ -24,6 +24,7 @@ public final class GroupReportLimit {
     private static final int OFFSET_BYTES = 112;
     private static final int SUBSCRIPTION_BYTES = 40;
     private static final int OWNER_BYTES = 64;
+    private static final int SHARE_POSITION_BYTES = 72;
 
     private record Sized(GroupReport group, long bytes) {}
 
@@ -58,6 +59,9 @@ public final class GroupReportLimit {
     private static long heapBytes(GroupReport group) {
         long bytes = GROUP_BYTES + textBytes(group.summary().group());
         bytes += (long) group.offsets().size() * (PARTITION_BYTES + OFFSET_BYTES);
+        if (group.share().isPresent()) {
+            bytes += (long) group.offsets().size() * SHARE_POSITION_BYTES;
+        }
         for (var id : group.subscribed()) {
             bytes += SUBSCRIPTION_BYTES + (group.offsets().containsKey(id) ? 0 : PARTITION_BYTES);
         }

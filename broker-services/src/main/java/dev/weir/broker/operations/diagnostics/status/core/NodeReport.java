@@ -114,19 +114,34 @@ public record NodeReport(
             long lastStableOffset,
             boolean isCorrupt) {}
 
-    /// A consumer group as reported by its coordinator.
+    /// A consumer group or a share group as reported by its coordinator.
     ///
-    /// @param offsets the committed offsets
+    /// @param offsets the committed offsets, or a share group's start offsets
     /// @param owners the id of the member to which each partition is assigned
-    /// @param subscribed all partitions that members subscribe to
+    /// @param subscribed all partitions that members subscribe to. For a share group, only the
+    ///   first partition of each topic in which it has not started
     /// @param memberLabels by member id; see [MemberLabel]
     /// @param idleSinceMs when the last member left or the group last committed, whichever was
     ///   later, in epoch milliseconds; meaningless while the group has members
+    /// @param share empty for a consumer group
     public record GroupReport(
             GroupSummary summary,
             Map<TopicIdPartition, CommittedOffset> offsets,
             Map<TopicIdPartition, String> owners,
             SortedSet<TopicIdPartition> subscribed,
             Map<String, String> memberLabels,
-            long idleSinceMs) {}
+            long idleSinceMs,
+            Optional<ShareProgress> share) {
+
+        /// Creates the report of a consumer group.
+        public GroupReport(
+                GroupSummary summary,
+                Map<TopicIdPartition, CommittedOffset> offsets,
+                Map<TopicIdPartition, String> owners,
+                SortedSet<TopicIdPartition> subscribed,
+                Map<String, String> memberLabels,
+                long idleSinceMs) {
+            this(summary, offsets, owners, subscribed, memberLabels, idleSinceMs, Optional.empty());
+        }
+    }
 }

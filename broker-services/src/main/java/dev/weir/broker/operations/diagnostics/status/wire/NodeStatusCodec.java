@@ -36,6 +36,7 @@ import dev.weir.broker.operations.diagnostics.status.core.NodeReport.Directory;
 import dev.weir.broker.operations.diagnostics.status.core.NodeReport.GroupReport;
 import dev.weir.broker.operations.diagnostics.status.core.NodeReport.LedPartition;
 import dev.weir.broker.operations.diagnostics.status.core.NodeReport.ProcessInfo;
+import dev.weir.broker.operations.diagnostics.status.core.ShareProgress;
 import dev.weir.broker.service.group.core.CommittedOffset;
 import dev.weir.broker.service.group.wire.GroupDescriptionMessages;
 import dev.weir.common.TopicIdPartition;
@@ -181,6 +182,11 @@ public final class NodeStatusCodec {
                         .setGroup(GroupDescriptionMessages.listing(group.summary()))
                         .setIdleSinceMs(group.idleSinceMs())
                         .putAllMemberLabels(group.memberLabels());
+        group.share()
+                .ifPresent(
+                        share ->
+                                message.setShare(true)
+                                        .addAllShareProblemCodes(share.problemCodes()));
         var all = new TreeSet<>(group.subscribed());
         all.addAll(group.offsets().keySet());
         for (var id : all) {
@@ -194,6 +200,11 @@ public final class NodeStatusCodec {
             if (committed != null) {
                 position.setCommittedOffset(committed.offset())
                         .setCommittedAtMs(committed.committedAtMs());
+            }
+            var progress = group.share().map(share -> share.positions().get(id)).orElse(null);
+            if (progress != null) {
+                position.setNextOffset(progress.nextOffset())
+                        .setUnfinishedRecords(progress.unfinishedRecords());
             }
             message.addPositions(position);
         }
@@ -272,7 +283,21 @@ public final class NodeStatusCodec {
                 owners,
                 subscribed,
                 message.getMemberLabelsMap(),
-                message.getIdleSinceMs());
+                message.getIdleSinceMs(),
+                message.getShare() ? Optional.of(shareProgress(message)) : Optional.empty());
+    }
+
+    private static ShareProgress shareProgress(CoordinatedGroup message) {
+        var positions = new HashMap<TopicIdPartition, ShareProgress.Position>();
+        for (var each : message.getPositionsList()) {
+            if (each.hasNextOffset()) {
+                positions.put(
+                        id(each.getTopicId(), each.getPartition()),
+                        new ShareProgress.Position(
+                                each.getNextOffset(), each.getUnfinishedRecords()));
+            }
+        }
+        return new ShareProgress(positions, message.getShareProblemCodesList());
     }
 
     private static Diagnostics write(NodeDiagnostics diagnostics) {

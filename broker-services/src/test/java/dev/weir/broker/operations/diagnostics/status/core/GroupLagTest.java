@@ -13,7 +13,9 @@ import dev.weir.common.TopicIdPartition;
 import org.junit.jupiter.api.Test;
 
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.TreeSet;
 import java.util.UUID;
@@ -62,6 +64,32 @@ class GroupLagTest {
         assertThat(lag().lag()).isEqualTo(10);
         assertThat(lag().lagMs()).isEqualTo(4_000);
         assertThat(lag().lastCommitMs()).hasValue(500);
+    }
+
+    @Test
+    void shareGroupLagOmitsFinishedRecordsAboveTheStartOffset() {
+        setLogBounds(0, 0, 100);
+        committed(0, 10);
+        times.put(new RecordPosition(partition(0), 10), NOW_MS - 4_000);
+        var share =
+                new ShareProgress(
+                        Map.of(partition(0), new ShareProgress.Position(95, 2)), List.of());
+        var report =
+                new GroupReport(
+                        lag().summary(),
+                        offsets,
+                        Map.of(),
+                        subscribed,
+                        Map.of(),
+                        0,
+                        Optional.of(share));
+
+        var lag = GroupLag.of(report, ends, times, NOW_MS);
+
+        assertThat(lag.measuredLag()).isEqualTo(Measurement.exact(7));
+        assertThat(lag.lagMs()).isEqualTo(4_000);
+        assertThat(lag.committedOffsetSum()).isEqualTo(93);
+        assertThat(lag.lastCommitMs()).isEmpty();
     }
 
     @Test

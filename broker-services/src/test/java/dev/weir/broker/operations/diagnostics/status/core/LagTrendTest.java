@@ -9,6 +9,7 @@ import org.junit.jupiter.api.Test;
 
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalLong;
 
 /// Tests how [LagTrend] samples a group's lag and detects that it is growing.
@@ -24,7 +25,15 @@ class LagTrendTest {
         var group = new GroupSummary("g", GroupSummary.State.STABLE, 1, false);
         trend =
                 trend.with(
-                        new GroupLag(group, lag, lagMs, OptionalLong.empty(), 0, 0, List.of()),
+                        new GroupLag(
+                                group,
+                                lag,
+                                lagMs,
+                                OptionalLong.empty(),
+                                0,
+                                0,
+                                List.of(),
+                                Optional.empty()),
                         nowMs,
                         Long.MAX_VALUE);
     }
@@ -80,7 +89,8 @@ class LagTrendTest {
                         OptionalLong.empty(),
                         0,
                         0,
-                        List.of());
+                        List.of(),
+                        Optional.empty());
         var history = LagTrend.NONE;
         for (long minute = 0; minute < 20; minute++) {
             history = history.with(lag, minute * 60_000, 630);
