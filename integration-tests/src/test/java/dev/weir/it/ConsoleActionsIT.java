@@ -29,7 +29,7 @@ import java.util.Map;
 import java.util.stream.IntStream;
 
 /// Tests the console's dialogs for re-sending and deleting records in a real browser.
-@Tag("console")
+@Tag("console-cluster")
 @ResourceLock("browser")
 class ConsoleActionsIT {
 

@@ -26,7 +26,7 @@ import java.util.Map;
 
 /// Tests in a real browser that the console shows the offsets and preferred leaders of partitions,
 /// and the configuration of each node. The last test kills a node.
-@Tag("console")
+@Tag("console-cluster")
 @ResourceLock("browser")
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class ConsoleClusterDetailsIT {

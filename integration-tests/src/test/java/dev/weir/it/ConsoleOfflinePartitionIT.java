@@ -22,7 +22,7 @@ import java.util.Map;
 import java.util.stream.IntStream;
 
 /// Tests the console in a real browser while some partitions of a topic have no leader.
-@Tag("console")
+@Tag("console-cluster")
 @ResourceLock("browser")
 class ConsoleOfflinePartitionIT {
 

@@ -26,7 +26,7 @@ import java.util.List;
 /// Tests the console's reassignments page and dialogs in a real browser. Also tests the cluster's
 /// health report during a reassignment. The cluster has the nodes 1 to 3. Each test continues with
 /// the state that the previous one left.
-@Tag("console")
+@Tag("console-cluster")
 @ResourceLock("browser")
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class ConsoleReassignmentsIT {
