@@ -9,6 +9,8 @@ export function link(page, values = {}) {
   const entries = Object.entries(values).filter(([, value]) => value !== undefined && value !== "");
   return entries.length ? `#${page}?${new URLSearchParams(entries)}` : `#${page}`;
 }
+// Returns the URL of the page for a GroupRow of the API.
+export const groupLink = row => link(row.share ? "share-group" : "group", { name: row.group });
 export function currentRoute() {
   const [page, query = ""] = location.hash.slice(1).split(/\?(.*)/s);
   return { page: page || "overview", values: Object.fromEntries(new URLSearchParams(query)) };
@@ -38,8 +40,13 @@ export function Sparkline({ values, label }) {
   return html`<svg class="spark" viewBox="0 0 60 16" role="img" aria-label=${label}><path d=${path.join("")}/></svg>`;
 }
 
+// A node's findings count its share groups without naming them. The pattern must match ShareProblemTracker.java.
+export const isAboutShareGroups = finding => finding.node !== undefined && /: \d+ share groups? /.test(finding.title);
+
 // A finding's title, with a link to the topic, group or node that it concerns.
 function FindingTitle({ finding }) {
+  if (isAboutShareGroups(finding))
+    return html`<a href=${link("groups", { kind: "GROUP_FILTER_SHARE_PROBLEM" })}>${finding.title}</a>`;
   const name =
     finding.topic ??
     finding.group ??

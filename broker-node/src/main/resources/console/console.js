@@ -1,7 +1,7 @@
 // The console's entry point: routing, navigation, keyboard shortcuts and preferences.
 import { html, render, useEffect, useState } from "./preact.js";
 import { checkSession, isDenied, live, session, signOut, useCall, useLive } from "./api.js";
-import { currentRoute, HasController, link, StaleNotice, Time } from "./components.js";
+import { currentRoute, HasController, isAboutShareGroups, link, StaleNotice, Time } from "./components.js";
 import { exactTime, plural, zone } from "./format.js";
 import { GoToDialog, ShortcutsDialog } from "./find.js";
 import { Overview } from "./overview.js";
@@ -81,6 +81,7 @@ export const PAGES = {
   },
   topic: { parent: "topics", component: lazy(() => import("./topic.js"), "Topic") },
   group: { parent: "groups", component: lazy(() => import("./group.js"), "Group") },
+  "share-group": { parent: "groups", component: lazy(() => import("./share.js"), "ShareGroup") },
   node: { parent: "nodes", title: "Node configuration", component: lazy(() => import("./node.js"), "NodePage") },
 };
 
@@ -162,7 +163,8 @@ function useShortcuts(open) {
 }
 
 function Menu({ current, findings }) {
-  const findingsFor = kind => findings.filter(each => each[kind] !== undefined);
+  const findingsFor = kind =>
+    findings.filter(each => (isAboutShareGroups(each) ? kind === "group" : each[kind] !== undefined));
   return html`<nav aria-label="Pages">${Object.entries(PAGES)
     .filter(([, page]) => page.icon)
     .map(([name, page]) => {
@@ -264,7 +266,7 @@ function Console() {
     </header>
     <main id="main" tabindex="-1">${name === "overview" ? "" : html`<${StaleNotice} health=${health}/>`}
       <${PagePermissions} topic=${name === "topic" ? route.values.name : ""}
-        group=${name === "group" ? route.values.name : ""}>
+        group=${page.parent === "groups" ? route.values.name : ""}>
         <${HasController.Provider} value=${!health.current || !!health.current.quorum}>
           <${page.component} key=${name + (route.values.name || "")} values=${route.values} health=${health}/>
         </>

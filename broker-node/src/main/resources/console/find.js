@@ -1,7 +1,7 @@
 // The dialogs that are available on every page: "Go to" and the keyboard shortcuts.
 import { html, useEffect, useRef, useState } from "./preact.js";
 import { useCall } from "./api.js";
-import { link, FailureNote, MissingGroupsNote } from "./components.js";
+import { groupLink, link, FailureNote, MissingGroupsNote } from "./components.js";
 import { isExact } from "./measurement.js";
 
 export function ShortcutsDialog({ shortcuts, isOn, onToggle, onClose }) {
@@ -53,7 +53,7 @@ export function GoToDialog({ pages, onClose }) {
       .map(each => [each.name, "topic", link("topic", { name: each.name })]),
     ...groups
       .filter(each => matchesQuery(each.group))
-      .map(each => [each.group, "group", link("group", { name: each.group })]),
+      .map(each => [each.group, each.share ? "share group" : "group", groupLink(each)]),
   ]
     .sort(closestFirst(query))
     .slice(0, MAX_RESULTS);

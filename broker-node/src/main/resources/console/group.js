@@ -1,5 +1,5 @@
 // The page of one consumer group: its lag, findings, members and committed offsets.
-import { html, useRef, useState } from "./preact.js";
+import { html, useEffect, useRef, useState } from "./preact.js";
 import { call, isDenied, useCall } from "./api.js";
 import { Bar, DeniedPage, Dialog, Findings, link, Status, ErrorBanner, SkeletonRows } from "./components.js";
 import { Chart } from "./charts.js";
@@ -22,7 +22,7 @@ export function rateCeiling(series) {
   return recent ? 3 * recent : Infinity;
 }
 
-function GroupCharts({ samples, lag, isLagging }) {
+export function GroupCharts({ samples, lag, isLagging }) {
   const [hovered, setHovered] = useState(),
     times = samples.map(each => Number(each.atMs) / 1000),
     valuesOf = field => samples.map(each => each[field]),
@@ -62,7 +62,7 @@ const OMITTED_FINDINGS = new Set([
     "FINDING_CODE_GROUP_WAITS_FOR_TRANSACTION",
   ]),
   LAG_THRESHOLD_MS = 60000;
-const sentence = text => (text ? text[0].toUpperCase() + text.slice(1) + (/[.!?]$/.test(text) ? "" : ".") : "");
+export const sentence = text => (text ? text[0].toUpperCase() + text.slice(1) + (/[.!?]$/.test(text) ? "" : ".") : "");
 const abbreviateList = numbers =>
   numbers.length > 6 ? `${numbers.slice(0, 5).join(", ")} and ${numbers.length - 5} more` : numbers.join(", ");
 
@@ -132,7 +132,7 @@ function Members({ described, partitions, atMs, summary }) {
 }
 
 // A committed offset, as a link to the records that the group reads next.
-function CommittedOffset({ topic, partition = 0, committedOffset: at }) {
+export function CommittedOffset({ topic, partition = 0, committedOffset: at }) {
   const view = { tab: "records", partition, order: "oldest", from: "offset", at, open: `${partition}:${at}` };
   return html`<a class="inline" href=${link("topic", { name: topic, ...view })}>${at}</a>`;
 }
@@ -173,14 +173,17 @@ function TopicOffsets({ topic, partitions }) {
   </section>`;
 }
 
-function DeleteGroup({ name, onClose }) {
+export function DeleteGroup({ name, isShare, onClose }) {
   const run = async () => {
     await call("GroupService/DeleteGroup", { group: name });
     location.hash = link("groups");
   };
+  const effect = isShare
+    ? "This deletes the group's progress, but no records or settings. Workers that join later start as a new group."
+    : "This deletes the group's committed offsets. Consumers that join later start as a new group.";
   return html`<${Dialog} title=${`Delete ${name}?`} action=${`Delete ${name}`} isDestructive
-    command=${commandLine("weir group delete", name)} run=${run} onClose=${onClose}>
-    <p>This deletes the group's committed offsets. Consumers that join later start as a new group.</p></>`;
+    command=${commandLine(isShare ? "weir queue delete" : "weir group delete", name)} run=${run} onClose=${onClose}>
+    <p>${effect}</p></>`;
 }
 
 function summaryText(members, topics, partitions) {
@@ -221,6 +224,10 @@ export function Group({ values, health }) {
         !OMITTED_FINDINGS.has(each.code) &&
         (each.code !== "FINDING_CODE_GROUP_LAG" || lowerBound(progress?.group?.measuredLagMs) > LAG_THRESHOLD_MS),
     );
+  const isShare = progress?.group?.share;
+  useEffect(() => {
+    if (isShare) location.replace(link("share-group", { name }));
+  }, [isShare]);
   if (isDenied(error)) return html`<${DeniedPage} title=${name} error=${error}/>`;
   const isMissing = error?.reason === "UNKNOWN_GROUP";
   return html`

@@ -1,10 +1,10 @@
-// The consumer group list, sorted by lag.
+// The list of consumer groups and share groups, sorted by lag.
 import { html } from "./preact.js";
 import { isSubjectToAcls, useCall } from "./api.js";
 import {
   SortHeader,
   FilterButtons,
-  link,
+  groupLink,
   Pagination,
   SearchInput,
   setParams,
@@ -22,11 +22,21 @@ const PAGE_SIZE = 100;
 const FALLING_BEHIND = "GROUP_FILTER_FALLING_BEHIND";
 // The number of GROUP_FILTER_UNKNOWN_PROGRESS. Its count covers all pages of the list.
 const UNKNOWN_PROGRESS_NUMBER = 3;
+// `number` is that of the API's GroupFilter. An optional filter is offered only if it has matches.
 const FILTERS = [
-  ["", "All"],
-  [FALLING_BEHIND, "Falling behind"],
-  ["GROUP_FILTER_EMPTY", "Empty"],
+  { value: "", label: "All", number: 0 },
+  { value: FALLING_BEHIND, label: "Falling behind", number: 1 },
+  { value: "GROUP_FILTER_EMPTY", label: "Empty", number: 2 },
+  { value: "GROUP_FILTER_SHARE", label: "Share groups", number: 4, isOptional: true },
+  { value: "GROUP_FILTER_SHARE_PROBLEM", label: "Share groups with problems", number: 5, isOptional: true },
 ];
+const SHARE_PROBLEMS = {
+  DEAD_LETTERS_FAILING: "dead letters failing",
+  GROUP_LAGGING: "lagging",
+  GROUP_WITHOUT_MEMBERS: "no workers",
+  SHARE_GROUP_STALLED: "stalled",
+  SHARE_RECORDS_REMOVED: "records lost",
+};
 const STATES = {
   GROUP_STATE_EMPTY: ["idle", "empty"],
   GROUP_STATE_RECONCILING: ["healthy", "rebalancing"],
@@ -36,18 +46,23 @@ const STATES = {
 // Such a group may be falling behind without being reported as such.
 const hasUnknownProgress = group => group.members > 0 && !group.fallingBehind && !isExact(group.measuredLag);
 
+export const ShareProblems = ({ codes }) =>
+  codes && html`<${Status} kind="degraded">${codes.map(code => SHARE_PROBLEMS[code] ?? code).join(", ")}</>`;
+
 export const GroupState = ({ group }) => {
+  if (group.shareProblemCodes) return html`<${ShareProblems} codes=${group.shareProblemCodes.slice(0, 1)}/>`;
   const [kind, label] = group.fallingBehind
     ? ["degraded", "falling behind"]
     : STATES[group.state] || ["unknown", "unknown"];
   return html`<${Status} kind=${hasUnknownProgress(group) ? "unknown" : kind}>${label}</>`;
 };
 
-function filterCount(data, index) {
-  const isUndecided = FILTERS[index][0] === FALLING_BEHIND && data.countsByFilter?.[UNKNOWN_PROGRESS_NUMBER] > 0;
-  return bounded(data.countsByFilter?.[index] || 0, isExact(data.measuredMatches) && !isUndecided);
+function filterCount(data, { value, number }) {
+  const isUndecided = value === FALLING_BEHIND && data.countsByFilter?.[UNKNOWN_PROGRESS_NUMBER] > 0;
+  return bounded(data.countsByFilter?.[number] || 0, isExact(data.measuredMatches) && !isUndecided);
 }
-const totalText = data => measurementText(filterCount(data, 0), n => plural(n, "group"), "An unknown number of groups");
+const totalText = data =>
+  measurementText(filterCount(data, FILTERS[0]), n => plural(n, "group"), "An unknown number of groups");
 
 // A sparkline has no space for a note, so lower bounds are gaps too.
 const trendOf = group => (group.measuredTrend || []).map(lag => (isExact(lag) ? lowerBound(lag) : null));
@@ -64,6 +79,9 @@ export function Groups({ values }) {
   };
   const { data, error, atMs, key } = useCall("ClusterStatusService/SearchGroups", request),
     groups = useStableOrder(data && (data.groups || []), "group", key);
+  const filters = FILTERS.filter(
+    each => !each.isOptional || each.value === kind || data?.countsByFilter?.[each.number],
+  );
   const sortProps = {
     currentOrder: by,
     isAscending: !!up,
@@ -78,7 +96,7 @@ export function Groups({ values }) {
         <${SearchInput} value=${q} hint="Filter by group or topic" label="Filter groups by group or topic"
         onInput=${text => setParams({ q: text, skip: "" })}/>
         <${FilterButtons} selected=${kind} onChoose=${next => setParams({ kind: next, skip: "" })}
-          options=${FILTERS.map(([value, name], i) => [value, name, data && measurementText(filterCount(data, i))])}/>
+          options=${filters.map(each => [each.value, each.label, data && measurementText(filterCount(data, each))])}/>
           </search>
       <table><thead><tr><${SortHeader} ...${sortProps} order="GROUP_ORDER_NAME">Group</><th>State</th>
         <th class="n wide-only">Members</th><th class="fill wide-only">Topics</th>
@@ -90,14 +108,14 @@ export function Groups({ values }) {
           ? groups.map(
               each => html`<tr key=${each.group}>
         <th scope="row"><a class="clip" title=${each.group}
-          href=${link("group", { name: each.group })}>${each.group}</a></th>
-        <td><${GroupState} group=${each}/></td>
+          href=${groupLink(each)}>${each.group}${each.share && html` <small>share group</small>`}</a></th>
+        <td class="wrap"><${GroupState} group=${each}/></td>
         <td class="n wide-only">${count(each.members)}</td>
           <td class="fill wide-only">${(each.topics || []).join(", ")}</td>
         <td class="n">${measurementText(each.measuredLagMs, duration)}</td>
         <td class="wide-only"><${Sparkline} values=${trendOf(each)} label="Lag, last hour"/></td>
           <td class="n wide-only">${measurementText(each.measuredLag)}</td>
-          <td class="n wide-only">${ago(each.lastCommitMs)}</td></tr>`,
+          <td class="n wide-only">${each.share ? "–" : ago(each.lastCommitMs)}</td></tr>`,
             )
           : html`<${SkeletonRows} columns="8"/>`
       }</tbody></table>

@@ -5,6 +5,7 @@ import {
   Bar,
   DeniedNote,
   Findings,
+  groupLink,
   link,
   Sparkline,
   Status,
@@ -109,7 +110,7 @@ const Notices = ({ notices }) =>
 
 const NAMES_SHOWN = 10;
 
-// The first topics or groups that the user may describe.
+// The first topics or groups that the user may describe. `namesOf` returns pairs of a name and its URL.
 function NameList({ title, method, page, namesOf }) {
   const { data, error } = useCall(method, { max: NAMES_SHOWN }, 0),
     names = data && namesOf(data),
@@ -117,7 +118,7 @@ function NameList({ title, method, page, namesOf }) {
   return html`<section class="panel">
     <header><h2>Your ${title}</h2> <a href=${link(title)}>All ${isComplete && count(data.matches)}</a></header>
     <table><tbody>${names?.map(
-      name => html`<tr key=${name}><th scope="row" class="fill"><a href=${link(page, { name })}>${name}</a></th></tr>`,
+      ([name, href]) => html`<tr key=${name}><th scope="row" class="fill"><a href=${href}>${name}</a></th></tr>`,
     )}</tbody></table>
     ${page === "group" && html`<${MissingGroupsNote} data=${data}/>`}
     ${
@@ -133,9 +134,9 @@ const UserOverview = ({ error }) => html`
   <div class="page-header"><div><h1>Overview</h1><p>The topics and groups that you may describe</p></div></div>
   <div class="cols half">
     <${NameList} title="topics" page="topic" method="ClusterStatusService/SearchTopics"
-      namesOf=${data => (data.topics || []).map(each => each.name)}/>
+      namesOf=${data => (data.topics || []).map(({ name }) => [name, link("topic", { name })])}/>
     <${NameList} title="groups" page="group" method="ClusterStatusService/SearchGroups"
-      namesOf=${data => (data.groups || []).map(each => each.group)}/>
+      namesOf=${data => (data.groups || []).map(each => [each.group, groupLink(each)])}/>
   </div>
   <section class="panel"><header><h2>Cluster</h2></header>
     <${DeniedNote} error=${error} subject="its health, traffic and nodes"/></section>`;

@@ -2,7 +2,7 @@
 import { html, useState } from "./preact.js";
 import { call, useCall } from "./api.js";
 import { Dialog, Scroller } from "./components.js";
-import { clamp, Unavailable, useOffsets } from "./offsets.js";
+import { clamp, formatList, Unavailable, useOffsets } from "./offsets.js";
 import {
   commandLine,
   commandOption,
@@ -25,7 +25,39 @@ const TARGETS = [
   ["offset", "an offset"],
 ];
 
-const replayText = records => (records < 0n ? `${count(-records)} skipped` : count(records));
+// A share group may have finished records above its start offset. A reset then replays more records, or skips fewer,
+// than the offsets suggest.
+const qualifiers = isBound => (isBound ? { atLeast: "at least ", upTo: "up to " } : { atLeast: "", upTo: "" });
+
+const replayText = (records, { atLeast, upTo }) =>
+  records < 0n ? `${upTo}${count(-records)} skipped` : atLeast + count(records);
+
+// The differences between the two types of group. `offsets` is [{ partition, offset }].
+const CONSUMER_GROUP = {
+  command: "weir group reset-offsets",
+  offsetsName: "committed offsets",
+  noOffset: "no commit",
+  obstacle: "a member owns the partition",
+  reset: (group, name, offsets) =>
+    call("GroupService/CommitOffsets", {
+      group,
+      isReset: true,
+      offsets: offsets.map(each => ({ topic: { name }, ...each })),
+    }),
+};
+const SHARE_GROUP = {
+  command: "weir queue reset-offsets",
+  offsetsName: "start offsets",
+  noOffset: "not started",
+  obstacle: "the group has members",
+  async reset(group, topic, offsets) {
+    const request = { group, offsets: offsets.map(each => ({ topic, ...each })) };
+    const { failures } = await call("ShareGroupService/ResetShareOffsets", request);
+    if (!failures) return;
+    const numbers = formatList(failures.map(each => offsets[each.index ?? 0].partition));
+    throw new Error(`${plural(failures.length, "partition")} (${numbers}) not reset: ${failures[0].error.message}`);
+  },
+};
 
 function position(to, text) {
   if (to === "earliest" || to === "latest") return { [to]: true };
@@ -37,7 +69,9 @@ function position(to, text) {
       : { latest: true, offset: value };
 }
 
-export function Reset({ name, topics, partitions, areCommitsKnown, onClose }) {
+// With `isShare`, the committed offsets in `partitions` are start offsets, and `members` is the group's member count.
+export function Reset({ name, isShare, members, topics, partitions, areCommitsKnown, onClose }) {
+  const type = isShare ? SHARE_GROUP : CONSUMER_GROUP;
   const hourAgo = Date.now() - 3600e3,
     [chosen, setTopic] = useState(""),
     topic = chosen || topics[0] || "",
@@ -68,25 +102,29 @@ export function Reset({ name, topics, partitions, areCommitsKnown, onClose }) {
     sum = pick => (rows || []).reduce((n, row) => n + (pick(replayCount(row)) ? replayCount(row) : 0n), 0n);
   const replayed = sum(n => n > 0n),
     skipped = -sum(n => n < 0n),
-    owners = new Set((rows || []).map(row => groupPartitions.get(row.partition)?.owner).filter(Boolean)).size;
+    owners = isShare
+      ? members
+      : new Set((rows || []).map(row => groupPartitions.get(row.partition)?.owner).filter(Boolean)).size;
+  const isBound = row => groupPartitions.get(row.partition)?.hasFinishedAboveStart;
+  const { atLeast, upTo } = qualifiers(rows?.some(isBound));
   const target = {
     time: `--to-timestamp ${targetPosition?.timestampMs ? isoTime(targetPosition.timestampMs) : "TIME"}`,
     offset: `--to-offset ${text.trim() || "N"}`,
     earliest: "--to-earliest",
     latest: "--to-latest",
   }[to];
-  const command = commandLine("weir group reset-offsets", name, commandOption("--topic", topic + selected), target);
+  const command = commandLine(type.command, name, commandOption("--topic", topic + selected), target);
   const denial = useDenial("RESET_OFFSETS", { group: name, topic });
   const run = () =>
-    call("GroupService/CommitOffsets", {
-      group: name,
-      isReset: true,
-      offsets: rows.map(row => ({ topic: { name: topic }, partition: row.partition, offset: String(row.after) })),
-    });
+    type.reset(
+      name,
+      topic,
+      rows.map(row => ({ partition: row.partition, offset: String(row.after) })),
+    );
   const action = replayed
-    ? `Replay ${plural(String(replayed), "record")}`
+    ? `Replay ${atLeast}${plural(String(replayed), "record")}`
     : skipped
-      ? `Skip ${plural(String(skipped), "record")}`
+      ? `Skip ${upTo}${plural(String(skipped), "record")}`
       : "Reset offsets";
   return html`<${Dialog} title=${`Reset ${name}${topic ? ` in ${topic}` : ""}`} action=${action} focusCancel
     denial=${denial} isReady=${!!rows?.length && !owners} run=${run} onClose=${onClose}
@@ -123,7 +161,7 @@ export function Reset({ name, topics, partitions, areCommitsKnown, onClose }) {
     ${described.error && html`<p data-status="broken">${described.error.message}</p>`}
     ${
       !areCommitsKnown &&
-      html`<p data-status="unknown">The committed offsets are unknown until the coordinator responds.</p>`
+      html`<p data-status="unknown">The ${type.offsetsName} are unknown until the coordinator responds.</p>`
     }
     ${targetPosition && all.length > 0 && !offsets.rows && html`<p class="muted">Looking up the offsets…</p>`}
     <${Unavailable} failures=${offsets.failures} effect="excluded"/>
@@ -135,24 +173,25 @@ export function Reset({ name, topics, partitions, areCommitsKnown, onClose }) {
             row =>
               html`<tr key=${row.partition}><td class="n">${row.partition}</td>
                 <td class="n wide-only">
-                ${committedOffset(row) === undefined ? "no commit" : String(committedOffset(row))}</td>
+                ${committedOffset(row) === undefined ? type.noOffset : String(committedOffset(row))}</td>
                 <td class="n">${String(row.after)}</td>
                 <td class="n">
-                ${replayText(replayCount(row))}</td></tr>`,
+                ${replayText(replayCount(row), qualifiers(isBound(row)))}</td></tr>`,
           )}</tbody></table></>
-      <p>${name} will replay <b>${plural(String(replayed), "record")}</b> and skip ${
+      <p>${name} will replay <b>${atLeast}${plural(String(replayed), "record")}</b> and skip ${
         skipped
           ? html`
-        <b>${count(String(skipped))}</b>`
+        <b>${upTo}${count(String(skipped))}</b>`
           : "none"
       }.</p>`
         : ""
     }
+    ${isShare && html`<p class="muted">All records from the new offsets on are delivered, even accepted ones.</p>`}
     ${
       owners
         ? html`<p data-status="degraded">${plural(owners, "member")}${" "}
-          ${owners === 1 ? "is still consuming. Stop it" : "are still consuming. Stop them"} first:
-          offsets cannot be reset while a member owns the partition.</p>`
+          ${owners === 1 ? "is still consuming. Stop it" : "are still consuming. Stop them"} first:${" "}
+          offsets cannot be reset while ${type.obstacle}.</p>`
         : ""
     }
   </>`;

@@ -1,10 +1,11 @@
-// The page of one topic: its partitions, consumer groups, configs and records.
+// The page of one topic: its partitions, groups, configs and records.
 import { html, useState } from "./preact.js";
 import { isDenied, isSubjectToAcls, useCall } from "./api.js";
 import {
   Bar,
   DeniedPage,
   Findings,
+  groupLink,
   link,
   ErrorBanner,
   Pagination,
@@ -154,14 +155,15 @@ function Partitions({ name, values, partitions, usage, onOpen }) {
   </section>`;
 }
 
-function ConsumerGroups({ name }) {
+function TopicGroups({ name }) {
   const { current, error } = useCall("ClusterStatusService/SearchGroups", { topic: name, max: 8 });
   const groups = current?.groups || [],
     total = current?.measuredMatches;
   const toRow = each => html`<tr key=${each.group}>
-    <th scope="row" class="fill"><a href=${link("group", { name: each.group })}>${each.group}</a></th>
+    <th scope="row" class="fill"><a href=${groupLink(each)}>${each.group}</a>
+      ${each.share && html` <small>share group</small>`}</th>
     <td class="n">${measurementText(each.measuredLagMs, duration)}${each.members ? "" : ", empty"}</td></tr>`;
-  return html`<section class="panel"><header><h2>Consumer groups</h2>
+  return html`<section class="panel"><header><h2>Groups</h2>
       <a href=${link("groups", { q: name })}>${measurementText(total, n => plural(n, "group"), "Search")}</a></header>
     ${groups.length > 0 && html`<table><tbody>${groups.map(toRow)}</tbody></table>`}
     ${
@@ -277,7 +279,7 @@ export function Topic({ values, health }) {
           ? html`<${Partitions} name=${name} values=${values} partitions=${partitions} usage=${usage} onOpen=${open}/>`
           : html`<section class="panel"><table><tbody><${SkeletonRows} columns="6"/></tbody></table></section>`
       }
-        <div class="stack"><${ConsumerGroups} name=${name}/>
+        <div class="stack"><${TopicGroups} name=${name}/>
           ${topic && html`<${Settings} configs=${topic.configs || []} onOpen=${open}/>`}</div></div>`
     }
     ${dialog === "change" && html`<${ChangeConfig} name=${name} configs=${topic.configs} onClose=${close}/>`}

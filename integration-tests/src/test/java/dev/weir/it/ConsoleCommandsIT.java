@@ -9,6 +9,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.weir.api.v1.PartitionDescription;
+import dev.weir.api.v1.ShareGroupPartition;
 import dev.weir.cli.Weir;
 import dev.weir.cli.argument.OffsetConverter;
 import dev.weir.cli.argument.TimestampParser;
@@ -16,6 +17,7 @@ import dev.weir.client.Admin;
 import dev.weir.client.ConfigResource;
 import dev.weir.client.ProducerRecord;
 import dev.weir.client.TopicPartition;
+import dev.weir.client.WorkerConfig;
 
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -337,6 +339,54 @@ class ConsoleCommandsIT {
                 .containsSubsequence("8 → none", "0 → 8", "10 → 0", "3 → 10", "5 → 3", "none → 5")
                 .contains("anonymous", "127.0.0.1", trigger == Trigger.BUTTON ? "console" : "grpc");
         page.assertAccessible("audit-offsets");
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void shareGroupDialogsMatchTheirCommands(Trigger trigger) {
+        recreateTopic(1);
+        fill(0);
+        var group = "@it's \"$HOME\" " + trigger.ordinal();
+        var address = "share-group?name=" + group.replace(" ", "%20");
+        Supplier<ShareGroupPartition> state =
+                () -> admin.shareGroups().describe(group).getPartitions(0);
+        admin.shareGroups().resetShareOffsets(group, Map.of(new TopicPartition(TOPIC, 0), 0L));
+        console.addDeadLetterTopic(group, "dead");
+
+        open(address, "Reset offsets");
+        page.enter("dialog select", "offset");
+        page.enter("dialog input", "7");
+        trigger.confirm("Skip 7 records");
+        awaitValue(() -> state.get().getStartOffset(), 7L);
+
+        var config = WorkerConfig.of(group, TOPIC);
+        try (var _ = console.client().worker(config, each -> each.reject("invalid").join())) {
+            awaitValue(() -> state.get().getTotalDeadLettered(), 3L);
+        }
+        open(address, "View dead letters");
+        page.awaitText("3 total");
+        open(address, "Re-send");
+        page.awaitText("dead has 3 records");
+        page.browser().run("document.querySelector('dialog [type=checkbox]').click()");
+        page.awaitText("--skip-invalid");
+        trigger.confirm("Re-send dead letters");
+        awaitValue(() -> state.get().getBacklog().getEndOffset(), 13L);
+        if (trigger == Trigger.BUTTON) {
+            page.awaitText("Sent 3 records.");
+        }
+        open(address, "Re-send");
+        page.awaitText("dead has 0 records after");
+
+        page.click("Cancel");
+        page.click("Explain a record");
+        page.enter("dialog [name=offset]", "8");
+        page.click("Explain");
+        page.awaitText("record was accepted, given up");
+        assertThat(run(page.text("dialog .cmd"))).contains("record was accepted, given up");
+
+        open(address, "Delete…");
+        trigger.confirm("Delete " + group);
+        awaitValue(() -> admin.shareGroups().list().getGroupsCount(), 0);
     }
 
     @ParameterizedTest

@@ -3,6 +3,7 @@ package dev.weir.it;
 
 import static dev.weir.it.ClusterAwait.awaitCluster;
 
+import dev.weir.client.ConfigResource;
 import dev.weir.client.ConsumerRecord;
 import dev.weir.client.NewTopic;
 import dev.weir.client.ProducerConfig;
@@ -53,6 +54,17 @@ record ConsoleFixture(
     /// Creates a topic with one replica per partition.
     void createTopic(String name, int partitions) {
         client.admin().createTopic(new NewTopic(name, partitions, 1, Map.of()), false);
+    }
+
+    /// Creates a topic with one partition, and makes it the dead-letter topic of a share group.
+    void addDeadLetterTopic(String group, String topic) {
+        var admin = client.admin();
+        var configs = Map.of("errors.deadletterqueue.group.enable", "true");
+        admin.createTopic(new NewTopic(topic, 1, 1, configs), false);
+        admin.alterConfigs(
+                new ConfigResource.Group(group),
+                Map.of("errors.deadletterqueue.topic.name", topic),
+                List.of());
     }
 
     /// Sends the records in order, and waits for all acknowledgements.

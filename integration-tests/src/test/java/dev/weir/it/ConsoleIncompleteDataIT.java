@@ -5,6 +5,7 @@ import static dev.weir.it.ClusterAwait.awaitCluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.weir.client.ConfigResource;
 import dev.weir.client.NewTopic;
 import dev.weir.client.ProducerRecord;
 import dev.weir.client.TopicPartition;
@@ -32,8 +33,9 @@ import java.util.concurrent.TimeUnit;
 ///
 /// Nodes 1 to 3 are the voters. The topic `safe` has a replica on each of them, `split` has one
 /// partition on node 1 and one on node 4, and `lost` is only on node 4. Every partition has ten
-/// records, 1.0 MB in total, which the group `readers` has not read.
-@Tag("console")
+/// records, 1.0 MB in total, which the group `readers` has not read. The share group `workers` has
+/// not read `split`, and its dead-letter topic is `lost`.
+@Tag("console-cluster")
 @ResourceLock("browser")
 class ConsoleIncompleteDataIT {
 
@@ -152,13 +154,30 @@ class ConsoleIncompleteDataIT {
         console.cluster().awaitServing(console.client());
         createTopic("split", 5, List.of(List.of(1), List.of(4)));
         createTopic("lost", 7, List.of(List.of(4)));
+        var admin = console.client().admin();
+        admin.shareGroups()
+                .resetShareOffsets(
+                        "workers",
+                        Map.of(
+                                new TopicPartition("split", 0),
+                                0L,
+                                new TopicPartition("split", 1),
+                                0L));
+        admin.alterConfigs(
+                new ConfigResource.Topic("lost"),
+                Map.of("errors.deadletterqueue.group.enable", "true"),
+                List.of());
+        admin.alterConfigs(
+                new ConfigResource.Group("workers"),
+                Map.of("errors.deadletterqueue.topic.name", "lost"),
+                List.of());
     }
 
     private void checkHealthyCluster() {
         tour.open("topics", "partitions, 4.0 MB before", "split 2 healthy 2.0 MB");
         tour.open("topics?by=TOPIC_ORDER_NAME", "split 2 .* safe 1 .* lost 1");
         tour.open("topics?by=TOPIC_ORDER_NAME&up=1", "lost 1 .* safe 1 .* split 2");
-        tour.open("groups", "Groups 2 groups", "split 7 h 40 ", "safe now 0 ");
+        tour.open("groups", "Groups 3 groups", "split 7 h 40 ", "split 5 h 20 –", "safe now 0 ");
         tour.open("groups?by=GROUP_ORDER_NAME", "readers.* finished");
         tour.open("groups?by=GROUP_ORDER_NAME&up=1", "finished.* readers");
         // The lag in this topic, not the group's largest.
@@ -282,6 +301,7 @@ class ConsoleIncompleteDataIT {
                 "with " + outage,
                 () -> {
                     checkGroups();
+                    checkShareGroup();
                     checkOverviewAndHistory();
                     checkTopics();
                     checkTopicDialogs();
@@ -329,12 +349,33 @@ class ConsoleIncompleteDataIT {
                 byQuorum("and skip 10\\.", "and skip 10\\.|committed offsets are unknown"));
         tour.open(
                 "groups",
-                byQuorum("Groups 2 groups", "Groups (at least [12] |An unknown number)"),
+                byQuorum("Groups 3 groups", "Groups (at least [123] |An unknown number)"),
                 byQuorum("at least 5 h at least 20 ", "Groups may be missing"),
+                byQuorum("split at least 5 h at least 10 –", "Groups may be missing"),
                 byQuorum("safe now 0 ", "Falling behind unknown"));
         tour.sidebarDialog(
                 "[data-find]", "lost topic", byQuorum("readers group", "Groups may be missing"));
         tour.sidebarDialog("button[aria-label='Keyboard shortcuts']", "Next row");
+    }
+
+    private void checkShareGroup() {
+        tour.open(
+                "share-group?name=workers",
+                byQuorum("Waiting at least 10 Acquired 0 ", "Waiting (at least 10|unknown) "),
+                byQuorum("Oldest at least 5 h", "Oldest (at least 5 h|unknown)"),
+                byQuorum("split-1 0 unknown 0 0 0 0 unknown", "split-1 0 unknown|Dead unknown"));
+        tour.dialog(
+                "Re-send",
+                byQuorum(
+                        "lost has an unknown number",
+                        "lost has an unknown number|topic is unknown"));
+        tour.dialog(
+                "Explain a record", byQuorum("record split 0 0", "record split 0 0|Enter a topic"));
+        tour.dialog(
+                "Reset offsets",
+                byQuorum(
+                        "Partition 1 is excluded.* and skip 10\\.",
+                        "Partition 1 is excluded|start offsets are unknown"));
     }
 
     private void checkOverviewAndHistory() {

@@ -36,7 +36,7 @@ import javax.net.ssl.TrustManager;
 
 /// Tests the web console of a TLS-enabled node in a real browser: the login, the pages that a user
 /// with few permissions sees, and the "Access" page.
-@Tag("console")
+@Tag("console-cluster")
 @ResourceLock("browser")
 class ConsoleSecurityIT {
 
@@ -380,6 +380,15 @@ class ConsoleSecurityIT {
         call(
                 "GroupService/CommitOffsets",
                 "{'group':'viewed','offsets':[{'topic':{'name':'orders'},'offset':1}]}");
+        call(
+                "AdminService/CreateTopic",
+                "{'name':'dead','configs':{'errors.deadletterqueue.group.enable':'true'}}");
+        call(
+                "ShareGroupService/ResetShareOffsets",
+                "{'group':'queue','offsets':[{'topic':'orders'}]}");
+        call(
+                "AdminService/AlterConfigs",
+                "{'scope':{'group':'queue'},'set':{'errors.deadletterqueue.topic.name':'dead'}}");
         signInAsNewUser("viewer", "topics");
 
         awaitDenied("New topic");
@@ -396,6 +405,10 @@ class ConsoleSecurityIT {
         browser.run("document.querySelector('.records [aria-expanded]').click()");
         awaitDenied("Produce", "Re-send", "Delete", "Send again");
         assertDeniedOn("group?name=viewed", "Reset offsets", "Delete");
+        assertDeniedOn("share-group?name=queue", "Reset offsets", "Delete", "Re-send");
+        page.awaitText("You cannot see the settings");
+        call("GroupService/DeleteGroup", "{'group':'queue'}");
+        call("AdminService/DeleteTopic", "{'topic':{'name':'dead'}}");
         assertDeniedOn(
                 "reassignments",
                 "Balance",

@@ -49,7 +49,10 @@ public final class PermissionService {
             if (problem.isPresent()) {
                 throw new ApiException(ApiError.badField("group", problem.get()));
             }
-            checks.put(UserAction.RESET_OFFSETS, () -> requireReset(caller, group, topic));
+            checks.put(UserAction.RESET_OFFSETS, () -> requireGroupRead(caller, group, topic));
+            checks.put(
+                    UserAction.RESEND_DEAD_LETTERS,
+                    () -> requireDeadLetterResend(caller, group, topic));
             checks.put(
                     UserAction.DELETE_GROUP,
                     () -> access.requireGroup(caller, Operation.DELETE, group));
@@ -116,7 +119,12 @@ public final class PermissionService {
         access.requireAnyTopic(caller, Operation.WRITE, commands.image());
     }
 
-    private void requireReset(RequestContext caller, String group, String topic) {
+    private void requireDeadLetterResend(RequestContext caller, String group, String topic) {
+        requireGroupRead(caller, group, topic);
+        access.requireAnyTopic(caller, Operation.WRITE, commands.image());
+    }
+
+    private void requireGroupRead(RequestContext caller, String group, String topic) {
         access.requireGroup(caller, Operation.READ, group);
         if (topic.isEmpty()) {
             access.requireAnyRead(caller, commands.image());

@@ -26,6 +26,9 @@ public enum UserAction {
     RESET_OFFSETS,
     /// Delete the group.
     DELETE_GROUP,
+    /// Resend the share group's dead letters from the topic to some topic. Without a topic: from
+    /// some topic.
+    RESEND_DEAD_LETTERS,
     /// Elect leaders, reassign partitions, balance the cluster and decommission nodes.
     OPERATE_CLUSTER,
     /// Drain a node, and change the reassignment throttle.
