@@ -8,7 +8,7 @@ import dev.weir.api.v1.ResendDeadLettersResponse;
 import java.util.List;
 import java.util.Map;
 
-/// Inspects and changes share groups, which serve topics as work queues (preview). Obtain it from
+/// Inspects and changes share groups, which serve topics as work queues. Obtain it from
 /// [Admin#shareGroups], and delete a group with [Admin#deleteGroup].
 ///
 /// Thread-safe. Methods block, and throw a [ClientException] if the request fails.
@@ -38,6 +38,8 @@ public interface ShareGroupAdmin {
     ///
     /// @param maxRecords from 1 to 500, or 0 for 500
     /// @param endOffsets empty in the first call, and then those of the previous response
+    /// @param skipsInvalid whether to skip letters that cannot be resent as they are, such as those
+    ///   that name a topic outside the group. Otherwise the first one causes `INVALID_REQUEST`
     ResendDeadLettersResponse resendDeadLetters(
-            String group, int maxRecords, List<Long> endOffsets);
+            String group, int maxRecords, List<Long> endOffsets, boolean skipsInvalid);
 }

@@ -9,11 +9,15 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.weir.api.v1.FetchServiceGrpc;
 import dev.weir.api.v1.PartitionDescription;
 import dev.weir.api.v1.ReadRequest;
+import dev.weir.api.v1.ShareGroupPartition;
 import dev.weir.api.v1.TopicRef;
 import dev.weir.broker.TestCluster;
 import dev.weir.broker.console.ConsoleClient;
+import dev.weir.client.ClientException;
+import dev.weir.client.ConfigResource;
 import dev.weir.client.ConnectionConfig;
 import dev.weir.client.Credentials;
+import dev.weir.client.Delivery;
 import dev.weir.client.IsolationLevel;
 import dev.weir.client.NewTopic;
 import dev.weir.client.ProducerConfig;
@@ -21,6 +25,7 @@ import dev.weir.client.ProducerRecord;
 import dev.weir.client.ReaderConfig;
 import dev.weir.client.StartPosition;
 import dev.weir.client.WeirClient;
+import dev.weir.client.WorkerConfig;
 
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
@@ -30,6 +35,7 @@ import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -44,8 +50,11 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Function;
+import java.util.function.Predicate;
 
 /// Runs a short end-to-end test of each major feature, such as ACLs, quotas, transactions,
 /// reassignment and backup. The cluster has three nodes with TLS, and is set up with `weir cluster
@@ -54,6 +63,7 @@ import java.util.concurrent.TimeoutException;
 class SecureClusterCapabilitiesTest {
     private static final String USER = "alice";
     private static final String PASSWORD = "alice-secret";
+    private static final String QUEUE = "queue";
     private static final Duration POLL_TIMEOUT = Duration.ofMillis(100);
 
     @TempDir private static Path directory;
@@ -247,6 +257,85 @@ class SecureClusterCapabilitiesTest {
         change("backup restore " + backup + " --topic restored");
 
         assertThat(read("restored", 2)).containsExactly("a", "b");
+    }
+
+    @Test
+    @Tag("long")
+    void backupRestoresShareGroupWithItsDeadLettersAndTheirPrincipal(@TempDir Path backup) {
+        var setting = "errors.deadletterqueue.";
+        createTopic(QUEUE, 3);
+        change(
+                "topic create queue-dead --config max.message.bytes=2000 --config "
+                        + setting
+                        + "group.enable=true");
+        change("acl grant alice --read queue --write queue-dead --group queue");
+        change("acl grant alice --operation alter-configs --group queue");
+        user.admin()
+                .alterConfigs(
+                        new ConfigResource.Group(QUEUE),
+                        Map.of(setting + "topic.name", "queue-dead"),
+                        List.of());
+        cluster.awaitMetadataSync();
+        // The dead letter of this record only refers to it.
+        var large = "x".repeat(3_000);
+        produce(admin, QUEUE, "accepted", "dead", large, "delayed");
+        workUntil(
+                state ->
+                        state.getTotalAccepted() == 1
+                                && state.getTotalDeadLettered() == 2
+                                && state.getDelayed() == 1,
+                delivery ->
+                        switch (value(delivery)) {
+                            case "accepted" -> delivery.accept();
+                            case "delayed" -> delivery.release(Duration.ofHours(1));
+                            default -> delivery.reject("invalid");
+                        });
+        produce(admin, QUEUE, "waiting");
+        change("backup create " + backup + " --topic queue*");
+        // The progress of this run must not apply to the restored dead-letter topic.
+        change("queue resend queue --yes");
+        change("group config queue --remove-config " + setting + "topic.name");
+        cluster.deleteTopic(QUEUE);
+        cluster.deleteTopic("queue-dead");
+        change("acl revoke alice --write queue-dead");
+
+        change("backup restore " + backup + " --topic queue*");
+
+        assertThat(operator.run("queue resend queue --yes").succeeded())
+                .contains("resent 2 records");
+        var received = ConcurrentHashMap.<String>newKeySet();
+        // Copies are authorized as alice, and not as the super user who ran the restore.
+        workUntil(
+                state ->
+                        state.getArchiving() == 4
+                                && state.getDeadLetterFailure().contains("lacks WRITE"),
+                delivery -> {
+                    received.add(value(delivery));
+                    return delivery.reject("invalid");
+                });
+        assertThat(received).containsExactlyInAnyOrder("delayed", "waiting", "dead", large);
+        change("acl grant alice --write queue-dead");
+        workUntil(state -> state.getTotalDeadLettered() == 4, Delivery::accept);
+    }
+
+    /// Runs a worker of alice until the queue has reached a state, and waits until it has left.
+    private static void workUntil(
+            Predicate<ShareGroupPartition> condition,
+            Function<Delivery, CompletableFuture<Void>> handler) {
+        var groups = admin.admin().shareGroups();
+        try (var _ =
+                user.worker(WorkerConfig.of(QUEUE, QUEUE), each -> handler.apply(each).join())) {
+            await("the state of the queue")
+                    .ignoreExceptionsInstanceOf(ClientException.class)
+                    .until(
+                            () -> groups.describe(QUEUE).getPartitionsList(),
+                            all -> all.stream().anyMatch(condition));
+        }
+        await("an empty group").until(() -> groups.describe(QUEUE).getMembersCount() == 0);
+    }
+
+    private static String value(Delivery delivery) {
+        return new String(delivery.record().record().valueBytes(), StandardCharsets.UTF_8);
     }
 
     @Test

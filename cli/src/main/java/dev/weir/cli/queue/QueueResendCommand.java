@@ -28,6 +28,13 @@ final class QueueResendCommand extends AbstractQueueCommand {
     @Option(names = "--yes", description = "Resend without asking. Required without a terminal.")
     private boolean isConfirmed;
 
+    @Option(
+            names = "--skip-invalid",
+            description =
+                    "Skip dead letters that are malformed, name a topic outside the group, or are"
+                        + " refused by their topic. Later runs do not return to them.")
+    private boolean skipsInvalid;
+
     private long resent;
     private long skipped;
 
@@ -51,7 +58,11 @@ final class QueueResendCommand extends AbstractQueueCommand {
             out().println("resent " + DisplayText.records(resent));
         }
         if (skipped > 0) {
-            err().printf("warning: skipped %d dead letter(s) whose source is gone%n", skipped);
+            var cause =
+                    skipsInvalid
+                            ? "that are invalid or whose source is gone"
+                            : "whose source is gone";
+            err().printf("warning: skipped %d dead letter(s) %s%n", skipped, cause);
         }
     }
 
@@ -63,7 +74,7 @@ final class QueueResendCommand extends AbstractQueueCommand {
             while (!last.getDone()) {
                 last =
                         groups.resendDeadLetters(
-                                group(), RECORDS_PER_CALL, last.getEndOffsetsList());
+                                group(), RECORDS_PER_CALL, last.getEndOffsetsList(), skipsInvalid);
                 resent += last.getResent();
                 skipped += last.getSkipped();
                 progress.update(() -> "resent " + DisplayText.records(resent));

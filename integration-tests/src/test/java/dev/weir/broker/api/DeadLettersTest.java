@@ -11,12 +11,14 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import dev.weir.api.internal.v1.SaveResendOffsetRequest;
 import dev.weir.api.internal.v1.SharePeerServiceGrpc;
 import dev.weir.api.v1.ResendDeadLettersResponse;
+import dev.weir.api.v1.ResendOffset;
 import dev.weir.api.v1.ShareGroupPartition;
 import dev.weir.api.v1.StoredRecord;
 import dev.weir.broker.TestCluster;
 import dev.weir.broker.foundation.security.Authorizer;
 import dev.weir.broker.foundation.security.Authorizer.Operation;
 import dev.weir.broker.foundation.security.Authorizer.Resource;
+import dev.weir.cli.CliRunResult;
 import dev.weir.client.ClientException;
 import dev.weir.client.ConfigResource;
 import dev.weir.client.ProducerConfig;
@@ -30,15 +32,20 @@ import dev.weir.record.RecordHeader;
 
 import io.grpc.ManagedChannelBuilder;
 
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 import java.nio.file.Path;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Predicate;
@@ -56,7 +63,6 @@ class DeadLettersTest {
     static void start(@TempDir Path directory) {
         cluster =
                 TestCluster.builder(directory)
-                        .settings(Map.of("share.groups.enable", "true"))
                         .authorizer((_, action) -> !DENIED.contains(action))
                         .start();
         client = WeirClient.connect(cluster.bootstrap());
@@ -69,16 +75,17 @@ class DeadLettersTest {
     }
 
     @Test
+    @Tag("long")
     void headersDoNotAccumulateWhenRecordIsRejectedAndResent() {
         create("again", Map.of(ENABLE, "true"));
         append("again", "job", Map.of("trace", "7", "__dlq.errors.message", "stale"));
 
         try (var _ = rejectAll("again")) {
-            for (int round = 1; round <= 3; round++) {
+            for (int round = 1; round <= 100; round++) {
                 awaitDeadLetters("again", round);
                 assertThat(resend("again").getResent()).isEqualTo(1);
             }
-            awaitDeadLetters("again", 4);
+            awaitDeadLetters("again", 101);
         }
 
         var letters = read("again-dead");
@@ -88,7 +95,7 @@ class DeadLettersTest {
                         "trace=7",
                         "__dlq.errors.topic=again",
                         "__dlq.errors.partition=0",
-                        "__dlq.errors.offset=3",
+                        "__dlq.errors.offset=100",
                         "__dlq.errors.group=again",
                         "__dlq.errors.delivery.count=1",
                         "__dlq.errors.message=invalid");
@@ -134,12 +141,11 @@ class DeadLettersTest {
         append("forged-dead", "other topic", origin("forged", "payments"));
         append("forged-dead", "own", origin("forged", "forged"));
 
-        assertThatThrownBy(() -> resend("forged")).hasMessageContaining("below offset 3");
-        client.admin()
-                .deleteRecords(Map.of(new TopicPartition("forged-dead", 0), StartPosition.at(3)));
+        assertThatThrownBy(() -> resend("forged"))
+                .hasMessageContainingAll("at offset 2", "payments", "--skip-invalid");
 
         DENIED.add(write("forged"));
-        assertThatThrownBy(() -> resend("forged")).hasMessageContaining("WRITE");
+        assertThatThrownBy(() -> resend(client, "forged", true)).hasMessageContaining("WRITE");
         DENIED.remove(write("forged"));
 
         assertThat(resend("forged").getResent()).isEqualTo(1);
@@ -148,6 +154,56 @@ class DeadLettersTest {
                 .extracting(record -> record.getValue().toStringUtf8())
                 .containsExactly("own");
         assertThat(read("payments")).isEmpty();
+    }
+
+    @Test
+    void invalidLettersAreSkippedOnRequestAndRepeatNoOtherLetter() {
+        create("bad", Map.of(ENABLE, "true"));
+        client.admin()
+                .alterConfigs(
+                        new ConfigResource.Topic("bad"),
+                        Map.of("cleanup.policy", "compact", "max.message.bytes", "200"),
+                        List.of());
+        var groups = client.admin().shareGroups();
+        groups.resetShareOffsets("bad", Map.of(new TopicPartition("bad", 0), 0L));
+        DENIED.add(new Authorizer.Action(Operation.DESCRIBE, new Resource.Topic("hidden")));
+        var own = origin("bad", "bad");
+        append("bad-dead", "first", own);
+        append("bad-dead", Arrays.toString(new Random(1).longs(100).toArray()), own);
+        append(client, "bad-dead", null, "no key", own);
+        append("bad-dead", "no position", Map.of("__dlq.errors.group", "bad"));
+        append("bad-dead", "hidden topic", origin("bad", "hidden"));
+        append("bad-dead", "last", own);
+
+        assertThat(groups.resendDeadLetters("bad", 0, List.of(), false).getResent()).isOne();
+        assertThatThrownBy(() -> resend("bad"))
+                .hasMessageContainingAll("at offset 1", "max.message.bytes=200");
+        var result =
+                CliRunResult.of(
+                        "queue resend bad --yes --skip-invalid --bootstrap " + cluster.bootstrap());
+
+        assertThat(result.succeeded()).contains("resent 1 record");
+        assertThat(result.err()).contains("skipped 4 dead letter(s)");
+        assertThat(read("bad"))
+                .extracting(record -> record.getValue().toStringUtf8())
+                .containsExactly("first", "last");
+    }
+
+    @Test
+    void recreatedDeadLetterTopicIsResentFromItsStart() {
+        create("anew", Map.of(ENABLE, "true"));
+        client.admin()
+                .shareGroups()
+                .resetShareOffsets("anew", Map.of(new TopicPartition("anew", 0), 0L));
+        append("anew-dead", "old", origin("anew", "anew"));
+        resend("anew");
+        cluster.deleteTopic("anew-dead");
+        cluster.createTopic("anew-dead", 1);
+        try (var other = WeirClient.connect(cluster.bootstrap())) {
+            append(other, "anew-dead", null, "new", origin("anew", "anew"));
+        }
+
+        assertThat(resend("anew").getResent()).isOne();
     }
 
     @Test
@@ -166,17 +222,19 @@ class DeadLettersTest {
         assertThat(resend("left").getResent()).isEqualTo(1);
     }
 
-    @Test
-    void resendOffsetAboveTheEndOfTheLogStartsAgain() {
-        create("cut", Map.of(ENABLE, "true"));
+    @ParameterizedTest
+    @CsvSource({"above-the-end, 5, 0", "without-epoch, 1,", "other-epoch, 1, 7"})
+    void invalidResendPositionStartsAgain(String name, long offset, @Nullable Integer epoch) {
+        create(name, Map.of(ENABLE, "true"));
         var groups = client.admin().shareGroups();
-        groups.resetShareOffsets("cut", Map.of(new TopicPartition("cut", 0), 0L));
-        append("cut-dead", "job", origin("cut", "cut"));
-        resend("cut");
-        // Stores the offset that a truncation from five letters to one would leave.
-        var request = SaveResendOffsetRequest.newBuilder().setGroup("cut").setOffset(5);
-        request.getPartitionBuilder()
-                .setTopicId(groups.describe("cut").getResendOffsets(0).getTopicId());
+        groups.resetShareOffsets(name, Map.of(new TopicPartition(name, 0), 0L));
+        append(name + "-dead", "job", origin(name, name));
+        resend(name);
+        var request = SaveResendOffsetRequest.newBuilder().setGroup(name).setOffset(offset);
+        if (epoch != null) {
+            request.setLeaderEpoch(epoch);
+        }
+        request.getPartitionBuilder().setTopicId(awaitResendOffset(name).getTopicId());
         var address = cluster.internalAddress(1);
         var channel =
                 ManagedChannelBuilder.forAddress(address.host(), address.port())
@@ -187,10 +245,11 @@ class DeadLettersTest {
         } finally {
             channel.shutdownNow();
         }
-        append("cut-dead", "new", origin("cut", "cut"));
+        append(name + "-dead", "new", origin(name, name));
 
-        assertThat(resend("cut").getResent()).isEqualTo(2);
-        assertThat(resend("cut").getResent()).isZero();
+        assertThat(groups.describe(name).getResendOffsetsList()).isEmpty();
+        assertThat(resend(name).getResent()).isEqualTo(2);
+        assertThat(resend(name).getResent()).isZero();
     }
 
     @Test
@@ -261,7 +320,7 @@ class DeadLettersTest {
         return new Authorizer.Action(Operation.WRITE, new Resource.Topic(topic));
     }
 
-    private static Map<String, String> origin(String group, String topic) {
+    static Map<String, String> origin(String group, String topic) {
         return Map.of(
                 "__dlq.errors.group",
                 group,
@@ -278,14 +337,18 @@ class DeadLettersTest {
                 WorkerConfig.of(name, name), delivery -> delivery.reject("invalid").join());
     }
 
-    /// Returns the totals of all steps.
     private static ResendDeadLettersResponse resend(String group) {
+        return resend(client, group, false);
+    }
+
+    /// Resends one letter per step, and returns the totals of all steps.
+    static ResendDeadLettersResponse resend(WeirClient client, String group, boolean skipsInvalid) {
         var total = ResendDeadLettersResponse.getDefaultInstance();
         while (!total.getDone()) {
             var step =
                     client.admin()
                             .shareGroups()
-                            .resendDeadLetters(group, 1, total.getEndOffsetsList());
+                            .resendDeadLetters(group, 1, total.getEndOffsetsList(), skipsInvalid);
             total =
                     step.toBuilder()
                             .setResent(total.getResent() + step.getResent())
@@ -293,6 +356,14 @@ class DeadLettersTest {
                             .build();
         }
         return total;
+    }
+
+    private static ResendOffset awaitResendOffset(String group) {
+        return await("a confirmed position")
+                .until(
+                        () -> client.admin().shareGroups().describe(group).getResendOffsetsList(),
+                        all -> !all.isEmpty())
+                .getFirst();
     }
 
     private static void awaitDeadLetters(String group, long count) {
@@ -312,19 +383,21 @@ class DeadLettersTest {
     }
 
     private static void append(String topic, String value, Map<String, String> headers) {
+        append(client, topic, "key".getBytes(UTF_8), value, headers);
+    }
+
+    static void append(
+            WeirClient client,
+            String topic,
+            byte @Nullable [] key,
+            String value,
+            Map<String, String> headers) {
         var list =
                 headers.entrySet().stream()
                         .map(each -> RecordHeader.ofUtf8(each.getKey(), each.getValue()))
                         .toList();
         try (var producer = client.producer(ProducerConfig.DEFAULT)) {
-            producer.send(
-                            new ProducerRecord(
-                                    topic,
-                                    0,
-                                    "key".getBytes(UTF_8),
-                                    value.getBytes(UTF_8),
-                                    list,
-                                    null))
+            producer.send(new ProducerRecord(topic, 0, key, value.getBytes(UTF_8), list, null))
                     .join();
         }
     }

@@ -5,6 +5,8 @@ import dev.weir.api.v1.DeleteShareOffsetsRequest;
 import dev.weir.api.v1.DeleteShareOffsetsResponse;
 import dev.weir.api.v1.DescribeShareGroupRequest;
 import dev.weir.api.v1.DescribeShareGroupResponse;
+import dev.weir.api.v1.FindShareCoordinatorRequest;
+import dev.weir.api.v1.FindShareCoordinatorResponse;
 import dev.weir.api.v1.ListShareGroupsRequest;
 import dev.weir.api.v1.ListShareGroupsResponse;
 import dev.weir.api.v1.ReceiveRequest;
@@ -49,6 +51,17 @@ public final class ShareGrpcHandler extends ShareGroupServiceGrpc.ShareGroupServ
         return caller.isForwarded()
                 ? super.receive(responseObserver)
                 : new GrpcReceiveStream(call, caller, receive);
+    }
+
+    @Override
+    public void findShareCoordinator(
+            FindShareCoordinatorRequest request,
+            StreamObserver<FindShareCoordinatorResponse> responseObserver) {
+        calls.execute(
+                responseObserver,
+                caller -> admin.findCoordinator(request.getGroup(), caller),
+                (String address) ->
+                        FindShareCoordinatorResponse.newBuilder().setAddress(address).build());
     }
 
     @Override
@@ -109,6 +122,7 @@ public final class ShareGrpcHandler extends ShareGroupServiceGrpc.ShareGroupServ
                                 request.getGroup(),
                                 request.getMaxRecords(),
                                 request.getEndOffsetsList(),
+                                request.getSkipInvalid(),
                                 caller),
                 step ->
                         ResendDeadLettersResponse.newBuilder()

@@ -32,6 +32,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -69,8 +70,30 @@ public final class DefaultShareAdminService implements ShareAdminService {
     }
 
     @Override
+    public CompletableFuture<String> findCoordinator(String group, RequestContext caller) {
+        return router.authorize(caller, Operation.DESCRIBE, group)
+                .thenCompose(_ -> groups.routes().findCoordinator(group))
+                .thenApply(
+                        nodeId ->
+                                clientAddress(nodeId)
+                                        .orElseThrow(
+                                                () ->
+                                                        new ApiException(
+                                                                GroupApiErrors.notCoordinator(
+                                                                        group))));
+    }
+
+    private Optional<String> clientAddress(OptionalInt nodeId) {
+        if (nodeId.isEmpty()) {
+            return Optional.empty();
+        }
+        var broker = groups.metadata().image().brokers().broker(nodeId.getAsInt());
+        return broker.map(found -> found.registration().clientEndpoint().toString());
+    }
+
+    @Override
     public CompletableFuture<List<Listing>> list(RequestContext caller) {
-        if (!router.feature().mayHaveGroups()) {
+        if (!router.feature().isEnabled()) {
             return CompletableFuture.completedFuture(List.of());
         }
         if (caller.isForwarded()) {
@@ -208,10 +231,16 @@ public final class DefaultShareAdminService implements ShareAdminService {
             RequestContext caller) {
         var group = details.group();
         return backlogs.read(group.partitions(), isolation, caller)
-                .thenApply(
-                        found ->
+                .thenCombine(
+                        backlogs.confirm(group.resendOffsets(), caller),
+                        (found, positions) ->
                                 new ShareGroupDetails(
-                                        group,
+                                        new ShareGroupSnapshot(
+                                                group.name(),
+                                                group.epoch(),
+                                                group.members(),
+                                                group.partitions(),
+                                                positions),
                                         details.coordinator(),
                                         details.hasHiddenTopics(),
                                         details.deadLetterTopic(),

@@ -10,6 +10,7 @@ import dev.weir.broker.service.fetch.FetchService;
 import dev.weir.broker.service.fetch.filter.FilterSpec;
 import dev.weir.broker.service.fetch.model.ReadQuery;
 import dev.weir.broker.service.fetch.model.ReadTarget;
+import dev.weir.broker.service.group.share.core.ResendPosition;
 import dev.weir.broker.service.group.share.core.ShareGroupSnapshot.PartitionState;
 import dev.weir.broker.service.share.model.ShareGroupDetails.Backlog;
 import dev.weir.common.TopicIdPartition;
@@ -28,11 +29,13 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.BiFunction;
+import java.util.function.Function;
 import java.util.stream.Stream;
 
 /// Asks the partition leaders how much work a share group has left, and how old it is. Whatever is
 /// not known after two seconds for each of these questions is left out. Thread-safe; never blocks.
-public record ShareBacklogReader(int nodeId, FetchService fetch, RequestResources resources) {
+public record ShareBacklogReader(
+        int nodeId, FetchService fetch, ShareLogReader logs, RequestResources resources) {
 
     private static final long TIMEOUT_MS = 2_000;
     private static final int MAX_PARALLEL_LOOKUPS = 256;
@@ -51,6 +54,7 @@ public record ShareBacklogReader(int nodeId, FetchService fetch, RequestResource
                     var backlogs =
                             queryAll(
                                     started,
+                                    PartitionState::id,
                                     MAX_PARALLEL_LOOKUPS,
                                     caller,
                                     (state, node) -> lookUp(state, isolationByTopic, node));
@@ -60,6 +64,7 @@ public record ShareBacklogReader(int nodeId, FetchService fetch, RequestResource
                     backlogs.putAll(
                             queryAll(
                                     answered,
+                                    PartitionState::id,
                                     MAX_PARALLEL_READS,
                                     caller,
                                     (state, node) ->
@@ -73,24 +78,61 @@ public record ShareBacklogReader(int nodeId, FetchService fetch, RequestResource
                 BlockingSteps::start);
     }
 
-    private SortedMap<TopicIdPartition, Backlog> queryAll(
-            List<PartitionState> partitions,
+    /// Returns the positions in the dead-letter topic that its leaders confirm as valid. Any other
+    /// one would make new dead letters look as if they had been resent.
+    CompletableFuture<SortedMap<TopicIdPartition, ResendPosition>> confirm(
+            SortedMap<TopicIdPartition, ResendPosition> stored, RequestContext caller) {
+        return CompletableFuture.supplyAsync(
+                () -> {
+                    var validity =
+                            queryAll(
+                                    List.copyOf(stored.entrySet()),
+                                    Map.Entry::getKey,
+                                    MAX_PARALLEL_READS,
+                                    caller,
+                                    (each, node) ->
+                                            isValid(each.getKey(), each.getValue(), node, caller));
+                    var confirmed = new TreeMap<>(stored);
+                    confirmed.keySet().removeIf(id -> !validity.getOrDefault(id, false));
+                    return confirmed;
+                },
+                BlockingSteps::start);
+    }
+
+    private boolean isValid(
+            TopicIdPartition id,
+            ResendPosition position,
+            RequestContext node,
+            RequestContext caller) {
+        try (var memory = resources.memory(node).fetch().lease(caller.owner())) {
+            return position.isValid(
+                    offset ->
+                            BlockingSteps.result(
+                                            logs.readBatch(id, offset, node, memory),
+                                            node.deadlineMs())
+                                    .firstBatchEpoch());
+        }
+    }
+
+    private <P, R> SortedMap<TopicIdPartition, R> queryAll(
+            List<P> partitions,
+            Function<P, TopicIdPartition> id,
             int parallelism,
             RequestContext caller,
-            BiFunction<PartitionState, RequestContext, Backlog> query) {
+            BiFunction<P, RequestContext, R> query) {
         var node =
                 RequestContext.ofNode(nodeId)
                         .withDeadline(caller.deadlineMs())
                         .withTimeout(BlockingSteps.nowMs(), TIMEOUT_MS);
         var queue = new ConcurrentLinkedQueue<>(partitions);
-        var results = new ConcurrentHashMap<TopicIdPartition, Backlog>();
+        var results = new ConcurrentHashMap<TopicIdPartition, R>();
         Runnable worker =
                 () -> {
                     for (var next = queue.poll();
                             next != null && BlockingSteps.nowMs() < node.deadlineMs();
                             next = queue.poll()) {
                         try {
-                            results.put(next.id(), query.apply(next, node));
+                            results.put(id.apply(next), query.apply(next, node));
                         } catch (ApiException _) {
                             // The value is reported as unknown.
                         }

@@ -116,6 +116,24 @@ public final class ShareLogReader {
         return read;
     }
 
+    /// Reads the first batch that ends above `offset` from the leader, never from the cache.
+    ///
+    /// @param memory accounts for a read on this node; closed by the caller
+    /// @throws ApiException if the caller lacks `READ` on the topic
+    public CompletableFuture<PartitionBatches> readBatch(
+            TopicIdPartition id,
+            long offset,
+            RequestContext caller,
+            FetchMemoryLimiter.Lease memory) {
+        var topic = resolver.topic(new RequestedTopic.ById(id.topicId()), caller, Operation.READ);
+        var target = RouteTarget.of(topic, id.partition(), OptionalInt.empty());
+        var request =
+                LeaderRequest.of(
+                        () -> readLocally(target, offset, 1, caller, memory),
+                        (nodeId, context) -> peers.read(nodeId, context, id, offset, 1));
+        return router.call(caller, target, Retry.ALWAYS, request);
+    }
+
     /// Reads from this node's replica for a session on another node, without waiting.
     ///
     /// @param maxBytes the first batch may exceed it

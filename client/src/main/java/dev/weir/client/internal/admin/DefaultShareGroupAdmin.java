@@ -78,12 +78,13 @@ record DefaultShareGroupAdmin(RetryingRpcClient rpc) implements ShareGroupAdmin 
 
     @Override
     public ResendDeadLettersResponse resendDeadLetters(
-            String group, int maxRecords, List<Long> endOffsets) {
+            String group, int maxRecords, List<Long> endOffsets, boolean skipsInvalid) {
         var request =
                 ResendDeadLettersRequest.newBuilder()
                         .setGroup(group)
                         .setMaxRecords(maxRecords)
                         .addAllEndOffsets(endOffsets)
+                        .setSkipInvalid(skipsInvalid)
                         .build();
         return rpc.mutate(
                 ShareGroupServiceGrpc::newBlockingStub, stub -> stub.resendDeadLetters(request));

@@ -9,6 +9,7 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import dev.weir.api.internal.v1.GroupPartitionKey;
 import dev.weir.api.internal.v1.ShareStateKey;
 import dev.weir.api.internal.v1.ShareStateValue;
+import dev.weir.broker.service.group.share.core.ResendPosition;
 import dev.weir.broker.service.group.share.core.ScanOutcome;
 import dev.weir.broker.service.group.share.core.ShareGroupSnapshot.Totals;
 import dev.weir.broker.service.group.share.core.ShareRecord;
@@ -22,6 +23,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalInt;
 
 /// Converts the records of share groups to and from their messages in `__consumer_offsets`.
 /// Stateless.
@@ -69,13 +71,18 @@ final class ShareRecordCodec {
                 topic.initialId().ifPresent(id -> message.setInitialId(bytes(id)));
                 value.setTopic(message);
             }
-            case ShareRecord.ResendOffset(_, long offset) -> value.setResendOffset(offset);
+            case ShareRecord.ResendOffset(_, var position) -> {
+                value.setResendOffset(position.offset());
+                position.leaderEpoch().ifPresent(value::setResendLeaderEpoch);
+            }
             case ShareRecord.Header header ->
                     value.setHeader(
                             ShareStateValue.Header.newBuilder()
                                     .setStateEpoch(header.stateEpoch())
                                     .setNextOffset(header.nextOffset())
                                     .setLeaderEpoch(header.leaderEpoch())
+                                    .setLog(LogVersionCodec.encode(header.log()))
+                                    .addAllUnverifiedMembers(header.unverifiedMembers())
                                     .setOrdered(header.isOrdered())
                                     .setAccepted(header.totals().accepted())
                                     .setRedelivered(header.totals().redelivered())
@@ -156,7 +163,13 @@ final class ShareRecordCodec {
                         topic.getKafkaDefaults());
             }
             case ShareRecord.Key.OfResendOffset(var id) ->
-                    new ShareRecord.ResendOffset(id, value.getResendOffset());
+                    new ShareRecord.ResendOffset(
+                            id,
+                            new ResendPosition(
+                                    value.getResendOffset(),
+                                    value.hasResendLeaderEpoch()
+                                            ? OptionalInt.of(value.getResendLeaderEpoch())
+                                            : OptionalInt.empty()));
             case ShareRecord.Key.OfHeader(var id) -> decodeHeader(id, value.getHeader());
             case ShareRecord.Key.OfPage(var id, int slot) ->
                     new ShareRecord.Page(
@@ -197,6 +210,8 @@ final class ShareRecordCodec {
                 header.getStateEpoch(),
                 header.getNextOffset(),
                 header.getLeaderEpoch(),
+                LogVersionCodec.decode(header.hasLog(), header.getLog(), header.getLeaderEpoch()),
+                header.getUnverifiedMembersList(),
                 header.getOrdered(),
                 totals,
                 header.getLastRemovalMs());

@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.service.share.deadletter;
 
+import dev.weir.broker.foundation.error.ApiError;
 import dev.weir.broker.foundation.error.ApiException;
+import dev.weir.broker.foundation.error.ErrorReason;
 import dev.weir.broker.foundation.security.Authorizer.Operation;
 import dev.weir.broker.foundation.security.Authorizer.Resource;
 import dev.weir.broker.foundation.security.Principal;
@@ -104,11 +106,7 @@ final class DeadLetterCopy {
         if (!enabled.equals(Optional.of("true"))) {
             return Optional.of("needs the setting " + key + "=true");
         }
-        var policy =
-                services.configs()
-                        .resolver(image)
-                        .forTopic(ConfigKeys.CLEANUP_POLICY, target.topicId(), 1);
-        if (policy.value().contains(ConfigKeys.COMPACT)) {
+        if (services.isCompacted(image, target.topicId())) {
             return Optional.of("must not be compacted; set cleanup.policy=delete");
         }
         // An append would hold its memory while it waits for a leader.
@@ -145,6 +143,12 @@ final class DeadLetterCopy {
         long first = task.letters().getFirst().offset();
         long count = task.letters().getLast().offset() - first + 1;
         var range = transfer.read(task.partition(), first, Math.clamp(count, 1, MAX_READ_RECORDS));
+        // In another leader epoch, the same offsets may belong to other records.
+        if (range.leaderEpoch().orElse(task.leaderEpoch()) != task.leaderEpoch()) {
+            throw new ApiException(
+                    ApiError.of(
+                            ErrorReason.NO_LEADER, "the partition's leader has changed; retry"));
+        }
         var letters = new ArrayList<Record>();
         for (var letter : task.letters()) {
             if (letter.offset() >= range.nextOffset()) {

@@ -74,7 +74,12 @@ final class DeadLetterFormat {
                 record.offset(), record.timestampMs(), record.key(), record.value(), headers);
     }
 
-    /// Returns the origin of a dead letter, or empty if the record is not one.
+    /// Returns whether a record claims to be a dead letter of this group.
+    static boolean belongsTo(Record letter, String group) {
+        return header(letter, GROUP).equals(group);
+    }
+
+    /// Returns the origin of a dead letter, or empty if its partition or offset is not a number.
     static Optional<Origin> origin(Record letter) {
         try {
             return Optional.of(

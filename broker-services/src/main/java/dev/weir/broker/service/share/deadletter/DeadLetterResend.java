@@ -3,12 +3,12 @@ package dev.weir.broker.service.share.deadletter;
 
 import dev.weir.broker.foundation.error.ApiError;
 import dev.weir.broker.foundation.error.ApiException;
+import dev.weir.broker.foundation.error.ErrorReason;
 import dev.weir.broker.foundation.error.MessageSanitizer;
 import dev.weir.broker.foundation.security.Authorizer.Operation;
 import dev.weir.broker.foundation.security.RequestedTopic;
 import dev.weir.broker.foundation.security.ResolvedTopic;
 import dev.weir.broker.service.group.share.core.ShareEvent;
-import dev.weir.broker.service.share.deadletter.DeadLetterFormat.Origin;
 import dev.weir.broker.service.share.model.DeadLetterService;
 import dev.weir.broker.service.share.model.ShareCoordinator;
 import dev.weir.broker.service.share.model.ShareGroupDetails;
@@ -17,13 +17,12 @@ import dev.weir.common.config.GroupConfigKeys;
 import dev.weir.record.Record;
 import dev.weir.time.Clock;
 
+import org.jspecify.annotations.Nullable;
+
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.TreeMap;
-import java.util.UUID;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
@@ -32,10 +31,9 @@ import java.util.stream.Stream;
 /// The group stores how far each partition of the dead-letter topic has been resent. That offset is
 /// saved after the records are appended, so a failure can repeat records but not skip them.
 ///
-/// Anyone who may write to the dead-letter topic can forge the headers that name the source.
-/// Records are therefore appended only to the group's own topics. Resending stops at a letter for
-/// another existing topic, because the group's offsets for it may only have been deleted. Not
-/// thread-safe.
+/// Unless the caller asks to skip them, resending stops at a letter that [DeadLetterResolver] finds
+/// invalid. A step that has counted letters ends normally there, so that its counts reach the
+/// caller, and the next step reports the error. Not thread-safe.
 final class DeadLetterResend {
 
     /// The most dead letters of one step.
@@ -50,9 +48,11 @@ final class DeadLetterResend {
     private final ShareGroupDetails details;
     private final String group;
     private final int maxRecords;
-    private final Map<String, UUID> sourceTopics = new HashMap<>();
+    private final boolean skipsInvalid;
+    private final DeadLetterResolver resolver;
     private final long endMs = Clock.SYSTEM.monotonicMs() + STEP_MS;
     private boolean hasProgress;
+    private @Nullable ApiError invalidLetter;
     private long resent;
     private long skipped;
 
@@ -61,16 +61,16 @@ final class DeadLetterResend {
             ShareCoordinator coordinator,
             RecordTransfer transfer,
             ShareGroupDetails details,
-            int maxRecords) {
+            int maxRecords,
+            boolean skipsInvalid) {
         this.services = services;
         this.coordinator = coordinator;
         this.transfer = transfer;
         this.details = details;
         this.group = details.group().name();
         this.maxRecords = maxRecords;
-        details.group()
-                .partitions()
-                .forEach(each -> sourceTopics.put(each.topic(), each.id().topicId()));
+        this.skipsInvalid = skipsInvalid;
+        this.resolver = new DeadLetterResolver(services, transfer, details);
     }
 
     /// Runs the step, and blocks until it has ended; see [DeadLetterService#resend].
@@ -83,41 +83,31 @@ final class DeadLetterResend {
                             "has %d entries, but the dead-letter topic has %d partitions"
                                     .formatted(requestedEnds.size(), topic.partitionCount())));
         }
-        var logEnds =
+        var cursors =
                 IntStream.range(0, topic.partitionCount())
-                        .mapToObj(number -> transfer.endOffset(topic.partition(number)))
+                        .mapToObj(number -> new ResendCursor(transfer, topic.partition(number)))
                         .toList();
-        var ends = requestedEnds.isEmpty() ? logEnds : requestedEnds;
+        var ends =
+                requestedEnds.isEmpty()
+                        ? cursors.stream().map(ResendCursor::endOffset).toList()
+                        : requestedEnds;
         for (int number = 0; number < ends.size(); number++) {
-            var partition = topic.partition(number);
-            long end = Math.min(ends.get(number), logEnds.get(number));
-            long offset = startOffset(partition, logEnds.get(number));
+            var cursor = cursors.get(number);
+            long end = Math.min(ends.get(number), cursor.endOffset());
+            long offset =
+                    cursor.startOffset(details.group().resendOffsets().get(cursor.partition()));
             while (offset < end) {
-                if (isFull()) {
+                if (invalidLetter != null && resent + skipped == 0) {
+                    throw new ApiException(invalidLetter);
+                }
+                if (invalidLetter != null || isFull()) {
                     return new DeadLetterService.ResendStep(resent, skipped, ends, false);
                 }
-                offset = resendRange(partition, offset, end);
-                save(partition, offset);
+                offset = resendRange(cursor, offset, end);
                 hasProgress = true;
             }
         }
         return new DeadLetterService.ResendStep(resent, skipped, ends, true);
-    }
-
-    /// A stored offset above the end shows that the log was truncated. New letters may have been
-    /// written at any lower offset since then, so only starting again skips none.
-    private long startOffset(TopicIdPartition partition, long logEnd) {
-        long stored = details.group().resendOffsets().getOrDefault(partition, 0L);
-        if (stored <= logEnd) {
-            return stored;
-        }
-        save(partition, 0);
-        return 0;
-    }
-
-    private void save(TopicIdPartition partition, long offset) {
-        var progress = new ShareEvent.SaveResendOffset(partition, offset);
-        transfer.await(coordinator.saveResendOffset(group, progress, transfer.caller()));
     }
 
     private ResolvedTopic deadLetterTopic() {
@@ -132,111 +122,70 @@ final class DeadLetterResend {
                                     + key.name()));
         }
         services.access().requireTopicsOfGroup(transfer.caller(), group, Stream.of(name));
-        return resolve(new RequestedTopic.ByName(name), Operation.READ);
+        return ResolvedTopic.of(
+                services.access()
+                        .resolveTopic(
+                                services.metadata().image(),
+                                new RequestedTopic.ByName(name),
+                                transfer.caller(),
+                                Operation.READ));
     }
 
     /// Resends the dead letters of one read, and returns the offset at which to continue.
-    private long resendRange(TopicIdPartition partition, long offset, long end) {
-        var range = transfer.read(partition, offset, MAX_RECORDS);
+    private long resendRange(ResendCursor cursor, long offset, long end) {
+        var range = cursor.read(offset, MAX_RECORDS);
         var records = new TreeMap<TopicIdPartition, List<Record>>();
         long next = range.nextOffset();
         for (var letter : range.records()) {
-            if (letter.offset() >= end || isFull()) {
+            if (letter.offset() >= end
+                    || isFull()
+                    || !collect(cursor.partition(), letter, records)) {
                 next = letter.offset();
                 break;
             }
-            var origin = DeadLetterFormat.origin(letter).filter(each -> each.group().equals(group));
-            if (origin.isPresent() && isOutsideGroup(origin.get().topic())) {
-                if (letter.offset() == offset) {
-                    throw outsideGroup(partition, offset, origin.get().topic());
-                }
-                // The earlier letters are resent first.
-                next = letter.offset();
-                break;
-            }
-            origin.ifPresent(each -> collect(letter, each, records));
             hasProgress = true;
             if (transfer.isMemoryFull()) {
                 next = letter.offset() + 1;
                 break;
             }
         }
-        transfer.append(records);
+        if (next > offset) {
+            var progress =
+                    new ShareEvent.SaveResendOffset(cursor.partition(), cursor.positionAt(next));
+            transfer.append(records);
+            transfer.await(coordinator.saveResendOffset(group, progress, transfer.caller()));
+        }
         return next;
     }
 
-    /// Returns whether a topic exists, but is not among the group's topics that the caller sees.
-    private boolean isOutsideGroup(String topic) {
-        if (sourceTopics.containsKey(topic)) {
-            return false;
+    /// Adds a letter's record to `records`, or skips it. Returns false if the step must end at it.
+    private boolean collect(
+            TopicIdPartition partition,
+            Record letter,
+            Map<TopicIdPartition, List<Record>> records) {
+        switch (resolver.resolve(letter)) {
+            case DeadLetterResolver.Resendable(var source, var record) -> {
+                records.computeIfAbsent(source, _ -> new ArrayList<>()).add(record);
+                resent++;
+            }
+            case DeadLetterResolver.Invalid(var cause) when !skipsInvalid ->
+                    invalidLetter = invalid(partition, letter.offset(), cause);
+            case DeadLetterResolver.Invalid _, DeadLetterResolver.SourceGone _ -> skipped++;
+            case DeadLetterResolver.Unrelated _ -> {}
         }
-        // The outcome must not reveal whether a hidden topic exists.
-        return !services.access().mayDescribeTopic(transfer.caller(), topic)
-                || services.metadata().image().topics().topic(topic).isPresent();
+        return invalidLetter == null;
     }
 
-    private ApiException outsideGroup(TopicIdPartition partition, long offset, String topic) {
-        if (!services.access().mayDescribeTopic(transfer.caller(), topic)) {
-            return services.access().denyTopicsOfGroup(transfer.caller(), group);
-        }
-        return new ApiException(
-                ApiError.badField(
-                        "group",
-                        ("has no offsets for topic %s, the source of the dead letter at offset %d"
-                             + " of partition %d; reset the group's offsets for that topic, or"
-                             + " delete the dead letters below offset %d")
-                                .formatted(
-                                        MessageSanitizer.quote(topic),
-                                        offset,
-                                        partition.partition(),
-                                        offset + 1)));
-    }
-
-    private void collect(
-            Record letter, Origin origin, Map<TopicIdPartition, List<Record>> records) {
-        var source = source(origin);
-        var record = source.flatMap(partition -> original(letter, partition, origin.offset()));
-        if (record.isEmpty()) {
-            skipped++;
-            return;
-        }
-        records.computeIfAbsent(source.orElseThrow(), _ -> new ArrayList<>())
-                .add(DeadLetterFormat.strip(record.get()));
-        resent++;
-    }
-
-    /// Returns the partition to append to, or empty if it no longer exists.
-    private Optional<TopicIdPartition> source(Origin origin) {
-        var topicId = sourceTopics.get(origin.topic());
-        if (topicId == null) {
-            return Optional.empty();
-        }
-        var topic = resolve(new RequestedTopic.ById(topicId), Operation.WRITE);
-        return origin.partition() >= 0 && origin.partition() < topic.partitionCount()
-                ? Optional.of(topic.partition(origin.partition()))
-                : Optional.empty();
-    }
-
-    /// Returns the record of a dead letter, or empty if it no longer exists.
-    private Optional<Record> original(Record letter, TopicIdPartition source, long offset) {
-        if (DeadLetterFormat.containsRecord(letter)) {
-            return Optional.of(letter);
-        }
-        return DeadLetterFormat.refersTo(letter, source.topicId())
-                        && offset < transfer.endOffset(source)
-                ? transfer.read(source, offset, 1).at(offset)
-                : Optional.empty();
+    private static ApiError invalid(TopicIdPartition partition, long offset, String cause) {
+        return ApiError.of(
+                ErrorReason.INVALID_REQUEST,
+                ("cannot resend the dead letter at offset %d of partition %d: %s; correct this,"
+                                + " or skip such letters with 'weir queue resend --skip-invalid'")
+                        .formatted(offset, partition.partition(), cause));
     }
 
     private boolean isFull() {
         return resent + skipped >= maxRecords
                 || (hasProgress && Clock.SYSTEM.monotonicMs() >= endMs);
-    }
-
-    private ResolvedTopic resolve(RequestedTopic topic, Operation operation) {
-        return ResolvedTopic.of(
-                services.access()
-                        .resolveTopic(
-                                services.metadata().image(), topic, transfer.caller(), operation));
     }
 }

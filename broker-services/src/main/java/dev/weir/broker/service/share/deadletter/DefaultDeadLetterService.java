@@ -14,6 +14,7 @@ import dev.weir.broker.service.fetch.FetchService;
 import dev.weir.broker.service.group.share.core.ShareEvent;
 import dev.weir.broker.service.group.share.core.ShareTask;
 import dev.weir.broker.service.produce.ProduceService;
+import dev.weir.broker.service.share.ShareLogReader;
 import dev.weir.broker.service.share.model.DeadLetterService;
 import dev.weir.broker.service.share.model.ShareAdminService;
 import dev.weir.broker.service.share.model.ShareCoordinator;
@@ -35,13 +36,15 @@ public final class DefaultDeadLetterService implements DeadLetterService {
             MetadataSource metadata,
             AccessControl access,
             FetchService fetch,
+            ShareLogReader logs,
             ProduceService produce,
             RequestResources resources,
             ShareCoordinator coordinator,
             ShareAdminService admin,
             EffectiveConfigs configs) {
         this.services =
-                new RecordTransfer.Services(metadata, access, configs, fetch, produce, resources);
+                new RecordTransfer.Services(
+                        metadata, access, configs, fetch, logs, produce, resources);
         this.coordinator = coordinator;
         this.admin = admin;
     }
@@ -59,7 +62,11 @@ public final class DefaultDeadLetterService implements DeadLetterService {
 
     @Override
     public CompletableFuture<ResendStep> resend(
-            String group, int maxRecords, List<Long> endOffsets, RequestContext caller) {
+            String group,
+            int maxRecords,
+            List<Long> endOffsets,
+            boolean skipsInvalid,
+            RequestContext caller) {
         return start(
                 () -> {
                     services.access().requireGroup(caller, Operation.READ, group);
@@ -67,7 +74,13 @@ public final class DefaultDeadLetterService implements DeadLetterService {
                     try (var transfer = new RecordTransfer(services, caller)) {
                         var details =
                                 transfer.await(admin.describe(group, false, transfer.caller()));
-                        return new DeadLetterResend(services, coordinator, transfer, details, limit)
+                        return new DeadLetterResend(
+                                        services,
+                                        coordinator,
+                                        transfer,
+                                        details,
+                                        limit,
+                                        skipsInvalid)
                                 .run(endOffsets);
                     }
                 });

@@ -15,16 +15,22 @@ import dev.weir.broker.foundation.security.RequestedTopic;
 import dev.weir.broker.service.admin.EffectiveConfigs;
 import dev.weir.broker.service.fetch.FetchService;
 import dev.weir.broker.service.fetch.filter.FilterSpec;
+import dev.weir.broker.service.fetch.model.ReadBounds;
 import dev.weir.broker.service.fetch.model.ReadQuery;
 import dev.weir.broker.service.fetch.model.ReadTarget;
 import dev.weir.broker.service.fetch.model.RecordCopies;
 import dev.weir.broker.service.produce.ProduceBatchListener;
 import dev.weir.broker.service.produce.ProduceService;
 import dev.weir.broker.service.produce.ProduceSession;
+import dev.weir.broker.service.share.ShareLogReader;
+import dev.weir.broker.service.share.model.PartitionBatches;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.common.config.ConfigKey;
+import dev.weir.common.config.ConfigKeys;
 import dev.weir.common.security.QuotaKey;
 import dev.weir.metadata.image.ClusterImage;
+import dev.weir.record.BatchValidationResult;
+import dev.weir.record.BatchValidator;
 import dev.weir.record.Compression;
 import dev.weir.record.Record;
 import dev.weir.record.RecordBatchBuilder;
@@ -64,8 +70,16 @@ final class RecordTransfer implements AutoCloseable {
             AccessControl access,
             EffectiveConfigs configs,
             FetchService fetch,
+            ShareLogReader logs,
             ProduceService produce,
             RequestResources resources) {
+
+        boolean isCompacted(ClusterImage image, UUID topicId) {
+            return configs.resolver(image)
+                    .forTopic(ConfigKeys.CLEANUP_POLICY, topicId, 1)
+                    .value()
+                    .contains(ConfigKeys.COMPACT);
+        }
 
         String groupSetting(ClusterImage image, String group, ConfigKey key) {
             return configs.resolver(image).forGroup(key, group).value();
@@ -73,7 +87,9 @@ final class RecordTransfer implements AutoCloseable {
     }
 
     /// The result of a read. An offset below `nextOffset` that has no record will never have one.
-    record Range(List<Record> records, long nextOffset) {
+    ///
+    /// @param leaderEpoch the epoch of the leader that was read; empty below the log start offset
+    record Range(List<Record> records, long nextOffset, OptionalInt leaderEpoch) {
 
         Optional<Record> at(long offset) {
             return records.stream().filter(record -> record.offset() == offset).findFirst();
@@ -97,10 +113,17 @@ final class RecordTransfer implements AutoCloseable {
         return caller;
     }
 
-    /// Returns the high watermark of a partition.
-    long endOffset(TopicIdPartition partition) {
+    /// Returns the readable offsets and the leader epoch of a partition.
+    ReadBounds bounds(TopicIdPartition partition) {
         var latest = new OffsetQuery.Latest(IsolationLevel.READ_UNCOMMITTED);
-        return await(services.fetch().listOffsets(caller, target(partition), latest)).offset();
+        return ReadBounds.of(
+                await(services.fetch().listOffsets(caller, target(partition), latest)));
+    }
+
+    /// Reads the first stored batch that ends above `offset`.
+    PartitionBatches readBatch(TopicIdPartition partition, long offset) {
+        // The batch is dropped at once, and must not compete with the records that are held.
+        return await(services.logs().readBatch(partition, offset, caller, memory.uncounted()));
     }
 
     /// Reads from `offset`, and returns a range that ends above it.
@@ -122,7 +145,7 @@ final class RecordTransfer implements AutoCloseable {
             if (e.error().reason() == ErrorReason.OFFSET_OUT_OF_RANGE
                     && logStart != null
                     && offset < Long.parseLong(logStart)) {
-                return new Range(List.of(), Long.parseLong(logStart));
+                return new Range(List.of(), Long.parseLong(logStart), OptionalInt.empty());
             }
             throw e;
         }
@@ -132,7 +155,10 @@ final class RecordTransfer implements AutoCloseable {
                             ErrorReason.HIGH_WATERMARK_NOT_READY,
                             "offset " + offset + " is not readable yet; retry"));
         }
-        return new Range(result.records(), result.nextOffset());
+        return new Range(
+                result.records(),
+                result.nextOffset(),
+                OptionalInt.of(result.bounds().leaderEpoch()));
     }
 
     /// Returns whether the records that were read must be appended before more are read.
@@ -143,6 +169,28 @@ final class RecordTransfer implements AutoCloseable {
     /// Returns whether a topic accepts a record of this size without compression.
     boolean fits(UUID topicId, Record record) {
         return batchBytes(record) <= maxBatchBytes(topicId);
+    }
+
+    /// Returns why a topic's leader would refuse a record, or empty if it would accept it. One
+    /// refused record would make [#append] fail for the others too.
+    Optional<String> findRefusal(UUID topicId, Record record) {
+        int maxBytes = maxBatchBytes(topicId);
+        var batch = batches(List.of(record), maxBytes).getFirst();
+        var result =
+                services.isCompacted(services.metadata().image(), topicId)
+                        ? BatchValidator.checkForKeyedAppend(batch, 0, batch.limit(), maxBytes)
+                        : BatchValidator.checkForAppend(batch, 0, batch.limit(), maxBytes);
+        return switch (result) {
+            case BatchValidationResult.Valid _, BatchValidationResult.WrongMaxTimestamp _ ->
+                    Optional.empty();
+            case BatchValidationResult.MissingKeys _ ->
+                    Optional.of("it has no key, but the topic is compacted");
+            case BatchValidationResult.Malformed malformed -> Optional.of(malformed.reason());
+            case BatchValidationResult.TooLarge _,
+                    BatchValidationResult.RecordTooLarge _,
+                    BatchValidationResult.DecompressedTooLarge _ ->
+                    Optional.of("it is too large for max.message.bytes=" + maxBytes);
+        };
     }
 
     /// Appends records in order with new timestamps, and waits until all in-sync replicas have

@@ -16,7 +16,8 @@ public interface DeadLetterService {
 
     /// The result of one step of resending.
     ///
-    /// @param skipped the group's dead letters whose record or source partition no longer exists
+    /// @param skipped the group's dead letters whose record or source partition no longer exists,
+    ///   and the invalid ones that were skipped on request
     /// @param endOffsets to pass to the next step
     record ResendStep(long resent, long skipped, List<Long> endOffsets, boolean isDone) {}
 
@@ -31,7 +32,13 @@ public interface DeadLetterService {
     /// @param maxRecords from 1 to 500, or 0 for 500
     /// @param endOffsets where to stop in each partition of the dead-letter topic; empty for the
     ///   current ends
+    /// @param skipsInvalid whether to skip a letter that cannot be resent as it is. Otherwise a
+    ///   step ends before it, and the next one fails with `INVALID_REQUEST`
     /// @return fails with an `ApiException`
     CompletableFuture<ResendStep> resend(
-            String group, int maxRecords, List<Long> endOffsets, RequestContext caller);
+            String group,
+            int maxRecords,
+            List<Long> endOffsets,
+            boolean skipsInvalid,
+            RequestContext caller);
 }

@@ -4,6 +4,7 @@ package dev.weir.broker.service.share.model;
 import dev.weir.record.RecordBatch;
 
 import java.util.List;
+import java.util.OptionalInt;
 
 /// The result of one read at a partition's leader. Immutable.
 ///
@@ -15,6 +16,11 @@ public record PartitionBatches(
     /// Returns the offset below which the read has shown which records exist.
     public long nextOffset() {
         return batches.isEmpty() ? logStartOffset : batches.getLast().nextOffset();
+    }
+
+    /// Returns the epoch of the leader that appended the first batch, or empty without batches.
+    public OptionalInt firstBatchEpoch() {
+        return batches.stream().mapToInt(RecordBatch::leaderEpoch).findFirst();
     }
 
     /// Returns the stored size of the batches.

@@ -12,6 +12,7 @@ import dev.weir.api.v1.SharePartitionLimit;
 import dev.weir.broker.foundation.error.ApiError;
 import dev.weir.broker.foundation.net.ApiErrorMapper;
 import dev.weir.broker.foundation.net.TopicRefs;
+import dev.weir.broker.service.group.share.core.ResendPosition;
 import dev.weir.broker.service.group.share.core.ShareGroupSnapshot;
 import dev.weir.broker.service.share.model.ShareAdminService;
 import dev.weir.broker.service.share.model.ShareGroupDetails;
@@ -19,6 +20,7 @@ import dev.weir.common.TopicIdPartition;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -106,10 +108,12 @@ public final class ShareAdminMessages {
             response.addPartitions(partition);
         }
         for (var entry : group.resendOffsets().entrySet()) {
-            response.addResendOffsetsBuilder()
-                    .setTopicId(TopicRefs.bytes(entry.getKey().topicId()))
-                    .setPartition(entry.getKey().partition())
-                    .setOffset(entry.getValue());
+            var position =
+                    response.addResendOffsetsBuilder()
+                            .setTopicId(TopicRefs.bytes(entry.getKey().topicId()))
+                            .setPartition(entry.getKey().partition())
+                            .setOffset(entry.getValue().offset());
+            entry.getValue().leaderEpoch().ifPresent(position::setLeaderEpoch);
         }
         return response.build();
     }
@@ -124,10 +128,16 @@ public final class ShareAdminMessages {
                 backlogs.put(state.id(), decodeBacklog(partition.getBacklog()));
             }
         }
-        var resendOffsets = new TreeMap<TopicIdPartition, Long>();
+        var resendOffsets = new TreeMap<TopicIdPartition, ResendPosition>();
         for (var each : response.getResendOffsetsList()) {
             var id = new TopicIdPartition(TopicRefs.id(each.getTopicId()), each.getPartition());
-            resendOffsets.put(id, each.getOffset());
+            resendOffsets.put(
+                    id,
+                    new ResendPosition(
+                            each.getOffset(),
+                            each.hasLeaderEpoch()
+                                    ? OptionalInt.of(each.getLeaderEpoch())
+                                    : OptionalInt.empty()));
         }
         var members =
                 response.getMembersList().stream().map(ShareAdminMessages::decodeMember).toList();
@@ -213,6 +223,7 @@ public final class ShareAdminMessages {
             case NONE -> SharePartitionLimit.SHARE_PARTITION_LIMIT_UNSPECIFIED;
             case LOCKS -> SharePartitionLimit.SHARE_PARTITION_LIMIT_LOCKS;
             case PENDING_RECORDS -> SharePartitionLimit.SHARE_PARTITION_LIMIT_PENDING_RECORDS;
+            case DISK -> SharePartitionLimit.SHARE_PARTITION_LIMIT_DISK;
             case MEMORY -> SharePartitionLimit.SHARE_PARTITION_LIMIT_MEMORY;
             case ORDERING_CHANGE -> SharePartitionLimit.SHARE_PARTITION_LIMIT_ORDERING_CHANGE;
         };
@@ -223,6 +234,7 @@ public final class ShareAdminMessages {
             case SHARE_PARTITION_LIMIT_UNSPECIFIED, UNRECOGNIZED -> ShareGroupSnapshot.Limit.NONE;
             case SHARE_PARTITION_LIMIT_LOCKS -> ShareGroupSnapshot.Limit.LOCKS;
             case SHARE_PARTITION_LIMIT_PENDING_RECORDS -> ShareGroupSnapshot.Limit.PENDING_RECORDS;
+            case SHARE_PARTITION_LIMIT_DISK -> ShareGroupSnapshot.Limit.DISK;
             case SHARE_PARTITION_LIMIT_MEMORY -> ShareGroupSnapshot.Limit.MEMORY;
             case SHARE_PARTITION_LIMIT_ORDERING_CHANGE -> ShareGroupSnapshot.Limit.ORDERING_CHANGE;
         };

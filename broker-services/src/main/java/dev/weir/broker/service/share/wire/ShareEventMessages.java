@@ -21,6 +21,7 @@ import dev.weir.broker.foundation.error.ApiException;
 import dev.weir.broker.foundation.net.TopicRefs;
 import dev.weir.broker.service.group.share.core.Acknowledgement;
 import dev.weir.broker.service.group.share.core.AcquiredRange;
+import dev.weir.broker.service.group.share.core.ResendPosition;
 import dev.weir.broker.service.group.share.core.ShareDemand;
 import dev.weir.broker.service.group.share.core.ShareEvent;
 import dev.weir.broker.service.group.share.core.ShareResult;
@@ -30,6 +31,7 @@ import dev.weir.common.TopicIdPartition;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.UUID;
@@ -78,11 +80,13 @@ public final class ShareEventMessages {
     }
 
     static SaveResendOffsetRequest encode(String group, ShareEvent.SaveResendOffset event) {
-        return SaveResendOffsetRequest.newBuilder()
-                .setGroup(group)
-                .setPartition(ShareLogMessages.encode(event.partition()))
-                .setOffset(event.offset())
-                .build();
+        var message =
+                SaveResendOffsetRequest.newBuilder()
+                        .setGroup(group)
+                        .setPartition(ShareLogMessages.encode(event.partition()))
+                        .setOffset(event.position().offset());
+        event.position().leaderEpoch().ifPresent(message::setLeaderEpoch);
+        return message.build();
     }
 
     /// Encodes the result of a heartbeat.
@@ -205,7 +209,12 @@ public final class ShareEventMessages {
     /// Decodes the progress of resending.
     public static ShareEvent.SaveResendOffset decode(SaveResendOffsetRequest message) {
         return new ShareEvent.SaveResendOffset(
-                ShareLogMessages.decode(message.getPartition()), message.getOffset());
+                ShareLogMessages.decode(message.getPartition()),
+                new ResendPosition(
+                        message.getOffset(),
+                        message.hasLeaderEpoch()
+                                ? OptionalInt.of(message.getLeaderEpoch())
+                                : OptionalInt.empty()));
     }
 
     static ShareResult.Membership decode(ShareHeartbeatResponse message) {

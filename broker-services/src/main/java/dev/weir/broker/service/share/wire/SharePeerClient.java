@@ -14,7 +14,6 @@ import dev.weir.broker.service.group.share.core.ScanQuery;
 import dev.weir.broker.service.group.share.core.ShareEvent;
 import dev.weir.broker.service.group.share.core.ShareResult;
 import dev.weir.broker.service.share.model.PartitionBatches;
-import dev.weir.broker.service.share.model.ShareApiErrors;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.common.limits.ResourceOwner;
 
@@ -69,7 +68,18 @@ public record SharePeerClient(PeerClient peers) {
                 caller,
                 SharePeerServiceGrpc.getSaveResendOffsetMethod(),
                 ShareEventMessages.encode(group, event),
-                _ -> new ShareResult.Done());
+                response -> {
+                    // Without the epoch, every step of resending would start at the first letter
+                    // again.
+                    if (!response.getStoresLeaderEpoch()) {
+                        throw new ApiException(
+                                ApiError.of(
+                                        ErrorReason.UNSUPPORTED,
+                                        "node %d is too old to store the progress of resending; upgrade it"
+                                                .formatted(nodeId)));
+                    }
+                    return new ShareResult.Done();
+                });
     }
 
     /// Scans at a partition's leader.
@@ -104,8 +114,8 @@ public record SharePeerClient(PeerClient peers) {
                 ShareLogMessages::decode);
     }
 
-    /// A node without `share.groups.enable` does not offer these methods. The error for that is
-    /// retriable, because the setting is changed with a rolling restart.
+    /// A node of an earlier version may not offer these methods. The error for that is retriable,
+    /// because it ends with the rolling upgrade.
     private <Q, R, A> CompletableFuture<A> call(
             int nodeId,
             RequestContext caller,
@@ -121,7 +131,10 @@ public record SharePeerClient(PeerClient peers) {
                                 throw new ApiException(
                                         ApiError.of(
                                                 ErrorReason.NOT_COORDINATOR,
-                                                ShareApiErrors.disabledMessage(nodeId)));
+                                                "node "
+                                                        + nodeId
+                                                        + " does not serve share groups; upgrade"
+                                                        + " it"));
                             }
                             return call;
                         });

@@ -10,6 +10,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.broker.service.group.share.core.Acknowledgement;
 import dev.weir.broker.service.group.share.core.AcquiredRange;
+import dev.weir.broker.service.group.share.core.ResendPosition;
 import dev.weir.broker.service.group.share.core.ShareDemand;
 import dev.weir.broker.service.group.share.core.ShareEvent;
 import dev.weir.broker.service.group.share.core.ShareGroupSnapshot.Counts;
@@ -22,6 +23,7 @@ import org.junit.jupiter.api.Test;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
@@ -39,6 +41,18 @@ class ShareGroupStateTest {
         assertThat(group.snapshot().partitions()).hasSize(2);
         assertThat(coordinator.shard.shareGroups(_ -> true, each -> each.partitions().size()))
                 .containsExactly(0);
+    }
+
+    @Test
+    void resendPositionSurvivesFailoverWithOrWithoutItsEpoch() {
+        for (var epoch : List.of(OptionalInt.empty(), OptionalInt.of(0))) {
+            var position = new ResendPosition(3, epoch);
+            group.call(new ShareEvent.SaveResendOffset(PARTITION, position));
+
+            group.failOver();
+
+            assertThat(group.snapshot().resendOffsets()).containsEntry(PARTITION, position);
+        }
     }
 
     @Test
@@ -78,7 +92,9 @@ class ShareGroupStateTest {
         group.append(300, 1);
         session.acquire(300);
         long callId = session.await();
-        group.call(new ShareEvent.SaveResendOffset(PARTITION, 3));
+        group.call(
+                new ShareEvent.SaveResendOffset(
+                        PARTITION, new ResendPosition(3, OptionalInt.of(0))));
         group.call(heartbeat(-1));
 
         assertThat(delete()).isEmpty();

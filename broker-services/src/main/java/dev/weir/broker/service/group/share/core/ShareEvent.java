@@ -32,7 +32,7 @@ public sealed interface ShareEvent {
     /// Acknowledges records and acquires others in one commit. It never waits for records. Gets a
     /// [ShareResult.Polled].
     ///
-    /// @param memberId for display only
+    /// @param memberId the session's member, which may have left the group
     /// @param sequence from 1; higher for every attempt of the session, including retries
     /// @param receivedSequence the last poll whose result the session has used, or 0. Records that
     ///   later polls acquired were never delivered
@@ -66,7 +66,8 @@ public sealed interface ShareEvent {
             implements ShareEvent {}
 
     /// Stores the offset in a partition of the dead-letter topic at which resending continues.
-    record SaveResendOffset(TopicIdPartition partition, long offset) implements ShareEvent {}
+    record SaveResendOffset(TopicIdPartition partition, ResendPosition position)
+            implements ShareEvent {}
 
     /// Restarts partitions at the given offsets, and discards their unfinished records. The group
     /// must have no members, and is created if necessary.

@@ -33,19 +33,25 @@ public final class ShareGroup {
     private final LockHolders holders;
     private final ShareWaiters waiters;
     private final PollProcessor polls;
-    private final SortedMap<TopicIdPartition, Long> resendOffsets = new TreeMap<>();
+    private final SortedMap<TopicIdPartition, ResendPosition> resendOffsets = new TreeMap<>();
     private boolean exists;
 
     /// Creates the state machine of a group that does not [exist][#exists] yet.
     public ShareGroup(String name, ShareGroupHost host) {
         this.host = host;
-        context = new ShareContext(name, host);
+        context = new ShareContext(name, host, this::consumerIds);
         members = new ShareMembers(context);
         topics = new SubscribedTopics(context);
         holders = new LockHolders(context);
         waiters = new ShareWaiters(context, topics, holders);
         polls = new PollProcessor(context, topics, holders, waiters);
         onConfigsChanged();
+    }
+
+    private Set<String> consumerIds() {
+        var ids = new TreeSet<>(members.ids());
+        ids.addAll(holders.acquiredByMember().keySet());
+        return ids;
     }
 
     /// Returns whether the group has been created or loaded, and not deleted.
@@ -100,8 +106,8 @@ public final class ShareGroup {
                         .ifPresent(found -> found.onDeadLettersCopied(outcome));
                 complete(callId, Optional.empty());
             }
-            case ShareEvent.SaveResendOffset(var id, long offset) ->
-                    complete(callId, saveResendOffset(id, offset));
+            case ShareEvent.SaveResendOffset(var id, var position) ->
+                    complete(callId, saveResendOffset(id, position));
             case ShareEvent.ResetOffsets(var offsets) -> complete(callId, resetOffsets(offsets));
             case ShareEvent.DeleteOffsets(var topicIds) ->
                     complete(callId, deleteOffsets(topicIds));
@@ -151,6 +157,9 @@ public final class ShareGroup {
             return;
         }
         var error = members.validate(heartbeat);
+        if (error.equals(Optional.of(ShareGroupError.UNKNOWN_MEMBER))) {
+            topics.onMemberReturned(heartbeat.memberId());
+        }
         var growthBytes = members.growthBytes(heartbeat);
         if (error.isEmpty() && growthBytes.isPresent()) {
             error =
@@ -215,7 +224,8 @@ public final class ShareGroup {
         return Optional.empty();
     }
 
-    private Optional<ShareGroupError> saveResendOffset(TopicIdPartition id, long offset) {
+    private Optional<ShareGroupError> saveResendOffset(
+            TopicIdPartition id, ResendPosition position) {
         if (isMissing(id)) {
             return Optional.of(ShareGroupError.UNKNOWN_PARTITION);
         }
@@ -223,7 +233,7 @@ public final class ShareGroup {
                 context.checkBudgets(
                         resendOffsets.containsKey(id) ? 0 : ShareSizes.RESEND_OFFSET_BYTES);
         if (error.isEmpty()) {
-            var record = new ShareRecord.ResendOffset(id, offset);
+            var record = new ShareRecord.ResendOffset(id, position);
             putResendOffset(record);
             host.write(record);
         }
@@ -231,7 +241,7 @@ public final class ShareGroup {
     }
 
     private void putResendOffset(ShareRecord.ResendOffset record) {
-        if (resendOffsets.put(record.partition(), record.offset()) == null) {
+        if (resendOffsets.put(record.partition(), record.position()) == null) {
             host.chargeState(ShareSizes.RESEND_OFFSET_BYTES);
         }
     }

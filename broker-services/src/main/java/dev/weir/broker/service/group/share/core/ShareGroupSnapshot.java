@@ -18,7 +18,7 @@ public record ShareGroupSnapshot(
         int epoch,
         List<Member> members,
         List<PartitionState> partitions,
-        SortedMap<TopicIdPartition, Long> resendOffsets) {
+        SortedMap<TopicIdPartition, ResendPosition> resendOffsets) {
 
     /// A member, with the number of records that its sessions hold.
     public record Member(
@@ -78,6 +78,8 @@ public record ShareGroupSnapshot(
         /// The group's owner has used up its share of the coordinator's memory.
         MEMORY,
         /// Order per key starts when the records that were admitted without it are finished.
-        ORDERING_CHANGE
+        ORDERING_CHANGE,
+        /// The coordinator's disk is full, and has recently delayed a write of the group.
+        DISK
     }
 }

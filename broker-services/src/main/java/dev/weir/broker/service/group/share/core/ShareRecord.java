@@ -90,7 +90,8 @@ public sealed interface ShareRecord {
     }
 
     /// The offset in a partition of the dead-letter topic at which resending continues.
-    record ResendOffset(TopicIdPartition partition, long offset) implements ShareRecord {
+    record ResendOffset(TopicIdPartition partition, ResendPosition position)
+            implements ShareRecord {
         @Override
         public Key key() {
             return new Key.OfResendOffset(partition);
@@ -102,20 +103,34 @@ public sealed interface ShareRecord {
     ///
     /// @param stateEpoch rises with each reset
     /// @param leaderEpoch the last leader epoch in which `nextOffset` was validated, or -1
+    /// @param log the log that the offsets refer to
+    /// @param unverifiedMembers see [UnverifiedMembers#hashes]
     /// @param isOrdered whether all unfinished records are delivered in order per key
     record Header(
             TopicIdPartition partition,
             int stateEpoch,
             long nextOffset,
             int leaderEpoch,
+            LogVersion log,
+            List<Long> unverifiedMembers,
             boolean isOrdered,
             Totals totals,
             long lastRemovalMs)
             implements ShareRecord {
 
-        static Header startingAt(TopicIdPartition partition, int stateEpoch, long offset) {
+        /// @param chosenInEpoch the leader epoch in which `offset` was chosen, or -1
+        static Header startingAt(
+                TopicIdPartition partition, int stateEpoch, long offset, int chosenInEpoch) {
             return new Header(
-                    partition, stateEpoch, offset, -1, false, new Totals(0, 0, 0, 0, 0), 0);
+                    partition,
+                    stateEpoch,
+                    offset,
+                    -1,
+                    LogVersion.inEpoch(chosenInEpoch),
+                    List.of(),
+                    false,
+                    new Totals(0, 0, 0, 0, 0),
+                    0);
         }
 
         @Override
