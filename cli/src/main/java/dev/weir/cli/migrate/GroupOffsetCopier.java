@@ -12,6 +12,7 @@ import org.apache.kafka.clients.admin.GroupListing;
 import org.apache.kafka.clients.admin.ListConsumerGroupOffsetsOptions;
 
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -20,7 +21,8 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.locks.LockSupport;
 
-/// Copies committed consumer group offsets from the source Kafka cluster to Weir. Not thread-safe.
+/// Copies the offsets of consumer groups and share groups from the source Kafka cluster to Weir.
+/// Not thread-safe.
 public final class GroupOffsetCopier {
 
     /// How long a run waits for the transactions that hold offsets of the groups.
@@ -53,14 +55,27 @@ public final class GroupOffsetCopier {
         long deadlineNs = System.nanoTime() + PENDING_OFFSETS_WAIT_NS;
         var warnings = new ArrayList<String>();
         var missing = new MissingGroups(warnings::add);
-        for (var group : groupNames()) {
-            var offsets = stableOffsets(group, endOffsets.keySet(), deadlineNs, warnings);
-            if (offsets.isEmpty()) {
-                continue;
-            }
+        var shareGroups = new ShareGroupCopier(weir, source, warnings::add);
+        for (var listing : listGroups()) {
+            var group = listing.groupId();
             try {
-                copy(group, offsets, endOffsets, warnings);
-                groups++;
+                boolean isCopied =
+                        switch (listing.protocol()) {
+                            // A group that only commits offsets has no protocol.
+                            case "", "consumer" ->
+                                    copy(
+                                            group,
+                                            stableOffsets(
+                                                    group,
+                                                    endOffsets.keySet(),
+                                                    deadlineNs,
+                                                    warnings),
+                                            endOffsets,
+                                            warnings);
+                            case "share" -> shareGroups.copy(group, endOffsets);
+                            default -> false;
+                        };
+                groups += isCopied ? 1 : 0;
             } catch (ClientException.Rejected e) {
                 if (!missing.addIfFull(group, e)) {
                     warnings.add("group " + group + ": " + e.getMessage());
@@ -70,12 +85,9 @@ public final class GroupOffsetCopier {
         return new Result(groups, List.copyOf(warnings), missing.error());
     }
 
-    /// Returns the sorted names of the consumer groups, including groups that only commit offsets.
-    private List<String> groupNames() {
+    private List<GroupListing> listGroups() {
         return source.call("to list groups", admin -> admin.listGroups().all()).stream()
-                .filter(group -> group.protocol().isEmpty() || group.protocol().equals("consumer"))
-                .map(GroupListing::groupId)
-                .sorted()
+                .sorted(Comparator.comparing(GroupListing::groupId))
                 .toList();
     }
 
@@ -124,11 +136,15 @@ public final class GroupOffsetCopier {
         return offsets;
     }
 
-    private void copy(
+    /// Copies the offsets of a consumer group, and returns whether it has any.
+    private boolean copy(
             String group,
             Map<TopicPartition, CommittedOffset> sourceOffsets,
             Map<TopicPartition, Long> endOffsets,
             List<String> warnings) {
+        if (sourceOffsets.isEmpty()) {
+            return false;
+        }
         var capped = new HashMap<>(sourceOffsets);
         capped.replaceAll(
                 (partition, committed) ->
@@ -141,5 +157,6 @@ public final class GroupOffsetCopier {
                     "group %s is ahead of the source in some partitions: its higher offsets in Weir were kept"
                             .formatted(group));
         }
+        return true;
     }
 }

@@ -31,7 +31,7 @@ import java.util.concurrent.locks.LockSupport;
         name = "migrate",
         description = {
             "Copies topics from a running Kafka cluster: their configuration, every record at its"
-                    + " original offset, and the consumer groups' committed offsets.",
+                    + " original offset, and the offsets of consumer and share groups.",
             "It keeps copying new records until Ctrl-C or, with --cutover, until it has caught up."
                 + " It can be stopped or killed at any time and resumes when run again. No other"
                 + " client may write to the target topics during the migration."
@@ -92,7 +92,7 @@ public final class MigrateCommand extends ClientCommand {
             names = "--cutover",
             description =
                     "Stop once all records are copied and the source topics have had no writes for"
-                            + " 2 seconds. Then copy consumer group offsets and verify the records"
+                            + " 2 seconds. Then copy the group offsets and verify the records"
                             + " against the source.")
     private boolean isCutover;
 

@@ -12,6 +12,7 @@ import dev.weir.address.HostPort;
 import dev.weir.broker.TestCluster;
 import dev.weir.broker.TestNode;
 import dev.weir.cli.copy.CopiedBatches;
+import dev.weir.cli.copy.ShareGroupOffsets;
 import dev.weir.client.AdminResults;
 import dev.weir.client.AlterMode;
 import dev.weir.client.ClientException;
@@ -111,6 +112,13 @@ class KafkaMigrationTest {
         produce("moved", "none", 0, 200);
         sourceClient.admin().deleteRecords(Map.of(first, StartPosition.at(30)));
         sourceClient.admin().alterGroupOffsets("readers", Map.of(first, 60L));
+        var second = new TopicPartition("moved", 1);
+        var workers = new ConfigResource.Group("workers");
+        sourceClient.admin().shareGroups().resetShareOffsets("workers", Map.of(second, 40L));
+        sourceClient
+                .admin()
+                .alterConfigs(workers, Map.of("share.delivery.count.limit", "9"), List.of());
+        var shareOffsets = new ShareGroupOffsets(targetClient.admin());
 
         try (var migration = migration()) {
             var plan = migration.plan("moved"::equals);
@@ -133,14 +141,21 @@ class KafkaMigrationTest {
             awaitQuiet(migration);
             migration.stop();
 
-            assertThat(migration.copyGroups().groups()).isEqualTo(1);
+            assertThat(migration.copyGroups().groups()).isEqualTo(2);
+            // The share group had not started in the first partition.
+            assertThat(shareOffsets.started("workers")).isEqualTo(Map.of(first, 30L, second, 40L));
+            assertThat(targetClient.admin().describeConfigs(workers).getConfigsList())
+                    .extracting(each -> each.getName() + "=" + each.getValue())
+                    .contains("share.delivery.count.limit=9");
             assertThat(migration.verify()).isEqualTo(new PartitionVerifier.Result(370, 0, 0));
             // A group that has consumed further in the target keeps its offset.
             targetClient.admin().alterGroupOffsets("readers", Map.of(first, 70L));
+            targetClient.admin().shareGroups().resetShareOffsets("workers", Map.of(second, 50L));
             assertThat(migration.copyGroups().warnings())
                     .singleElement()
                     .asString()
                     .contains("readers", "is ahead of the source");
+            assertThat(shareOffsets.started("workers")).containsEntry(second, 50L);
         }
         try (var reader = targetClient.reader(ReaderConfig.DEFAULT)) {
             assertThat(reader.offsetFor(first, StartPosition.EARLIEST)).isEqualTo(30);
