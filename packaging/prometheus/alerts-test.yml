@@ -300,6 +300,48 @@ tests:
             exp_annotations:
               runbook: docs/guides/runbook.md#weirgrouplagging
               summary: 'Consumer groups that lag or have no members: 2'
+  - name: WeirShareRecordOld
+    interval: 1m
+    input_series:
+      - {series: 'weir_share_max_lag_seconds{job="weir",instance="node-1"}', values: '3600+60x80'}
+      - {series: 'weir_share_max_lag_seconds{job="weir",instance="node-2"}', values: '3000x80'}
+    alert_rule_test:
+      - {eval_time: 5m, alertname: WeirShareRecordOld, exp_alerts: []}
+      - eval_time: 8m
+        alertname: WeirShareRecordOld
+        exp_alerts:
+          - exp_labels: {severity: warning, job: weir, instance: node-1}
+            exp_annotations:
+              runbook: docs/guides/runbook.md#weirsharerecordold
+              summary: 'A share group on node-1 has an unfinished record that is over an hour old'
+  - name: WeirDeadLettersFailing
+    interval: 1m
+    input_series:
+      - {series: 'weir_cluster_findings{job="weir",instance="node-1",code="DEAD_LETTERS_FAILING",severity="degraded",node="2"}', values: '_ 1x80'}
+    alert_rule_test:
+      - {eval_time: 5m, alertname: WeirDeadLettersFailing, exp_alerts: []}
+      - eval_time: 8m
+        alertname: WeirDeadLettersFailing
+        exp_alerts:
+          - exp_labels: {severity: warning, job: weir, node: "2"}
+            exp_annotations:
+              runbook: docs/guides/runbook.md#weirdeadlettersfailing
+              summary: 'A share group on node 2 cannot write to its dead-letter topic'
+      - {eval_time: 8m, alertname: WeirClusterDegraded, exp_alerts: []}
+  - name: WeirShareRecordsRemoved
+    interval: 1m
+    input_series:
+      - {series: 'weir_cluster_findings{job="weir",instance="node-1",code="SHARE_RECORDS_REMOVED",severity="degraded",node="2"}', values: '_ 1x80'}
+    alert_rule_test:
+      - {eval_time: 0m, alertname: WeirShareRecordsRemoved, exp_alerts: []}
+      - eval_time: 1m
+        alertname: WeirShareRecordsRemoved
+        exp_alerts:
+          - exp_labels: {severity: critical, job: weir, node: "2"}
+            exp_annotations:
+              runbook: docs/guides/runbook.md#weirsharerecordsremoved
+              summary: 'A share group on node 2 lost unfinished records to retention or truncation'
+      - {eval_time: 8m, alertname: WeirClusterDegraded, exp_alerts: []}
   - name: WeirClockUnreliable
     interval: 1m
     input_series:

@@ -161,6 +161,26 @@ groups:
         annotations:
           summary: 'Consumer groups that lag or have no members: {{ $value }}'
           runbook: docs/guides/runbook.md#weirgrouplagging
+      - alert: WeirShareRecordOld
+        expr: weir_share_max_lag_seconds > 3600
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: 'A share group on {{ $labels.instance }} has an unfinished record that is over an hour old'
+          runbook: docs/guides/runbook.md#weirsharerecordold
+      - alert: WeirDeadLettersFailing
+        expr: max by (job, node) (weir_cluster_findings{code="DEAD_LETTERS_FAILING"}) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: 'A share group on node {{ $labels.node }} cannot write to its dead-letter topic'
+          runbook: docs/guides/runbook.md#weirdeadlettersfailing
+      - alert: WeirShareRecordsRemoved
+        expr: max by (job, node) (weir_cluster_findings{code="SHARE_RECORDS_REMOVED"}) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: 'A share group on node {{ $labels.node }} lost unfinished records to retention or truncation'
+          runbook: docs/guides/runbook.md#weirsharerecordsremoved
       - alert: WeirClockUnreliable
         expr: max by (job, node) (weir_cluster_findings{code="CLOCK_UNRELIABLE"}) > 0
         for: 5m
@@ -197,7 +217,7 @@ groups:
       - alert: WeirClusterDegraded
         expr: >-
           max by (job, code, node) (weir_cluster_findings{severity="degraded",
-          code!~"NODE_DOWN|PARTITIONS_UNDER_REPLICATED|REASSIGNMENTS_BLOCKED|POSSIBLE_DATA_LOSS|QUORUM_RECOVERED|REPLICAS_AHEAD|DISK_NEARLY_FULL|NODE_STALLED|REPLICAS_CORRUPT|GROUP_LAGGING|GROUP_WITHOUT_MEMBERS|CLOCK_UNRELIABLE|CERTIFICATE_EXPIRING|GC_OVERLOADED|LIMIT_NEARLY_REACHED"}) > 0
+          code!~"NODE_DOWN|PARTITIONS_UNDER_REPLICATED|REASSIGNMENTS_BLOCKED|POSSIBLE_DATA_LOSS|QUORUM_RECOVERED|REPLICAS_AHEAD|DISK_NEARLY_FULL|NODE_STALLED|REPLICAS_CORRUPT|GROUP_LAGGING|GROUP_WITHOUT_MEMBERS|DEAD_LETTERS_FAILING|SHARE_RECORDS_REMOVED|CLOCK_UNRELIABLE|CERTIFICATE_EXPIRING|GC_OVERLOADED|LIMIT_NEARLY_REACHED"}) > 0
         for: 5m
         labels: {severity: warning}
         annotations:
