@@ -3,6 +3,8 @@ package dev.weir.broker.api;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.protobuf.UnknownFieldSet;
+
 import dev.weir.api.v1.ProduceRequest;
 import dev.weir.api.v1.Receipt;
 import dev.weir.api.v1.RecordPosition;
@@ -41,6 +43,7 @@ import dev.weir.metadata.record.TopicCreated;
 import dev.weir.record.RecordBatch;
 import dev.weir.record.RecordReader;
 import dev.weir.replica.core.Acks;
+import dev.weir.replica.core.ProduceCondition;
 import dev.weir.replica.core.ProduceReceipt;
 import dev.weir.time.Clock;
 import dev.weir.time.Scheduler;
@@ -219,6 +222,54 @@ class ForwardedProduceTest {
         one.next().reject(notLeader(2));
 
         assertThat(listener.awaitReason()).isEqualTo(ErrorReason.NO_LEADER);
+    }
+
+    @Test
+    void olderLeaderFindsNoRecordsInConditionalBatch() throws Exception {
+        var listener = sendConditional();
+
+        rejectAsOlderLeader(one.next());
+
+        assertThat(listener.awaitReason()).isEqualTo(ErrorReason.INVALID_REQUEST);
+        assertThat(one.waiting()).isZero();
+    }
+
+    @Test
+    void conditionalBatchKeepsItsConditionWhenRetriedAtOlderLeader() throws Exception {
+        var listener = sendConditional();
+        var first = one.next();
+        leadership = new Leadership.Leader(2, 1);
+        first.breakStream();
+
+        rejectAsOlderLeader(two.next());
+
+        // The first leader may have stored the batch.
+        assertThat(listener.awaitReason()).isEqualTo(ErrorReason.OUTCOME_UNKNOWN);
+    }
+
+    private RecordingListener sendConditional() {
+        var listener = new RecordingListener();
+        var condition = new ProduceCondition(ProduceCondition.Kind.END_OFFSET, 5, null);
+        var options =
+                new ProduceSession.Options(
+                        Acks.ALL,
+                        OptionalInt.empty(),
+                        routerClock.monotonicMs() + 30_000,
+                        false,
+                        "",
+                        false,
+                        condition);
+        session.append(topic(), 0, TestApiClient.sequenced(7, 0, 0, "v"), options, listener);
+        return listener;
+    }
+
+    /// A version without conditional appends looks for records only in the fields 14 and 15.
+    private static void rejectAsOlderLeader(FakeProduceLeader.ReceivedRequest received)
+            throws Exception {
+        assertThat(UnknownFieldSet.parseFrom(received.request().toByteString()).asMap())
+                .doesNotContainKeys(14, 15);
+        assertThat(received.request().getConditional().getExpectedEndOffset()).isEqualTo(5);
+        received.reject(ApiError.badField("payload", "must be records or record_batch"));
     }
 
     @Test
