@@ -67,12 +67,7 @@ public final class RecordReader implements Iterator<Record>, AutoCloseable {
         if (!hasNext()) {
             throw new NoSuchElementException();
         }
-        try {
-            advance();
-        } catch (RuntimeException | Error e) {
-            cursor.close();
-            throw e;
-        }
+        advance();
         long timestampMs =
                 isLogAppendTime
                         ? batch.maxTimestampMs()
@@ -88,9 +83,30 @@ public final class RecordReader implements Iterator<Record>, AutoCloseable {
         return record;
     }
 
+    /// Passes over records below `offset` without creating objects for them. If compaction has left
+    /// gaps in the batch, some of them may remain. Throws like [#next].
+    ///
+    /// @return the approximate decompressed size of the skipped records, in bytes
+    public long skipBelow(long offset) {
+        long endOffset = batch.nextOffset();
+        long skippedBytes = 0;
+        // Each later record needs an offset of its own, which bounds that of the next record.
+        while (hasNext() && endOffset - (recordCount - recordsRead) < offset) {
+            advance();
+            skippedBytes += cursor.messageBytes();
+            closeIfExhausted();
+        }
+        return skippedBytes;
+    }
+
     private void advance() {
-        cursor.advance();
-        offsetDelta = cursor.checkedOffsetDelta(offsetDelta, lastOffsetDelta);
+        try {
+            cursor.advance();
+            offsetDelta = cursor.checkedOffsetDelta(offsetDelta, lastOffsetDelta);
+        } catch (RuntimeException | Error e) {
+            cursor.close();
+            throw e;
+        }
         recordsRead++;
     }
 

@@ -68,6 +68,32 @@ class RecordBatchFilterTest {
 
     @ParameterizedTest
     @EnumSource
+    void readerNeverSkipsARecordAtOrAboveItsTarget(Compression compression) {
+        var complete = batch(compression);
+        var withGaps = filtered(complete, index -> index % 3 == 2);
+
+        for (long offset = 99; offset <= 101 + RECORDS; offset++) {
+            assertThat(readAfterSkip(complete, offset)).isEqualTo(recordsFrom(complete, offset));
+            assertThat(readAfterSkip(withGaps, offset).containsAll(recordsFrom(withGaps, offset)))
+                    .as("all records from offset %d are read", offset)
+                    .isTrue();
+        }
+    }
+
+    private static List<Record> readAfterSkip(RecordBatch batch, long offset) {
+        var records = new ArrayList<Record>();
+        var reader = RecordReader.open(batch);
+        var unused = reader.skipBelow(offset);
+        reader.forEachRemaining(records::add);
+        return records;
+    }
+
+    private static List<Record> recordsFrom(RecordBatch batch, long offset) {
+        return records(batch).stream().filter(record -> record.offset() >= offset).toList();
+    }
+
+    @ParameterizedTest
+    @EnumSource
     void mayRemoveAllRecords(Compression compression) {
         var batch = batch(compression);
 

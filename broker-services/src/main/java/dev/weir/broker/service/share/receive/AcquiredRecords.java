@@ -120,6 +120,7 @@ final class AcquiredRecords {
 
         private void decodeBatch(RecordBatch batch) {
             try (var reader = RecordReader.open(batch)) {
+                decodedBytes += reader.skipBelow(remaining.getFirst().firstOffset());
                 while (needs(batch) && reader.hasNext()) {
                     offer(reader.next());
                 }
