@@ -15,6 +15,7 @@ import dev.weir.broker.service.share.model.ShareSession;
 import org.jspecify.annotations.Nullable;
 
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 
 /// A client's session in a share group, on the node that the client is connected to. It runs one
 /// [SessionFetch] at a time, and releases the session's locks after the last one. Thread-safe.
@@ -46,17 +47,33 @@ final class DefaultShareSession implements ShareSession {
     }
 
     @Override
-    public synchronized CompletableFuture<Response> fetch(
+    public CompletableFuture<Response> fetch(
             Request request, RequestContext caller, FetchMemoryLimiter.Lease memory) {
-        try {
-            requireIdle();
-            chargeFor(request.demand());
-        } catch (ApiException e) {
-            return CompletableFuture.failedFuture(e);
-        }
+        return fetchOn(BlockingSteps::start, request, caller, memory);
+    }
+
+    @Override
+    public CompletableFuture<Response> fetchBlocking(
+            Request request, RequestContext caller, FetchMemoryLimiter.Lease memory) {
+        return fetchOn(Runnable::run, request, caller, memory);
+    }
+
+    private CompletableFuture<Response> fetchOn(
+            Executor thread,
+            Request request,
+            RequestContext caller,
+            FetchMemoryLimiter.Lease memory) {
         var fetch = new SessionFetch(poller, logs, request, caller.withoutDeadline(), memory);
-        current = fetch;
-        return CompletableFuture.supplyAsync(() -> run(fetch), BlockingSteps::start);
+        synchronized (this) {
+            try {
+                requireIdle();
+                chargeFor(request.demand());
+            } catch (ApiException e) {
+                return CompletableFuture.failedFuture(e);
+            }
+            current = fetch;
+        }
+        return CompletableFuture.supplyAsync(() -> run(fetch), thread);
     }
 
     @GuardedBy("this")

@@ -11,6 +11,7 @@ import dev.weir.common.TopicIdPartition;
 
 import java.nio.ByteBuffer;
 import java.util.List;
+import java.util.Optional;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.concurrent.CompletableFuture;
@@ -18,8 +19,8 @@ import java.util.concurrent.CompletableFuture;
 /// Acquires, reads and acknowledges records for one client. Its locks survive changes of the
 /// coordinator and of partition leaders.
 ///
-/// Thread-safe; never blocks or throws. Only one [#fetch] may be incomplete at a time. Results
-/// complete on threads that must not be blocked, and must not be cancelled.
+/// Thread-safe; never throws, and only [#fetchBlocking] blocks. Only one fetch may be incomplete at
+/// a time. Results complete on threads that must not be blocked, and must not be cancelled.
 public interface ShareSession {
 
     /// The parameters of a fetch.
@@ -38,11 +39,14 @@ public interface ShareSession {
     ///   durable. `CHANGE_OUTCOME_UNKNOWN` means that one may have been applied
     /// @param partitionErrors the demanded partitions that do not exist or that the caller may not
     ///   read. Partition 0 stands for a topic that is demanded as a whole
+    /// @param unavailable why the coordinator did not serve this fetch. The session keeps its
+    ///   locks, and the caller may fetch again at once
     record Response(
             SortedMap<Integer, ApiError> acknowledgementErrors,
             SortedMap<TopicIdPartition, ApiError> partitionErrors,
             List<Delivery> deliveries,
-            int lockDurationMs) {}
+            int lockDurationMs,
+            Optional<ApiError> unavailable) {}
 
     /// The acquired records of one partition.
     ///
@@ -66,6 +70,13 @@ public interface ShareSession {
     ///   [#close]
     CompletableFuture<Response> fetch(
             Request request, RequestContext caller, FetchMemoryLimiter.Lease memory);
+
+    /// Like [#fetch], but may block the calling thread until the result is complete. This saves two
+    /// thread switches, which are a large part of the cost of a fetch with few records.
+    default CompletableFuture<Response> fetchBlocking(
+            Request request, RequestContext caller, FetchMemoryLimiter.Lease memory) {
+        return fetch(request, caller, memory);
+    }
 
     /// Makes the current fetch, if there is one, complete without waiting for further records.
     void wakeUp();

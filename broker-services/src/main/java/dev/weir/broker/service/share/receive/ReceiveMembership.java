@@ -22,6 +22,7 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 
 /// Keeps the client of a [ReceiveStream] in its share group by sending heartbeats for it, and
 /// learns the current ids of its topics from the responses.
@@ -45,13 +46,14 @@ final class ReceiveMembership {
 
     private @Nullable CompletableFuture<ShareResult.Membership> inFlight;
     private SortedSet<UUID> topicIds = Collections.emptySortedSet();
+    private CompletableFuture<Boolean> timer = new CompletableFuture<>();
     private int epoch;
     private int topicAttempts;
     private boolean hasStarted;
     private long nextHeartbeatMs = Long.MIN_VALUE;
     private OptionalLong failingSinceMs = OptionalLong.empty();
 
-    /// @param wake called on any thread when a response has arrived
+    /// @param wake called on any thread when a response has arrived or a heartbeat is due
     ReceiveMembership(
             ShareService service, ReceiveOptions options, RequestContext caller, Runnable wake) {
         this.service = service;
@@ -88,6 +90,7 @@ final class ReceiveMembership {
             } else {
                 onResponse(sent.resultNow(), nowMs);
             }
+            setTimer(nowMs);
         }
         if (inFlight == null && nowMs >= nextHeartbeatMs) {
             // The topics are always included, so that access to them is checked again.
@@ -96,9 +99,13 @@ final class ReceiveMembership {
         }
     }
 
-    /// Returns the time until [#poll] must be called again.
-    long delayMs(long nowMs) {
-        return inFlight == null ? nextHeartbeatMs - nowMs : Long.MAX_VALUE;
+    /// Uses one timer per heartbeat. A timed wait of the stream would start one per delivery.
+    private void setTimer(long nowMs) {
+        timer.cancel(false);
+        timer = new CompletableFuture<>();
+        var _ =
+                timer.completeOnTimeout(true, nextHeartbeatMs - nowMs, TimeUnit.MILLISECONDS)
+                        .thenRun(wake);
     }
 
     /// Stops reading topics that a fetch has not found, until a heartbeat assigns them again.
@@ -106,10 +113,12 @@ final class ReceiveMembership {
         topicIds = new TreeSet<>(topicIds);
         topicIds.removeAll(unknown);
         nextHeartbeatMs = Math.min(nextHeartbeatMs, nowMs + RETRY_MS);
+        setTimer(nowMs);
     }
 
     /// Leaves the group, after the heartbeat in flight. If that fails, the member expires.
     CompletableFuture<?> leave() {
+        timer.cancel(false);
         if (inFlight != null) {
             return inFlight.handle((_, _) -> true).thenCompose(_ -> send(-1, Optional.empty()));
         }

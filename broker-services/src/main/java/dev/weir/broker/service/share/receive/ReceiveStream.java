@@ -62,6 +62,9 @@ public final class ReceiveStream implements OpenStreamRegistry.Stream {
         /// Reports that no later update has deliveries.
         void sendDrained();
 
+        /// Reports why no records can be locked at present. The stream continues.
+        void sendUnavailable(ApiError cause);
+
         /// Cancels the call and discards its unsent responses, also after [#end].
         void reset();
 
@@ -271,8 +274,7 @@ public final class ReceiveStream implements OpenStreamRegistry.Stream {
             if (endReason != null && inFlight == null) {
                 return endReason;
             }
-            long delayMs = isEnding() ? Long.MAX_VALUE : membership.delayMs(nowMs());
-            var _ = signal.tryAcquire(delayMs, TimeUnit.MILLISECONDS);
+            signal.acquire();
             signal.drainPermits();
         }
     }
@@ -315,7 +317,11 @@ public final class ReceiveStream implements OpenStreamRegistry.Stream {
                         demand,
                         mayWait ? ShareLimits.MAX_WAIT_MS : 0);
         var batches = service.batchMemory.lease(caller.owner());
-        var response = session.fetch(request, caller, batches);
+        // This thread must stay free only to end a wait for records.
+        var response =
+                mayWait
+                        ? session.fetch(request, caller, batches)
+                        : session.fetchBlocking(request, caller, batches);
         inFlight = new Fetch(request, batches, response);
         var _ = response.whenComplete((_, _) -> wake());
     }
@@ -357,6 +363,10 @@ public final class ReceiveStream implements OpenStreamRegistry.Stream {
     private void onFetched(ShareSession.Request request, ShareSession.Response response) {
         window.complete(index -> Optional.ofNullable(response.acknowledgementErrors().get(index)));
         lockDurationMs = response.lockDurationMs();
+        // Ending the stream instead would release its records, and use up their attempts.
+        response.unavailable()
+                .filter(_ -> !isEnding() && responder.isReady())
+                .ifPresent(responder::sendUnavailable);
         var unknownTopics = new HashSet<UUID>();
         for (var entry : response.partitionErrors().entrySet()) {
             if (entry.getValue().reason() == ErrorReason.ACL_DENIED) {
