@@ -17,8 +17,10 @@ import dev.weir.api.v1.ShareGroupServiceGrpc;
 import dev.weir.broker.TestCluster;
 import dev.weir.broker.TestNode;
 import dev.weir.broker.foundation.error.ErrorReason;
+import dev.weir.cli.CliRunResult;
 import dev.weir.client.ClientException;
 import dev.weir.client.ConfigResource;
+import dev.weir.client.ConnectionConfig;
 import dev.weir.client.Delivery;
 import dev.weir.client.DeliveryHandler;
 import dev.weir.client.TopicPartition;
@@ -28,7 +30,13 @@ import dev.weir.client.WorkerConfig;
 import dev.weir.record.Compression;
 import dev.weir.testkit.Latency;
 
+import io.grpc.CallOptions;
 import io.grpc.Channel;
+import io.grpc.ClientCall;
+import io.grpc.ClientInterceptor;
+import io.grpc.ManagedChannel;
+import io.grpc.MethodDescriptor;
+import io.grpc.netty.NettyChannelBuilder;
 
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -38,11 +46,13 @@ import org.junit.jupiter.api.io.TempDir;
 
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
@@ -50,7 +60,6 @@ import java.util.stream.Stream;
 /// topic and a share group of the same name.
 class WorkQueueTest {
 
-    private static final Map<String, String> SETTINGS = Map.of("share.groups.enable", "true");
     private static final Duration TIMEOUT = Duration.ofMinutes(1);
 
     private static TestNode node;
@@ -59,7 +68,7 @@ class WorkQueueTest {
 
     @BeforeAll
     static void startNode(@TempDir Path directory) {
-        node = TestCluster.singleNode(directory, SETTINGS);
+        node = TestCluster.singleNode(directory);
         api = new TestApiClient(node.channel());
         client = WeirClient.connect(node.address());
     }
@@ -260,8 +269,55 @@ class WorkQueueTest {
 
     @Test
     @Tag("long")
+    void workerUsesTheCoordinatorOnlyIfItIsReachable(@TempDir Path directory) {
+        try (var cluster = TestCluster.ofThree(directory);
+                var own = WeirClient.connect(cluster.bootstrap())) {
+            cluster.createTopic("jobs", 1);
+            cluster.awaitMetadataSync();
+            var admin = own.admin().shareGroups();
+            admin.resetShareOffsets("jobs", Map.of(new TopicPartition("jobs", 0), 0L));
+            int coordinatorId = admin.describe("jobs").getCoordinator();
+            var coordinator = cluster.config(coordinatorId).advertisedAddress().toString();
+            var other = cluster.config(coordinatorId % 3 + 1).advertisedAddress().toString();
+
+            // A slow lookup falls back to the bootstrap server.
+            await("a stream to the coordinator")
+                    .until(() -> nodeOfFirstStream(other, "").equals(coordinator));
+            assertThat(nodeOfFirstStream(other, coordinator)).isEqualTo(other);
+        }
+    }
+
+    /// Starts a worker that cannot connect to `blocked`, and returns where it calls `Receive`.
+    private static String nodeOfFirstStream(String bootstrap, String blocked) {
+        var node = new CompletableFuture<String>();
+        var recorder =
+                new ClientInterceptor() {
+                    @Override
+                    public <Q, R> ClientCall<Q, R> interceptCall(
+                            MethodDescriptor<Q, R> method, CallOptions options, Channel next) {
+                        if (method.getFullMethodName().endsWith("/Receive")) {
+                            node.complete(next.authority());
+                        }
+                        return next.newCall(method, options);
+                    }
+                };
+        Function<String, ManagedChannel> connect =
+                address ->
+                        NettyChannelBuilder.forTarget(
+                                        address.equals(blocked) ? "127.0.0.1:1" : address)
+                                .usePlaintext()
+                                .intercept(recorder)
+                                .build();
+        try (var own = WeirClient.withChannelFactory(ConnectionConfig.of(bootstrap), connect);
+                var _ = own.worker(config("jobs"), _ -> {})) {
+            return node.join();
+        }
+    }
+
+    @Test
+    @Tag("long")
     void anyNodeServesTheGroupAndWorkerSurvivesTheStopOfItsNode(@TempDir Path directory) {
-        try (var cluster = TestCluster.ofThree(directory, SETTINGS);
+        try (var cluster = TestCluster.ofThree(directory);
                 var own = WeirClient.connect(cluster.bootstrap())) {
             cluster.createTopic("jobs", 1);
             cluster.awaitMetadataSync();
@@ -288,13 +344,87 @@ class WorkQueueTest {
                                 () ->
                                         admin.describe("jobs").getPartitions(0).getTotalAccepted()
                                                 == 1);
-                cluster.stop(1);
-                producer.append(TestApiClient.topic("jobs"), batch("b"));
+                int workerNode = admin.describe("jobs").getCoordinator();
+                cluster.stop(workerNode);
+                new TestApiClient(cluster.channel(workerNode % 3 + 1))
+                        .append(TestApiClient.topic("jobs"), batch("b"));
                 await("the second record").until(() -> offsets.contains(2L));
             }
 
             assertThat(offsets).startsWith(1L, 2L);
         }
+    }
+
+    @Test
+    void byteQuotaDelaysDeliveriesButNotConfirmations() {
+        createQueue("bytes", "a".repeat(10_000), "b");
+        weir("quota set --client-id bytes --consumer-byte-rate 1");
+        var stream = receive(node.channel(), start("bytes").setClientId("bytes"));
+        nextDelivery(stream);
+
+        stream.send(ReceiveRequest.newBuilder().addAccept(1).build());
+
+        assertThat(next(stream, each -> each.getConfirmedCount() > 0).getDeliveriesList())
+                .isEmpty();
+        assertThat(progress("bytes").getAcquired()).isZero();
+        weir("quota delete --client-id bytes");
+        assertThat(nextDelivery(stream).getDeliveryCount()).isOne();
+        stream.complete();
+    }
+
+    /// At one request per second, the last acknowledgements would be read after the locks expire.
+    @Test
+    @Tag("long")
+    void requestQuotaDoesNotLetLocksExpire() {
+        createQueue("time", Collections.nCopies(50, "a").toArray(String[]::new));
+        configure("time", Map.of("share.record.lock.duration.ms", "30000"));
+        var stream = receive(node.channel(), start("time").setMaxUnacknowledged(200));
+        var deliveries = next(stream, each -> each.getDeliveriesCount() > 0).getDeliveriesList();
+        assertThat(deliveries).hasSize(50);
+        weir("quota set --user anonymous --request-percentage 0.000001");
+        try {
+            deliveries.forEach(
+                    each ->
+                            stream.send(
+                                    ReceiveRequest.newBuilder()
+                                            .addAccept(each.getDeliveryId())
+                                            .build()));
+
+            int confirmed = 0;
+            while (confirmed < deliveries.size()) {
+                var response = stream.next();
+                assertThat(response.getFailuresList()).isEmpty();
+                confirmed += response.getConfirmedCount();
+            }
+        } finally {
+            weir("quota delete --user anonymous");
+            stream.complete();
+        }
+    }
+
+    /// The filter matches nothing, so only the scans are charged to the worker's client id.
+    @Test
+    @Tag("long")
+    void requestQuotaDelaysTheScansOfAFilter() {
+        createQueue("scans", "a");
+        configure("scans", Map.of("filter", "offset > 100"));
+        weir("quota set --client-id scans --request-percentage 0.000001");
+        var stream = receive(node.channel(), start("scans").setClientId("scans"));
+        next(stream, ReceiveResponse::hasStarted);
+        await("the first scan").until(() -> progress("scans").getNextOffset() == 1);
+        long startNs = System.nanoTime();
+
+        api.append(TestApiClient.topic("scans"), batch("b"));
+
+        await("the second scan").until(() -> progress("scans").getNextOffset() == 2);
+        assertThat(Duration.ofNanos(System.nanoTime() - startNs))
+                .isGreaterThan(Duration.ofMillis(900));
+        weir("quota delete --client-id scans");
+        stream.complete();
+    }
+
+    private static void weir(String line) {
+        CliRunResult.of(line + " --bootstrap " + node.address()).succeeded();
     }
 
     /// Creates a queue without a retry delay, whose locks outlast the test.

@@ -25,9 +25,9 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 
-/// Implements [Worker]. One thread keeps a [WorkerStream] open to any node, and passes its
-/// deliveries to a [DeliveryDispatcher]. It is a platform thread, because handlers that occupy all
-/// carriers of virtual threads must not delay renewals and heartbeats.
+/// Implements [Worker]. One thread keeps a [WorkerStream] open, and passes its deliveries to a
+/// [DeliveryDispatcher]. It is a platform thread, because handlers that occupy all carriers of
+/// virtual threads must not delay renewals and heartbeats.
 ///
 /// Thread-safe.
 public final class DefaultWorker implements Worker {
@@ -52,10 +52,15 @@ public final class DefaultWorker implements Worker {
     private final RetryBackoff backoff =
             RetryBackoff.forStreams(ThreadLocalRandom.current().nextLong());
 
+    /// False after an attempt has failed, because the coordinator may be the only node that refuses
+    /// the stream. Confined to the worker's thread.
+    private boolean prefersCoordinator = true;
+
     private DefaultWorker(WorkerConfig config, DeliveryHandler handler, NodeConnections nodes) {
         this.config = config;
         this.nodes = nodes;
-        this.dispatcher = new DeliveryDispatcher(handler, config.concurrency(), signal::release);
+        this.dispatcher =
+                new DeliveryDispatcher(handler, config.concurrency(), this::wakeIfClosing);
         this.thread =
                 Thread.ofPlatform()
                         .name("weir-worker-" + config.group())
@@ -103,6 +108,12 @@ public final class DefaultWorker implements Worker {
         signal.release();
     }
 
+    private void wakeIfClosing() {
+        if (isClosing()) {
+            signal.release();
+        }
+    }
+
     private boolean isClosing() {
         return closeDeadlineMs.get() != NEVER;
     }
@@ -120,7 +131,10 @@ public final class DefaultWorker implements Worker {
     private void runUntilClosed() throws InterruptedException {
         try {
             while (!isClosing()) {
-                connectAndServe(nodes.anyAddress());
+                var address = selectNode();
+                if (!isClosing()) {
+                    connectAndServe(address);
+                }
             }
             while (!dispatcher.isIdle() && nowMs() < closeDeadlineMs.get()) {
                 awaitSignal(closeDeadlineMs.get());
@@ -129,6 +143,20 @@ public final class DefaultWorker implements Worker {
             dispatcher.abort();
             nodes.pendingAttempts().end(this);
         }
+    }
+
+    private String selectNode() throws InterruptedException {
+        if (!prefersCoordinator || !nodes.isDirect()) {
+            return nodes.anyAddress();
+        }
+        prefersCoordinator = false;
+        nodes.pendingAttempts().begin(this, nodes.anyAddress());
+        var lookup = CoordinatorLookup.start(nodes, config.group());
+        var unused = lookup.thenRun(signal::release);
+        while (!lookup.isDone() && !isClosing()) {
+            awaitSignal(NEVER);
+        }
+        return lookup.getNow(nodes.anyAddress());
     }
 
     private void connectAndServe(String address) throws InterruptedException {
@@ -162,6 +190,7 @@ public final class DefaultWorker implements Worker {
             }
             if (!hadStarted && stream.hasStarted()) {
                 backoff.reset();
+                prefersCoordinator = true;
                 nodes.pendingAttempts().end(this);
                 var unused = Thread.startVirtualThread(() -> discoverNodes(channel));
             }

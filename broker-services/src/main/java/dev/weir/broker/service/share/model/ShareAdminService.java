@@ -20,12 +20,15 @@ public interface ShareAdminService {
     /// The offset, at least 0, at which a partition restarts.
     record StartOffset(String topic, int partition, long offset) {}
 
+    /// Returns the advertised `HOST:PORT` of a group's coordinator. The group need not exist.
+    /// Requires `DESCRIBE` on it, and fails with `NOT_COORDINATOR` during a failover.
+    CompletableFuture<String> findCoordinator(String group, RequestContext caller);
+
     /// Lists the groups that the caller may describe, sorted by id. A forwarded request gets only
-    /// those that this node coordinates. Groups are listed even where `share.groups.enable` is off,
-    /// so that a backup does not mistake them for deleted ones.
+    /// those that this node coordinates.
     CompletableFuture<List<Listing>> list(RequestContext caller);
 
-    /// Like [#list], for the groups that this node coordinates and serves.
+    /// Like [#list], for the groups that this node coordinates.
     CompletableFuture<List<Listing>> listLocal(RequestContext caller);
 
     /// Requires `DESCRIBE` on the group, and omits the topics that the caller may not describe.

@@ -243,6 +243,7 @@ record GrpcRows(SecretTopicCluster cluster) {
                                 "start { group: '{group}' topics: '{topic}' }")
                         .with(ROUTED)
                         .until("deliveries"),
+                request(ShareGroupServiceGrpc.getFindShareCoordinatorMethod(), active),
                 request(ShareGroupServiceGrpc.getListShareGroupsMethod(), "").with(ROUTED),
                 request(ShareGroupServiceGrpc.getDescribeShareGroupMethod(), active)
                         .with(LISTS_TOPICS, ROUTED),

@@ -95,6 +95,7 @@ final class Requirements {
         return List.of(
                 grpc("ShareGroupService/Receive", "READ group", "READ topic")
                         .note("Checked for every delivery and acknowledgement."),
+                grpc("ShareGroupService/FindShareCoordinator", "DESCRIBE group"),
                 grpc("ShareGroupService/ListShareGroups").note(VISIBLE_GROUPS),
                 grpc("ShareGroupService/DescribeShareGroup", "DESCRIBE group").note(VISIBLE_TOPICS),
                 grpc("ShareGroupService/ResetShareOffsets", "READ group", "READ topic"),
