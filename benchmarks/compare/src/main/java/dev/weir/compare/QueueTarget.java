@@ -5,6 +5,7 @@ import dev.weir.compare.clients.QueueClient;
 
 import java.util.List;
 import java.util.UUID;
+import org.apache.kafka.common.utils.Utils;
 
 /// A cluster with a backlog of records and one kind of client, which the work queue benchmark
 /// measures together.
@@ -16,6 +17,8 @@ import java.util.UUID;
 record QueueTarget(String name, List<Long> nodePids, QueueClient client, int recordsPerPartition) {
     private static final double USABLE_BACKLOG_FRACTION = 0.9;
     private static final long POLL_INTERVAL_MS = 20;
+    private static final int WEIR_OFFSETS_PARTITIONS = 24;
+    private static final int KAFKA_OFFSETS_PARTITIONS = 50;
 
     /// A measurement that has lasted this part of its time is not continued on another backlog.
     private static final double SUFFICIENT_TIME_FRACTION = 0.8;
@@ -52,7 +55,7 @@ record QueueTarget(String name, List<Long> nodePids, QueueClient client, int rec
     Totals measure(Workload load) {
         var totals = new Totals(0, 0, 0, 0, 0);
         while (totals.seconds() < load.seconds() * SUFFICIENT_TIME_FRACTION) {
-            var group = "queue-" + UUID.randomUUID();
+            var group = newGroupId();
             client.prepare(group);
             WaitUtils.settle(load.settleMs());
             try (var workers = new QueueWorkers(client, group, load.workers(), load.prefetch())) {
@@ -71,6 +74,19 @@ record QueueTarget(String name, List<Long> nodePids, QueueClient client, int rec
             }
         }
         return totals;
+    }
+
+    /// Returns an unused id that both Weir and Kafka hash to partition 0 of the offsets topic. All
+    /// groups then have the coordinator that was warmed up, like one that runs for a long time.
+    private static String newGroupId() {
+        while (true) {
+            var id = "queue-" + UUID.randomUUID();
+            int weirHash = Utils.toPositive(Utils.murmur2(Utils.utf8(id)));
+            if (weirHash % WEIR_OFFSETS_PARTITIONS == 0
+                    && id.hashCode() % KAFKA_OFFSETS_PARTITIONS == 0) {
+                return id;
+            }
+        }
     }
 
     private void runFor(QueueWorkers workers, double seconds) {
