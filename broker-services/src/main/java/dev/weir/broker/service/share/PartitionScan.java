@@ -8,22 +8,25 @@ import dev.weir.broker.foundation.limits.memory.FetchMemoryLimiter;
 import dev.weir.broker.service.fetch.filter.FilterSpec;
 import dev.weir.broker.service.fetch.filter.FilterThreads;
 import dev.weir.broker.service.fetch.filter.RecordMatcher;
+import dev.weir.broker.service.group.share.core.LogVersion;
 import dev.weir.broker.service.group.share.core.ScanOutcome;
 import dev.weir.broker.service.group.share.core.ScanQuery;
 import dev.weir.common.limits.ResourceOwner;
+import dev.weir.log.epoch.LeaderEpochHistory.EpochEnd;
 import dev.weir.record.RecordBatches;
 import dev.weir.record.RecordFormatException;
 import dev.weir.replica.FetchOutcome;
 import dev.weir.replica.FetchParams;
 import dev.weir.replica.ListOffsetsOutcome;
 import dev.weir.replica.Partition;
-import dev.weir.replica.core.IsolationLevel;
+import dev.weir.replica.core.LogTail;
 import dev.weir.replica.core.OffsetQuery;
 
 import java.util.List;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.function.Function;
 
 /// Executes one [ScanQuery] on the leader's replica, on a virtual thread.
@@ -43,9 +46,17 @@ final class PartitionScan {
     private final ScanQuery query;
     private final ResourceOwner owner;
     private final CompiledFilterCache filters;
+    private final ScanQuotas quotas;
     private final FetchMemoryLimiter memory;
     private final OptionalInt knownEpoch;
     private final CompletableFuture<ScanOutcome> result = new CompletableFuture<>();
+    private volatile boolean hasAwaitedQuota;
+
+    /// Ends an attempt before it decodes records, so that it waits for the quota without holding a
+    /// thread or the batches.
+    private static final class OverQuotaException extends RuntimeException {
+        private static final long serialVersionUID = 1L;
+    }
 
     PartitionScan(
             Partition replica,
@@ -53,12 +64,14 @@ final class PartitionScan {
             ScanQuery query,
             ResourceOwner owner,
             CompiledFilterCache filters,
+            ScanQuotas quotas,
             FetchMemoryLimiter memory) {
         this.replica = replica;
         this.errors = errors;
         this.query = query;
         this.owner = owner;
         this.filters = filters;
+        this.quotas = quotas;
         this.memory = memory;
         this.knownEpoch =
                 query.leaderEpoch() < 0 ? OptionalInt.empty() : OptionalInt.of(query.leaderEpoch());
@@ -66,45 +79,99 @@ final class PartitionScan {
 
     /// Starts the scan. Cancelling the result ends it.
     CompletableFuture<ScanOutcome> start() {
-        return result.completeAsync(this::scan, BlockingSteps::start);
+        return result.completeAsync(this::scanWithinQuota, BlockingSteps::start);
+    }
+
+    private ScanOutcome scanWithinQuota() {
+        long waitEndMs = BlockingSteps.nowMs() + query.maxWaitMs();
+        try {
+            return scan();
+        } catch (CompletionException e) {
+            if (!(e.getCause() instanceof OverQuotaException)) {
+                throw e;
+            }
+            hasAwaitedQuota = true;
+            return quotas.runDelayed(owner, waitEndMs, result, this::scan);
+        }
     }
 
     private ScanOutcome scan() {
         var log = lookUp(query.start().orElseGet(OffsetQuery.Earliest::new));
         int epoch = log.leaderEpoch();
-        if (query.start().isPresent()) {
-            return withoutRecords(log.offset(), log.logStartOffset(), epoch);
-        }
-        if (epoch != query.leaderEpoch()) {
-            var validEnd =
-                    lookUp(
-                            knownEpoch.isPresent()
-                                    ? new OffsetQuery.EndOfEpoch(query.leaderEpoch())
-                                    : new OffsetQuery.Latest(IsolationLevel.READ_UNCOMMITTED));
-            requireEpoch(epoch, lookUp(new OffsetQuery.Earliest()).leaderEpoch());
-            if (validEnd.offset() < query.offset()) {
-                return new ScanOutcome.Truncated(validEnd.offset(), epoch);
+        var version = query.log();
+        if (!version.isReportedIn(epoch)) {
+            var tail = readTail(epoch);
+            version = LogVersion.of(epoch, tail);
+            if (query.start().isPresent()) {
+                return withoutRecords(log.offset(), log.logStartOffset(), version);
             }
+            long commonEndOffset =
+                    query.log()
+                            .commonEndOffset(
+                                    epoch,
+                                    log.logStartOffset(),
+                                    this::endOfEpoch,
+                                    batch -> hasBatch(tail, batch));
+            requireEpoch(epoch, lookUp(new OffsetQuery.Earliest()).leaderEpoch());
+            if (commonEndOffset < query.offset()) {
+                return new ScanOutcome.Truncated(commonEndOffset, version);
+            }
+            version = version.withLastBatch(query.log().lastBatch());
         }
         long offset = Math.max(query.offset(), log.logStartOffset());
         if (query.maxRecords() == 0) {
-            return withoutRecords(offset, log.logStartOffset(), epoch);
+            return withoutRecords(offset, log.logStartOffset(), version);
         }
         boolean mayWait =
-                query.maxWaitMs() > 0 && epoch == query.leaderEpoch() && offset == query.offset();
+                !hasAwaitedQuota
+                        && query.maxWaitMs() > 0
+                        && epoch == query.leaderEpoch()
+                        && offset == query.offset();
         return switch (fetch(offset, mayWait)) {
-            case FetchOutcome.Data data -> summarize(data, offset, epoch);
+            case FetchOutcome.Data data -> summarize(data, offset, version);
             case FetchOutcome.OffsetOutOfRange range when offset < range.logStartOffset() -> {
                 requireEpoch(epoch, range.leaderEpoch());
-                yield withoutRecords(offset, range.logStartOffset(), epoch);
+                yield withoutRecords(offset, range.logStartOffset(), version);
             }
             case FetchOutcome failure -> throw new ApiException(errors.of(failure));
         };
     }
 
-    private static ScanOutcome withoutRecords(long offset, long logStartOffset, int epoch) {
+    private LogTail readTail(int epoch) {
+        var tail = BlockingSteps.result(replica.tail(), BlockingSteps.nowMs() + TIMEOUT_MS);
+        requireEpoch(epoch, lookUp(new OffsetQuery.Earliest()).leaderEpoch());
+        return tail.orElseThrow(() -> new ApiException(errors.noLeader()));
+    }
+
+    private EpochEnd endOfEpoch(int epoch) {
+        var end = lookUp(new OffsetQuery.EndOfEpoch(epoch));
+        return new EpochEnd(end.leaderEpoch(), end.offset());
+    }
+
+    private boolean hasBatch(LogTail tail, LogVersion.Batch expected) {
+        if (expected.baseOffset() >= tail.endOffset()) {
+            return false;
+        }
+        var outcome = fetch(expected.baseOffset(), false);
+        if (!(outcome instanceof FetchOutcome.Data data)) {
+            throw new ApiException(errors.of(outcome));
+        }
+        try {
+            var batches = RecordBatches.in(data.slice().buffer()).iterator();
+            if (!batches.hasNext()) {
+                throw new ApiException(errors.of(new ListOffsetsOutcome.HighWatermarkNotReady()));
+            }
+            var found = batches.next();
+            return expected.equals(new LogVersion.Batch(found.baseOffset(), found.crc()));
+        } finally {
+            data.slice().release();
+        }
+    }
+
+    private static ScanOutcome withoutRecords(
+            long offset, long logStartOffset, LogVersion version) {
         return new ScanOutcome.Summary(
-                List.of(), Math.max(offset, logStartOffset), logStartOffset, epoch);
+                List.of(), Math.max(offset, logStartOffset), logStartOffset, version);
     }
 
     private void requireEpoch(int validated, int current) {
@@ -143,27 +210,25 @@ final class PartitionScan {
                 : new FetchOutcome.Overloaded("time to read the log");
     }
 
-    private ScanOutcome summarize(FetchOutcome.Data data, long offset, int epoch) {
+    private ScanOutcome summarize(FetchOutcome.Data data, long offset, LogVersion version) {
         try (var lease = memory.lease(owner)) {
-            requireEpoch(epoch, data.leaderEpoch());
+            requireEpoch(version.leaderEpoch(), data.leaderEpoch());
             var batches = RecordBatches.in(data.slice().buffer());
             long first = Math.max(offset, data.logStartOffset());
             Function<RecordMatcher, ScanOutcome> work =
                     filter ->
                             new ScanSummarizer(query, first, filter)
-                                    .summarize(batches, data.logStartOffset(), epoch);
+                                    .summarize(batches, data.logStartOffset(), version);
             if (!ScanSummarizer.needsDecoding(query, batches)) {
-                return work.apply(RecordMatcher.compile(FilterSpec.NONE));
+                return quotas.runTimed(
+                        owner, () -> work.apply(RecordMatcher.compile(FilterSpec.NONE)));
             }
             if (!lease.tryAdd(data.slice().memoryBytes())) {
                 throw new ApiException(errors.of(new FetchOutcome.Overloaded("fetch memory")));
             }
             // This wait has no deadline, because the slice must outlive the task.
             return CompletableFuture.supplyAsync(
-                            () ->
-                                    result.isDone()
-                                            ? result.join()
-                                            : filters.withFilter(owner, query.filter(), work),
+                            () -> result.isDone() ? result.join() : decode(work),
                             FilterThreads.forCall(owner))
                     .join();
         } catch (RuntimeException e) {
@@ -178,5 +243,13 @@ final class PartitionScan {
         } finally {
             data.slice().release();
         }
+    }
+
+    /// Checks the quota only now, because the scans that were queued earlier may have used it up.
+    private ScanOutcome decode(Function<RecordMatcher, ScanOutcome> work) {
+        if (!hasAwaitedQuota && quotas.isExceeded(owner)) {
+            throw new OverQuotaException();
+        }
+        return quotas.runTimed(owner, () -> filters.withFilter(owner, query.filter(), work));
     }
 }

@@ -2,6 +2,7 @@
 package dev.weir.broker.service.share;
 
 import dev.weir.broker.service.fetch.filter.RecordMatcher;
+import dev.weir.broker.service.group.share.core.LogVersion;
 import dev.weir.broker.service.group.share.core.ScanOutcome;
 import dev.weir.broker.service.group.share.core.ScanQuery;
 import dev.weir.broker.service.group.share.core.ShareLimits;
@@ -16,6 +17,7 @@ import org.jspecify.annotations.Nullable;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.zip.CRC32;
 import java.util.zip.CRC32C;
 
@@ -83,7 +85,8 @@ final class ScanSummarizer {
     /// Summarizes batches until a limit is reached.
     ///
     /// @throws RecordFormatException if the first record to examine is corrupt
-    ScanOutcome.Summary summarize(RecordBatches batches, long logStartOffset, int leaderEpoch) {
+    ScanOutcome.Summary summarize(RecordBatches batches, long logStartOffset, LogVersion log) {
+        var lastBatch = log.lastBatch();
         long startOffset = nextOffset;
         try {
             for (var batch : batches) {
@@ -91,6 +94,10 @@ final class ScanSummarizer {
                     break;
                 }
                 if (batch.nextOffset() > nextOffset) {
+                    if (hasRecords(batch)) {
+                        lastBatch =
+                                Optional.of(new LogVersion.Batch(batch.baseOffset(), batch.crc()));
+                    }
                     add(batch);
                 }
             }
@@ -99,7 +106,8 @@ final class ScanSummarizer {
                 throw e;
             }
         }
-        return new ScanOutcome.Summary(List.copyOf(runs), nextOffset, logStartOffset, leaderEpoch);
+        return new ScanOutcome.Summary(
+                List.copyOf(runs), nextOffset, logStartOffset, log.withLastBatch(lastBatch));
     }
 
     private boolean isExhausted() {

@@ -104,6 +104,7 @@ public final class ShareTaskRunner {
                         query.start(),
                         query.offset(),
                         query.leaderEpoch(),
+                        query.log(),
                         query.maxRecords(),
                         0,
                         query.isolation(),

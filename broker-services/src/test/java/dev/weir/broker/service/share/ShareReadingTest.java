@@ -16,6 +16,7 @@ import dev.weir.broker.service.fetch.filter.FilterSpec;
 import dev.weir.broker.service.fetch.filter.RecordMatcher;
 import dev.weir.broker.service.group.share.core.Acknowledgement;
 import dev.weir.broker.service.group.share.core.AcquiredRange;
+import dev.weir.broker.service.group.share.core.LogVersion;
 import dev.weir.broker.service.group.share.core.ScanOutcome;
 import dev.weir.broker.service.group.share.core.ScanQuery;
 import dev.weir.broker.service.group.share.core.ShareResult;
@@ -145,6 +146,7 @@ class ShareReadingTest {
                         Optional.empty(),
                         offset,
                         EPOCH,
+                        LogVersion.inEpoch(EPOCH),
                         maxRecords,
                         0,
                         IsolationLevel.READ_UNCOMMITTED,
@@ -156,7 +158,7 @@ class ShareReadingTest {
         }
         var filter = RecordMatcher.compile(new FilterSpec(FilterSpec.Mode.WORDS, words));
         return new ScanSummarizer(query, offset, filter)
-                .summarize(RecordBatches.in(log.flip()), 0, EPOCH);
+                .summarize(RecordBatches.in(log.flip()), 0, query.log());
     }
 
     private static DeliveryBuilder builder(Predicate<RecordBatch> fits) {

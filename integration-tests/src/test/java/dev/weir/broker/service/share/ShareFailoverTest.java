@@ -10,11 +10,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.weir.broker.TestCluster;
 import dev.weir.broker.TestShareMember;
 import dev.weir.broker.TestShareMember.Received;
+import dev.weir.broker.service.group.share.core.ShareTask;
 import dev.weir.client.ConfigResource;
 import dev.weir.client.NewTopic;
 import dev.weir.client.ProducerConfig;
 import dev.weir.client.ProducerRecord;
 import dev.weir.client.WeirClient;
+import dev.weir.common.TopicIdPartition;
+import dev.weir.common.config.ConfigKeys;
+import dev.weir.common.config.GroupConfigKeys;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -32,7 +36,7 @@ class ShareFailoverTest {
 
     @Test
     void locksSurviveAFailoverAndAnUncleanElectionRewindsTheGroup(@TempDir Path directory) {
-        try (var cluster = TestCluster.ofThree(directory, Map.of("share.groups.enable", "true"));
+        try (var cluster = TestCluster.ofThree(directory);
                 var client = WeirClient.connect(cluster.bootstrap())) {
             var admin = TestShareMember.servicesOf(cluster.node(1)).admin();
             var _ =
@@ -77,13 +81,58 @@ class ShareFailoverTest {
             await("an unclean election")
                     .ignoreExceptions()
                     .until(() -> electUncleanly(client) == coordinator);
-            cluster.start(follower);
             produce(client, "new-1", "new-2", "new-3");
 
             assertThat(member.receive(3))
                     .extracting(Received::value)
                     .containsExactly("new-1", "new-2", "new-3");
+            assertReplacedRecordIsNotCopied(cluster, home, client, held.getFirst().partition());
+
+            // The returning leader has other records at these offsets, and in an earlier epoch.
+            cluster.stopWithoutTransfers(coordinator);
+            cluster.start(follower);
+            await("a second unclean election")
+                    .ignoreExceptions()
+                    .until(() -> electUncleanly(client) == follower);
+
+            assertThat(member.receive(2))
+                    .extracting(Received::value)
+                    .containsExactly("lost-1", "lost-2");
         }
+    }
+
+    private static void assertReplacedRecordIsNotCopied(
+            TestCluster cluster, int nodeId, WeirClient client, TopicIdPartition partition) {
+        client.admin()
+                .createTopic(
+                        new NewTopic(
+                                "dead",
+                                0,
+                                0,
+                                Map.of(ConfigKeys.DEAD_LETTER_ENABLE.name(), "true"),
+                                List.of(List.of(nodeId))));
+        client.admin()
+                .alterConfigs(
+                        new ConfigResource.Group(NAME),
+                        Map.of(
+                                GroupConfigKeys.DEAD_LETTER_TOPIC.name(),
+                                "dead",
+                                GroupConfigKeys.DEAD_LETTER_COPY_RECORD.name(),
+                                "true"),
+                        List.of());
+        cluster.awaitMetadataSync();
+        var outdated =
+                new ShareTask.CopyDeadLetters(
+                        NAME, 1, partition, 1, List.of(new ShareTask.DeadLetter(2, 1, "rejected")));
+
+        var outcome =
+                TestShareMember.servicesOf(cluster.node(nodeId))
+                        .deadLetters()
+                        .copy(outdated)
+                        .join();
+
+        assertThat(outcome.copied()).isEmpty();
+        assertThat(outcome.failure()).contains("reading the source topic");
     }
 
     /// Requests an election, and returns the leader afterwards.

@@ -11,6 +11,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 
+import dev.weir.api.internal.v1.SharePeerServiceGrpc;
+import dev.weir.api.internal.v1.ShareScanRequest;
 import dev.weir.api.v1.AppendRequest;
 import dev.weir.api.v1.ListAuditEventsRequest;
 import dev.weir.api.v1.ProduceServiceGrpc;
@@ -20,6 +22,8 @@ import dev.weir.broker.TestShareMember.Received;
 import dev.weir.broker.TestTransactionalProducer;
 import dev.weir.broker.foundation.error.ErrorReason;
 import dev.weir.broker.foundation.limits.memory.FetchMemoryLimiter;
+import dev.weir.broker.foundation.net.ContextHeader;
+import dev.weir.broker.foundation.security.RequestContext;
 import dev.weir.broker.service.group.share.core.ShareGroupSnapshot;
 import dev.weir.broker.service.share.model.ShareAdminService;
 import dev.weir.broker.service.share.model.ShareGroupDetails;
@@ -30,6 +34,8 @@ import dev.weir.client.TopicChange;
 import dev.weir.client.TopicPartition;
 import dev.weir.client.WeirClient;
 import dev.weir.common.limits.ResourceOwner;
+
+import io.grpc.ManagedChannelBuilder;
 
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -54,14 +60,8 @@ class ShareServiceTest {
 
     @BeforeAll
     static void start() {
-        cluster =
-                TestCluster.ofThree(
-                        directory,
-                        Map.of(
-                                "share.groups.enable",
-                                "true",
-                                "log.retention.check.interval.ms",
-                                "100"));
+        cluster = TestCluster.ofThree(directory, Map.of("log.retention.check.interval.ms", "100"));
+
         client = WeirClient.connect(cluster.bootstrap());
     }
 
@@ -92,6 +92,43 @@ class ShareServiceTest {
                 assertThat(admin(node).list(CALLER).join())
                         .contains(new ShareAdminService.Listing("everywhere", 1));
             }
+        }
+    }
+
+    @Test
+    void scanAfterAQuorumRecoveryComparesTheLastScannedBatch() {
+        create("recovered", 1, Map.of());
+        append("recovered", 0, "job");
+        var topic = client.admin().describeTopic("recovered").getTopic();
+        var address = cluster.internalAddress(topic.getPartitions(0).getLeader());
+        var request =
+                ShareScanRequest.newBuilder()
+                        .setOffset(0)
+                        .setMaxRecords(1)
+                        .setResourceOwner(ResourceOwner.SYSTEM.encode());
+        request.getPartitionBuilder().setTopicId(topic.getId());
+        var channel =
+                ManagedChannelBuilder.forAddress(address.host(), address.port())
+                        .usePlaintext()
+                        .build();
+        try {
+            var leader =
+                    SharePeerServiceGrpc.newBlockingStub(channel)
+                            .withInterceptors(ContextHeader.interceptor(RequestContext.ofNode(1)));
+            var scanned =
+                    await().until(
+                                    () -> leader.shareScan(request.build()),
+                                    found -> found.getRunsCount() == 1)
+                            .getLog();
+            // An unknown epoch counts as one from before a recovery.
+            var log = scanned.toBuilder().setLeaderEpoch(-1).clearEpochs().clearStartOffsets();
+            request.setOffset(1);
+
+            assertThat(leader.shareScan(request.setLog(log).build()).getTruncated()).isFalse();
+            log.setBatchCrc(scanned.getBatchCrc() + 1);
+            assertThat(leader.shareScan(request.setLog(log).build()).getTruncated()).isTrue();
+        } finally {
+            channel.shutdownNow();
         }
     }
 

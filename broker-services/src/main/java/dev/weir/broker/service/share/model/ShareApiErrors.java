@@ -11,13 +11,6 @@ public final class ShareApiErrors {
 
     private ShareApiErrors() {}
 
-    /// Explains that a node does not have `share.groups.enable`.
-    public static String disabledMessage(int nodeId) {
-        return "share groups are a preview and are disabled on node "
-                + nodeId
-                + "; set share.groups.enable=true on every node, and restart the nodes";
-    }
-
     /// Returns the error for an acknowledgement that the coordinator has refused.
     public static ApiError refused(Acknowledgement acknowledgement) {
         return ApiError.of(
@@ -28,7 +21,25 @@ public final class ShareApiErrors {
                         + acknowledgement.lastOffset()
                         + " changed nothing: this consumer does not hold their locks, or may not"
                         + " renew them; acknowledge each delivery once, within"
-                        + " share.record.lock.duration.ms");
+                        + " share.record.lock.duration.ms"
+                        + (acknowledgement.deliveryCount() == 0
+                                ? ". After an unclean election, the first acknowledgement also"
+                                        + " fails, and its records are delivered again"
+                                : ""));
+    }
+
+    /// Returns the retriable error for a poll that has failed with `cause` in all its attempts.
+    public static ApiError unavailable(String group, ApiError cause) {
+        return cause.reason() == ErrorReason.NOT_COORDINATOR
+                ? cause
+                : ApiError.of(
+                        ErrorReason.NOT_COORDINATOR,
+                        "the coordinator of group "
+                                + MessageSanitizer.quote(group)
+                                + " did not store the group's state ("
+                                + cause.reason()
+                                + "); if this persists, check 'weir explain group' for a full disk"
+                                + " or missing replicas");
     }
 
     /// Returns the error for an acknowledgement that may have been applied.

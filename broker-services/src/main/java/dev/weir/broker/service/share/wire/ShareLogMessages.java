@@ -13,6 +13,7 @@ import dev.weir.broker.foundation.error.ApiException;
 import dev.weir.broker.foundation.net.TopicRefs;
 import dev.weir.broker.service.group.share.core.ScanOutcome;
 import dev.weir.broker.service.group.share.core.ScanQuery;
+import dev.weir.broker.service.group.wire.LogVersionCodec;
 import dev.weir.broker.service.share.model.PartitionBatches;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.common.limits.ResourceOwner;
@@ -42,6 +43,7 @@ public final class ShareLogMessages {
                         .setPartition(encode(query.partition()))
                         .setOffset(query.offset())
                         .setLeaderEpoch(query.leaderEpoch())
+                        .setLog(LogVersionCodec.encode(query.log()))
                         .setMaxRecords(query.maxRecords())
                         .setMaxWaitMs(query.maxWaitMs())
                         .setReadCommitted(query.isolation() == IsolationLevel.READ_COMMITTED)
@@ -65,10 +67,11 @@ public final class ShareLogMessages {
     /// Encodes the outcome of a scan, which must not be a failure.
     public static ShareScanResponse encode(ScanOutcome outcome) {
         var message = ShareScanResponse.newBuilder();
-        if (outcome instanceof ScanOutcome.Truncated(long offset, int leaderEpoch)) {
+        if (outcome instanceof ScanOutcome.Truncated(long offset, var log)) {
             return message.setTruncated(true)
                     .setNextOffset(offset)
-                    .setLeaderEpoch(leaderEpoch)
+                    .setLeaderEpoch(log.leaderEpoch())
+                    .setLog(LogVersionCodec.encode(log))
                     .build();
         }
         var summary = (ScanOutcome.Summary) outcome;
@@ -84,6 +87,7 @@ public final class ShareLogMessages {
         return message.setNextOffset(summary.nextOffset())
                 .setLogStartOffset(summary.logStartOffset())
                 .setLeaderEpoch(summary.leaderEpoch())
+                .setLog(LogVersionCodec.encode(summary.log()))
                 .build();
     }
 
@@ -129,6 +133,8 @@ public final class ShareLogMessages {
                 start,
                 message.getOffset(),
                 message.getLeaderEpoch(),
+                LogVersionCodec.decode(
+                        message.hasLog(), message.getLog(), message.getLeaderEpoch()),
                 message.getMaxRecords(),
                 message.getMaxWaitMs(),
                 isolation,
@@ -137,8 +143,11 @@ public final class ShareLogMessages {
     }
 
     static ScanOutcome decode(ShareScanResponse message) {
+        var log =
+                LogVersionCodec.decode(
+                        message.hasLog(), message.getLog(), message.getLeaderEpoch());
         if (message.getTruncated()) {
-            return new ScanOutcome.Truncated(message.getNextOffset(), message.getLeaderEpoch());
+            return new ScanOutcome.Truncated(message.getNextOffset(), log);
         }
         var runs = new ArrayList<ScanOutcome.Run>();
         for (var run : message.getRunsList()) {
@@ -151,10 +160,7 @@ public final class ShareLogMessages {
                             run.getKeyHashesList()));
         }
         return new ScanOutcome.Summary(
-                runs,
-                message.getNextOffset(),
-                message.getLogStartOffset(),
-                message.getLeaderEpoch());
+                runs, message.getNextOffset(), message.getLogStartOffset(), log);
     }
 
     static PartitionBatches decode(ShareReadResponse message) {

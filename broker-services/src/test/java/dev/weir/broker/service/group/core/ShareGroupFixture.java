@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.service.group.core;
 
+import dev.weir.common.RecoveredLeaderEpochs;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.broker.service.group.share.core.Acknowledgement;
 import dev.weir.broker.service.group.share.core.AcquiredRange;
+import dev.weir.broker.service.group.share.core.LogVersion;
 import dev.weir.broker.service.group.share.core.ScanOutcome;
 import dev.weir.broker.service.group.share.core.ScanQuery;
 import dev.weir.broker.service.group.share.core.ShareDemand;
@@ -17,18 +19,22 @@ import dev.weir.broker.service.group.share.core.ShareTask;
 import dev.weir.broker.service.group.wire.GroupStateRecordCodec;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.common.config.ConfigScope;
+import dev.weir.log.epoch.LeaderEpochHistory;
+import dev.weir.log.epoch.LeaderEpochHistory.EpochEnd;
 import dev.weir.metadata.record.ConfigSet;
 import dev.weir.metadata.record.MetadataRecord;
 import dev.weir.metadata.record.PartitionChanged;
 import dev.weir.metadata.record.PartitionCreated;
 import dev.weir.metadata.record.PartitionState;
 import dev.weir.metadata.record.TopicCreated;
+import dev.weir.replica.core.LogTail;
 import dev.weir.replica.core.OffsetQuery;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -59,7 +65,9 @@ final class ShareGroupFixture {
     long logStartOffset;
     boolean answersScans = true;
 
+    private LeaderEpochHistory epochs = LeaderEpochHistory.empty().assign(0, 0);
     private int leaderEpoch;
+    private int uncleanEpoch;
     private int seenEffects;
     private long sessionCount;
 
@@ -162,6 +170,7 @@ final class ShareGroupFixture {
 
     /// Appends records whose keys repeat after `keyCount` offsets.
     void append(int count, int keyCount) {
+        epochs = epochs.assign(leaderEpoch, keys.size());
         for (int i = 0; i < count; i++) {
             keys.add(1L + keys.size() % keyCount);
         }
@@ -172,12 +181,28 @@ final class ShareGroupFixture {
         apply(new ConfigSet(new ConfigScope.Group(GroupFixture.GROUP), key, value.toString()));
     }
 
+    /// Elects a leader that has the records below `commonOffset`, followed by `ownRecords` others
+    /// of the same leader epoch.
+    void electUncleanly(int commonOffset, int ownRecords) {
+        keys.subList(commonOffset, keys.size()).clear();
+        keys.addAll(Collections.nCopies(ownRecords, 1L));
+        epochs = epochs.truncateFromEnd(commonOffset);
+        uncleanEpoch = leaderEpoch + 1;
+        changeLeader();
+    }
+
+    void recoverQuorum() {
+        leaderEpoch += RecoveredLeaderEpochs.SKIPPED;
+        changeLeader();
+    }
+
     void changeLeader() {
         leaderEpoch++;
         var state =
                 newPartition(0).state().toBuilder()
                         .leaderEpoch(leaderEpoch)
                         .partitionEpoch(leaderEpoch)
+                        .uncleanEpoch(uncleanEpoch)
                         .build();
         apply(PartitionChanged.to(PARTITION.topicId(), 0, state));
     }
@@ -270,9 +295,18 @@ final class ShareGroupFixture {
                 || query.offset() != keys.size();
     }
 
+    private EpochEnd endOfEpoch(int epoch) {
+        return epochs.endOffsetFor(epoch, keys.size())
+                .orElseGet(() -> new EpochEnd(epochs.latestEpoch().orElse(epoch), keys.size()));
+    }
+
     private ScanOutcome scan(ScanQuery query) {
-        if (query.offset() > keys.size()) {
-            return new ScanOutcome.Truncated(keys.size(), leaderEpoch);
+        var log = LogVersion.of(leaderEpoch, new LogTail(keys.size(), keys.size(), epochs));
+        long commonEndOffset =
+                query.log()
+                        .commonEndOffset(leaderEpoch, logStartOffset, this::endOfEpoch, _ -> true);
+        if (query.offset() > commonEndOffset) {
+            return new ScanOutcome.Truncated(commonEndOffset, log);
         }
         boolean isLatest = query.start().orElse(null) instanceof OffsetQuery.Latest;
         int offset = isLatest ? keys.size() : (int) Math.max(query.offset(), logStartOffset);
@@ -285,6 +319,6 @@ final class ShareGroupFixture {
             runs.add(new ScanOutcome.Run(offset, end - offset, 10, true, hashes));
             offset = end;
         }
-        return new ScanOutcome.Summary(runs, offset, logStartOffset, leaderEpoch);
+        return new ScanOutcome.Summary(runs, offset, logStartOffset, log);
     }
 }

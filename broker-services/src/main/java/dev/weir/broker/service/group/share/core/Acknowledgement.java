@@ -22,7 +22,7 @@ public record Acknowledgement(
     /// Selects the group's retry delay.
     public static final int DEFAULT_DELAY = -1;
 
-    /// What happens to the records.
+    /// The effect of an acknowledgement on its records.
     public enum Type {
         /// They were processed, and are finished.
         ACCEPT,

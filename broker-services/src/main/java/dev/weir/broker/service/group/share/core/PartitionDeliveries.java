@@ -6,6 +6,7 @@ import dev.weir.broker.service.group.share.core.ShareRecord.Status;
 import dev.weir.broker.service.group.share.core.ShareResult.RecordState;
 import dev.weir.common.TopicIdPartition;
 
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Objects;
@@ -26,6 +27,7 @@ final class PartitionDeliveries {
             new Status.Archiving("rejected by the consumer");
 
     final TopicIdPartition id;
+    final UnverifiedMembers unverified;
 
     private final ShareContext context;
     private final UnfinishedRecords records;
@@ -54,6 +56,9 @@ final class PartitionDeliveries {
         removed = header.totals().removed();
         lastRemovalMs = header.lastRemovalMs();
         delayTimer = context.timers.create(this::endDelays);
+        unverified =
+                new UnverifiedMembers(
+                        context, header.unverifiedMembers(), () -> context.dirtyPartitions.add(id));
     }
 
     Totals totals() {
@@ -66,7 +71,9 @@ final class PartitionDeliveries {
 
     /// Brings the charge for the records' memory up to date.
     void updateCharge() {
-        long bytes = records.heapBytesWith(0);
+        long bytes =
+                records.heapBytesWith(0)
+                        + (long) ShareSizes.UNVERIFIED_MEMBER_BYTES * unverified.hashes().size();
         context.host.chargeRecords(bytes - chargedBytes);
         chargedBytes = bytes;
     }
@@ -107,17 +114,38 @@ final class PartitionDeliveries {
 
     /// Returns whether the session's next record would be one that is delivered alone.
     boolean hasIsolatedRecordFor(LockHolder holder) {
-        return !records.isolated.isEmpty() && !holder.holdsIsolatedRecord();
+        var repeated = unverified.recordToRepeat(holder);
+        return repeated != null
+                ? Objects.requireNonNull(repeated.lock).isIsolated
+                : !records.isolated.isEmpty() && !holder.holdsIsolatedRecord();
     }
 
     /// Locks the lowest available records that the allowance covers, or a single isolated one.
     List<UnfinishedRecord> acquire(
             LockHolder holder, Status.Acquired status, PollAllowance allowance) {
+        if (!holder.id.isKafka()) {
+            // The node of a gRPC stream knows which delivery an acknowledgement refers to.
+            unverified.remove(status.memberId());
+        }
         boolean isIsolated = hasIsolatedRecordFor(holder);
+        var repeated = unverified.recordToRepeat(holder);
+        if (repeated != null) {
+            var selected =
+                    isIsolated
+                            ? allowance.takeOnly(repeated)
+                            : allowance.take(List.of(repeated), 1);
+            if (!selected.isEmpty()) {
+                records.makeAcquired(
+                        repeated, new RecordLock(context, this, holder, status, isIsolated));
+                unverified.onRepeated(holder, repeated);
+            }
+            return selected;
+        }
         var selected =
                 isIsolated
                         ? allowance.takeOnly(records.isolated.first())
-                        : allowance.take(records.ordinary, records.freeLocks());
+                        : allowance.take(
+                                ordinaryRecordsFor(status.memberId()), records.freeLocks());
         if (!selected.isEmpty()) {
             var lock = new RecordLock(context, this, holder, status, isIsolated);
             for (var record : selected) {
@@ -127,6 +155,31 @@ final class PartitionDeliveries {
             }
         }
         return selected;
+    }
+
+    /// Offers only one record to an unverified member, because it will be processed twice.
+    private Collection<UnfinishedRecord> ordinaryRecordsFor(String memberId) {
+        return unverified.contains(memberId) ? List.of(records.ordinary.first()) : records.ordinary;
+    }
+
+    /// Returns whether an acknowledgement that [#permits] has approved is certainly meant for the
+    /// current records at its offsets; see [UnverifiedMembers]. If not, they are delivered again,
+    /// without counting a delivery.
+    boolean tryVerify(LockHolder holder, String memberId, Acknowledgement acknowledgement) {
+        if (acknowledgement.deliveryCount() != 0
+                || acknowledgement.type() == Acknowledgement.Type.RENEW
+                || !unverified.contains(memberId)) {
+            return true;
+        }
+        var range = records.between(acknowledgement.firstOffset(), acknowledgement.lastOffset());
+        if (unverified.tryVerify(holder, memberId, range)) {
+            return true;
+        }
+        var repeated = unverified.recordToRepeat(holder);
+        range.stream()
+                .filter(record -> !record.equals(repeated))
+                .forEach(record -> undoDelivery(record, 0));
+        return false;
     }
 
     /// Returns whether the session holds the named delivery of every record in the range, and the

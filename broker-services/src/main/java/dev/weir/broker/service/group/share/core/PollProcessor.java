@@ -37,16 +37,26 @@ final class PollProcessor {
 
     void onPoll(long callId, ShareEvent.Poll poll) {
         var host = context.host;
-        if (!poll.isLast() && !host.admitsWrite(ShareSizes.WRITE_BYTES, false)) {
+        boolean mayAcquire = context.hasDiskSpaceForDeliveries(ShareSizes.WRITE_BYTES);
+        if (!mayAcquire && !mayEndLocks(poll)) {
             host.reject(callId, ShareGroupError.DISK_RESERVE_LOW);
         } else if (holders.admits(poll.session())) {
             var holder = holders.use(poll.session());
-            host.respond(callId, holder.tryAdvance(poll) ? execute(holder, poll) : refuseAll(poll));
+            host.respond(
+                    callId,
+                    holder.tryAdvance(poll) ? execute(holder, poll, mayAcquire) : refuseAll(poll));
         } else if (poll.isLast()) {
             host.respond(callId, refuseAll(poll));
         } else {
             host.reject(callId, ShareGroupError.COORDINATOR_FULL);
         }
+    }
+
+    /// Returns whether a poll acknowledges or releases records, and the disk has space for that.
+    private boolean mayEndLocks(ShareEvent.Poll poll) {
+        boolean changesLocks = !poll.acknowledgements().isEmpty() || !poll.abandoned().isEmpty();
+        return poll.isLast()
+                || (changesLocks && context.host.admitsWrite(ShareSizes.WRITE_BYTES, false));
     }
 
     /// Returns the result of a poll that has no effect.
@@ -57,9 +67,10 @@ final class PollProcessor {
                 List.of());
     }
 
-    private ShareResult.Polled execute(LockHolder holder, ShareEvent.Poll poll) {
+    private ShareResult.Polled execute(
+            LockHolder holder, ShareEvent.Poll poll, boolean mayAcquire) {
         holder.undoLocksAfter(poll.receivedSequence());
-        var refused = acknowledge(holder, poll.acknowledgements());
+        var refused = acknowledge(holder, poll.memberId(), poll.acknowledgements());
         if (poll.isLast()) {
             holder.releaseAll();
         } else if (!poll.abandoned().isEmpty()) {
@@ -68,7 +79,7 @@ final class PollProcessor {
                     .forEach(RecordLock::release);
         }
         waiters.end(holder.id, false);
-        return result(poll, refused, acquire(holder, poll));
+        return result(poll, refused, mayAcquire ? acquire(holder, poll) : List.of());
     }
 
     private ShareResult.Polled result(
@@ -81,12 +92,14 @@ final class PollProcessor {
     }
 
     /// Returns the indexes of the refused acknowledgements.
-    private List<Integer> acknowledge(LockHolder holder, List<Acknowledgement> acknowledgements) {
+    private List<Integer> acknowledge(
+            LockHolder holder, String memberId, List<Acknowledgement> acknowledgements) {
         // Kafka's protocol has only one error code for each partition.
         var refusedPartitions = new HashSet<TopicIdPartition>();
         if (holder.id.isKafka()) {
             for (var each : acknowledgements) {
-                if (findPermitted(holder, each) == null) {
+                var deliveries = findPermitted(holder, each);
+                if (deliveries == null || !deliveries.tryVerify(holder, memberId, each)) {
                     refusedPartitions.add(each.partition());
                 }
             }

@@ -11,12 +11,18 @@ public sealed interface ScanOutcome {
     ///
     /// @param runs ascending, and not below the query's offset
     /// @param nextOffset where the next scan starts; at least `logStartOffset`
-    /// @param leaderEpoch the current epoch of the leader
-    record Summary(List<Run> runs, long nextOffset, long logStartOffset, int leaderEpoch)
-            implements ScanOutcome {}
+    /// @param log the version of the leader's log
+    record Summary(List<Run> runs, long nextOffset, long logStartOffset, LogVersion log)
+            implements ScanOutcome {
 
-    /// The log was truncated at `offset`, which is below the query's.
-    record Truncated(long offset, int leaderEpoch) implements ScanOutcome {}
+        /// Returns the current epoch of the leader.
+        public int leaderEpoch() {
+            return log.leaderEpoch();
+        }
+    }
+
+    /// The leader's `log` may differ from the query's from `offset` on, which is below the query's.
+    record Truncated(long offset, LogVersion log) implements ScanOutcome {}
 
     /// The log could not be read.
     ///

@@ -14,6 +14,7 @@ import java.util.Optional;
 /// @param offset the first offset to examine; ignored if `start` is present
 /// @param leaderEpoch the epoch of the leader that reported `offset`, or -1 after a reset. A leader
 ///   with another epoch responds without waiting
+/// @param log the log that `offset` refers to
 /// @param maxRecords the scan ends with the batch that reaches this count, or at
 ///   [ShareLimits#MAX_RECORDS]; 0 only validates the position
 /// @param maxWaitMs how long to wait at the end of the log; at most [ShareLimits#MAX_WAIT_MS]
@@ -23,6 +24,7 @@ public record ScanQuery(
         Optional<OffsetQuery> start,
         long offset,
         int leaderEpoch,
+        LogVersion log,
         int maxRecords,
         int maxWaitMs,
         IsolationLevel isolation,

@@ -5,26 +5,37 @@ import dev.weir.common.TopicIdPartition;
 
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
+import java.util.function.Supplier;
 
 /// The state that all parts of one share group use: its settings, its timers and its coordinator.
 ///
 /// Not thread-safe.
 final class ShareContext {
 
+    /// Longer than the interval at which refused polls and scans are retried.
+    private static final int DISK_LIMIT_REPORTED_MS = 10_000;
+
     final String group;
     final ShareGroupHost host;
     final ShareTimers timers = new ShareTimers();
+
+    /// Supplies the ids of the members, and of the former members that still hold locks.
+    final Supplier<Set<String>> consumerIds;
 
     /// The partitions that the next [ShareGroup#drain] has to visit.
     final SortedSet<TopicIdPartition> dirtyPartitions = new TreeSet<>();
 
     ShareGroupConfig config = new ShareGroupConfig(Map.of());
 
-    ShareContext(String group, ShareGroupHost host) {
+    private long diskLimitedUntilMs = Long.MIN_VALUE;
+
+    ShareContext(String group, ShareGroupHost host, Supplier<Set<String>> consumerIds) {
         this.group = group;
         this.host = host;
+        this.consumerIds = consumerIds;
     }
 
     long nowMs() {
@@ -37,6 +48,21 @@ final class ShareContext {
 
     void writeTombstone(ShareRecord.Key key) {
         host.write(new ShareRecord.Removed(key));
+    }
+
+    /// Returns whether the disk has space to admit or lock further records. On a full disk, they
+    /// are refused before acknowledgements are, because expired locks use up delivery attempts.
+    boolean hasDiskSpaceForDeliveries(long bytes) {
+        boolean hasSpace = host.admitsWrite(bytes + ShareSizes.ACKNOWLEDGEMENT_MARGIN_BYTES, false);
+        if (!hasSpace) {
+            diskLimitedUntilMs = nowMs() + DISK_LIMIT_REPORTED_MS;
+        }
+        return hasSpace;
+    }
+
+    /// Returns whether [#hasDiskSpaceForDeliveries] has refused recently.
+    boolean isLimitedByDisk() {
+        return nowMs() < diskLimitedUntilMs;
     }
 
     /// Returns an error unless the caller may store a change that adds this much heap.

@@ -158,7 +158,8 @@ public final class ShareGroup {
         }
         var error = members.validate(heartbeat);
         if (error.equals(Optional.of(ShareGroupError.UNKNOWN_MEMBER))) {
-            topics.onMemberReturned(heartbeat.memberId());
+            host.reject(callId, onUnknownMember(heartbeat.memberId()));
+            return;
         }
         var growthBytes = members.growthBytes(heartbeat);
         if (error.isEmpty() && growthBytes.isPresent()) {
@@ -170,6 +171,16 @@ public final class ShareGroup {
         error.ifPresentOrElse(
                 found -> host.reject(callId, found),
                 () -> host.respond(callId, members.onHeartbeat(heartbeat)));
+    }
+
+    /// Returns the error for a member that the group has removed. `UNKNOWN_MEMBER` makes it join
+    /// again like a new one, so it must first be stored as [unverified][UnverifiedMembers].
+    private ShareGroupError onUnknownMember(String memberId) {
+        var error = context.checkBudgets(ShareSizes.UNVERIFIED_MEMBER_BYTES);
+        if (error.isEmpty()) {
+            topics.onMemberReturned(memberId);
+        }
+        return error.orElse(ShareGroupError.UNKNOWN_MEMBER);
     }
 
     /// Creates the group and its entries for these topics, if they fit together with `otherBytes`.

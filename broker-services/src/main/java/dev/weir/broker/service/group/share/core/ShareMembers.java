@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
@@ -34,6 +35,10 @@ final class ShareMembers {
 
     boolean isEmpty() {
         return members.isEmpty();
+    }
+
+    Set<String> ids() {
+        return members.keySet();
     }
 
     int groupEpoch() {

@@ -4,6 +4,7 @@ package dev.weir.broker.service.group.share.core;
 import dev.weir.broker.service.group.share.core.ShareGroupSnapshot.Limit;
 import dev.weir.broker.service.group.share.core.ShareRecord.Status;
 import dev.weir.broker.service.group.share.core.ShareResult.RecordState;
+import dev.weir.common.RecoveredLeaderEpochs;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.record.PartitionState;
 import dev.weir.replica.core.OffsetQuery;
@@ -55,7 +56,13 @@ final class SharePartition {
     private ShareRecord.Header storedHeader;
     private long nextOffset;
     private int validatedEpoch;
+    private LogVersion log;
     private int currentLeaderEpoch;
+
+    /// An unclean election or a quorum recovery may have replaced records of the leader epochs
+    /// below this one. It is 0 if there was neither.
+    private int firstIntactEpoch;
+
     private boolean hasLeader;
     private long wantedUntilMs = Long.MIN_VALUE;
     private int wantedRecords;
@@ -71,6 +78,7 @@ final class SharePartition {
         storedHeader = header;
         nextOffset = header.nextOffset();
         validatedEpoch = header.leaderEpoch();
+        log = header.log();
         lastScanMs = context.nowMs();
         pages = new PartitionPages(context, id, stateEpoch);
         records =
@@ -99,7 +107,16 @@ final class SharePartition {
         revisit.setAtLatest(context.nowMs() + delayMs);
     }
 
+    /// Handles the heartbeat of a member that the group has removed, or whose record it has lost.
+    void onMemberReturned(String memberId) {
+        if (firstIntactEpoch > 0) {
+            deliveries.unverified.addReturning(memberId);
+            deliveries.updateCharge();
+        }
+    }
+
     void updateLeader(PartitionState state) {
+        firstIntactEpoch = Math.max(state.uncleanEpoch(), RecoveredLeaderEpochs.firstSinceRecovery(state.leaderEpoch()));
         if (state.leaderEpoch() != currentLeaderEpoch || state.leader().isPresent() != hasLeader) {
             currentLeaderEpoch = state.leaderEpoch();
             hasLeader = state.leader().isPresent();
@@ -140,6 +157,9 @@ final class SharePartition {
 
     /// Returns whether a poll of this session would acquire a record.
     boolean hasRecordFor(LockHolder holder) {
+        if (deliveries.unverified.recordToRepeat(holder) != null) {
+            return isReadable();
+        }
         return acquirableCount() > 0
                 && !holder.hasEnded()
                 && (!records.ordinary.isEmpty() || deliveries.hasIsolatedRecordFor(holder));
@@ -158,8 +178,9 @@ final class SharePartition {
         var outdated = "a former leader of the partition responded";
         switch (outcome) {
             case ScanOutcome.Failed(var cause) -> scans.fail(cause);
-            case ScanOutcome.Truncated(_, int epoch) when epoch < minEpoch -> scans.fail(outdated);
-            case ScanOutcome.Truncated(long offset, int epoch) -> truncate(offset, epoch);
+            case ScanOutcome.Truncated(_, var version) when version.leaderEpoch() < minEpoch ->
+                    scans.fail(outdated);
+            case ScanOutcome.Truncated(long offset, var version) -> truncate(offset, version);
             case ScanOutcome.Summary summary when summary.leaderEpoch() < minEpoch ->
                     scans.fail(outdated);
             case ScanOutcome.Summary summary -> onSummary(summary);
@@ -167,9 +188,8 @@ final class SharePartition {
     }
 
     private void onSummary(ScanOutcome.Summary summary) {
-        long storedBytes = summary.runs().stream().mapToLong(ShareSizes::ofStoredRun).sum();
-        // Pages are removed again, and the memory budget bounds their total size.
-        if (!context.host.admitsWrite(storedBytes, false)) {
+        int storable = storableRecords(summary);
+        if (storable == 0 && !summary.runs().isEmpty()) {
             scans.fail("the disk of the group's coordinator is nearly full; free space on it");
             return;
         }
@@ -177,14 +197,32 @@ final class SharePartition {
         long unscanned =
                 validatedEpoch < 0 ? 0 : Math.max(0, summary.logStartOffset() - nextOffset);
         deliveries.removeBelow(summary.logStartOffset(), unscanned);
-        nextOffset = Math.max(nextOffset, admit(summary));
+        nextOffset = Math.max(nextOffset, admit(summary, storable));
+        // If the coordinator's log has lost records too, members may have read beyond this
+        // position.
+        if (validatedEpoch >= 0 && validatedEpoch < firstIntactEpoch) {
+            deliveries.unverified.addAll();
+        }
         deliveries.updateCharge();
-        onValidated(summary.leaderEpoch());
+        onValidated(summary.log());
+    }
+
+    /// Returns for how many of a summary's records the disk has space. On a full disk, a client's
+    /// allowance may never be enough for all of them.
+    private int storableRecords(ScanOutcome.Summary summary) {
+        int count = summary.runs().stream().mapToInt(ScanOutcome.Run::count).sum();
+        long bytes = summary.runs().stream().mapToLong(ShareSizes::ofStoredRun).sum();
+        // Pages are removed again, and the memory budget bounds their total size.
+        while (count > 0 && !context.hasDiskSpaceForDeliveries(bytes)) {
+            count /= 2;
+            bytes /= 2;
+        }
+        return count;
     }
 
     /// Admits the records that fit, and returns the offset at which the next scan starts.
-    private long admit(ScanOutcome.Summary summary) {
-        int capacity = summary.runs().stream().mapToInt(ScanOutcome.Run::count).sum();
+    private long admit(ScanOutcome.Summary summary, int maxRecords) {
+        int capacity = maxRecords;
         while (!deliveries.hasMemoryFor(capacity)) {
             capacity = capacity * 3 / 4;
         }
@@ -200,19 +238,24 @@ final class SharePartition {
         return summary.nextOffset();
     }
 
-    private void truncate(long offset, int leaderEpoch) {
+    private void truncate(long offset, LogVersion version) {
+        // A reset to an offset beyond the end of the log ends here too, but has lost no records.
+        if (validatedEpoch >= 0) {
+            deliveries.unverified.addAll();
+        }
         nextOffset = Math.min(nextOffset, offset);
         deliveries.removeFrom(nextOffset);
         copies.abandon();
-        onValidated(leaderEpoch);
+        onValidated(version);
         // Without the lower next offset, records that are missing from the pages count as finished.
         writeHeader();
         pages.write(records);
         context.host.keepOrder();
     }
 
-    private void onValidated(int leaderEpoch) {
-        validatedEpoch = leaderEpoch;
+    private void onValidated(LogVersion version) {
+        log = version;
+        validatedEpoch = version.leaderEpoch();
         lastScanMs = context.nowMs();
         scans.clear();
     }
@@ -234,6 +277,7 @@ final class SharePartition {
     /// stored pages: the header's tombstone, or a header with a higher state epoch.
     void discard() {
         deliveries.removeFrom(0);
+        deliveries.unverified.clear();
         deliveries.updateCharge();
         pages.write(records);
         context.host.keepOrder();
@@ -259,6 +303,8 @@ final class SharePartition {
                         stateEpoch,
                         nextOffset,
                         validatedEpoch,
+                        log,
+                        deliveries.unverified.hashes(),
                         records.isOrdered(),
                         deliveries.totals(),
                         deliveries.lastRemovalMs());
@@ -286,7 +332,7 @@ final class SharePartition {
                             .toList();
             copies.start(
                     new ShareTask.CopyDeadLetters(
-                            context.group, context.host.nextTaskId(), id, letters),
+                            context.group, context.host.nextTaskId(), id, validatedEpoch, letters),
                     COPY_TIMEOUT_MS);
         }
     }
@@ -296,8 +342,17 @@ final class SharePartition {
         return new ShareTask.DeadLetter(record.offset, record.deliveryCount, reason);
     }
 
+    /// Returns whether the position must be compared with the leader's log now. After a possible
+    /// loss of records, that cannot wait for a demand: the lag and backups also use the position.
+    private boolean needsValidation() {
+        if (isWanted() || !records.archiving.isEmpty()) {
+            return validatedEpoch < currentLeaderEpoch;
+        }
+        return hasLeader && log.leaderEpoch() >= 0 && log.leaderEpoch() < firstIntactEpoch;
+    }
+
     private void maybeScan(int target) {
-        if (!isWanted() && records.isEmpty()) {
+        if (!isWanted() && records.isEmpty() && !needsValidation()) {
             scans.clear();
             revisit.cancel();
             return;
@@ -319,10 +374,8 @@ final class SharePartition {
             }
             revisitIn(MEMORY_RETRY_MS);
         }
-        boolean needsValidation =
-                validatedEpoch < currentLeaderEpoch && (isWanted() || !records.archiving.isEmpty());
         long untilCheckMs = lastScanMs + RETENTION_CHECK_INTERVAL_MS - context.nowMs();
-        if (needsValidation || untilCheckMs <= 0) {
+        if (needsValidation() || untilCheckMs <= 0) {
             scan(Optional.empty(), 0);
         } else {
             revisitIn(untilCheckMs);
@@ -354,6 +407,7 @@ final class SharePartition {
                         start,
                         Math.max(0, nextOffset),
                         validatedEpoch,
+                        log,
                         maxRecords,
                         maxWaitMs,
                         context.config.isolation(topic.get().hasKafkaDefaults()),
@@ -376,6 +430,9 @@ final class SharePartition {
     }
 
     private Limit limit() {
+        if (context.isLimitedByDisk()) {
+            return Limit.DISK;
+        }
         if (records.freeLocks() == 0) {
             return Limit.LOCKS;
         }

@@ -13,18 +13,22 @@ public final class ShareSizes {
     static final int RESEND_OFFSET_BYTES = 128;
     static final int RECORD_BYTES = 160;
 
-    /// What a record needs in addition if its partition is ordered by key.
+    /// The additional heap for each record of a partition that is ordered by key.
     static final int KEY_BYTES = 40;
 
     static final int LOCK_BYTES = 240;
+    static final int UNVERIFIED_MEMBER_BYTES = 24;
 
     /// The records that a partition can hold without asking for memory, so that it always advances.
     static final int RESERVED_RECORDS = 4;
 
-    static final int PARTITION_BYTES = 1_100 + RESERVED_RECORDS * (RECORD_BYTES + KEY_BYTES);
+    static final int PARTITION_BYTES = 1_700 + RESERVED_RECORDS * (RECORD_BYTES + KEY_BYTES);
 
     /// The disk space for a small change, such as that of a typical poll.
     static final int WRITE_BYTES = 256;
+
+    /// The part of a client's disk allowance that new deliveries leave for acknowledgements.
+    static final int ACKNOWLEDGEMENT_MARGIN_BYTES = 4 << 10;
 
     /// Reasons up to this length, which include the default ones, are not charged separately.
     private static final int SHORT_REASON_LENGTH = 48;
@@ -67,6 +71,11 @@ public final class ShareSizes {
                     page.ranges().stream()
                             .mapToLong(range -> ofStoredRun(range.run()) + ofReason(range.status()))
                             .sum();
+            case ShareRecord.Header header ->
+                    48
+                            + (long) Long.BYTES
+                                    * (header.log().epochs().entries().size()
+                                            + header.unverifiedMembers().size());
             default -> 32;
         };
     }

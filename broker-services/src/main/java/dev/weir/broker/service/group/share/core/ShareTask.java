@@ -22,9 +22,14 @@ public sealed interface ShareTask {
     /// Copies records to the dead-letter topic. Completed by [ShareEvent.DeadLettersCopied].
     ///
     /// @param id distinguishes the tasks of a shard
+    /// @param leaderEpoch the only leader epoch in which the offsets are known to be valid
     /// @param letters from 1 to 500, in offset order
     record CopyDeadLetters(
-            String group, long id, TopicIdPartition partition, List<DeadLetter> letters)
+            String group,
+            long id,
+            TopicIdPartition partition,
+            int leaderEpoch,
+            List<DeadLetter> letters)
             implements ShareTask {}
 
     /// A record that was rejected or has reached the delivery limit.

@@ -166,7 +166,7 @@ final class SubscribedTopics {
                     break;
                 }
                 var id = new TopicIdPartition(topicId, i);
-                put(ShareRecord.Header.startingAt(id, 0, SharePartition.NO_POSITION)).want(0);
+                put(ShareRecord.Header.startingAt(id, 0, SharePartition.NO_POSITION, -1)).want(0);
             }
         }
         topic.lacksMemory = topic.partitions.size() < count;
@@ -176,8 +176,10 @@ final class SubscribedTopics {
     /// Restarts an existing partition of a subscribed topic at an offset.
     void reset(TopicIdPartition id, long offset) {
         var old = find(id);
+        int leaderEpoch = context.host.image().topics().partition(id).orElseThrow().leaderEpoch();
         var header =
-                ShareRecord.Header.startingAt(id, old == null ? 0 : old.stateEpoch + 1, offset);
+                ShareRecord.Header.startingAt(
+                        id, old == null ? 0 : old.stateEpoch + 1, offset, leaderEpoch);
         context.host.write(header);
         if (old != null) {
             old.discard();
@@ -247,6 +249,12 @@ final class SubscribedTopics {
             partition.updateLeader(current.partitions().get(partition.id.partition()));
         }
         return topic.partitions.size() < current.partitions().size();
+    }
+
+    void onMemberReturned(String memberId) {
+        for (var topic : byName.values()) {
+            topic.partitions.values().forEach(partition -> partition.onMemberReturned(memberId));
+        }
     }
 
     void onConfigChanged(ShareGroupConfig previous) {

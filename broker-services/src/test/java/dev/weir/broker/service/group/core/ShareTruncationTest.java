@@ -1,0 +1,240 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.service.group.core;
+
+import static dev.weir.broker.service.group.core.ShareGroupFixture.LOCK_MS;
+import static dev.weir.broker.service.group.core.ShareGroupFixture.PARTITION;
+import static dev.weir.broker.service.group.core.ShareGroupFixture.demand;
+import static dev.weir.broker.service.group.core.ShareGroupFixture.heartbeat;
+import static dev.weir.broker.service.group.share.core.Acknowledgement.Type.ACCEPT;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.weir.broker.service.group.share.core.Acknowledgement;
+import dev.weir.broker.service.group.share.core.AcquiredRange;
+import dev.weir.broker.service.group.share.core.LogVersion;
+import dev.weir.broker.service.group.share.core.ShareDemand;
+import dev.weir.broker.service.group.share.core.ShareEvent;
+import dev.weir.broker.service.group.share.core.ShareGroupSnapshot.Limit;
+import dev.weir.common.RecoveredLeaderEpochs;
+import dev.weir.log.epoch.LeaderEpochHistory;
+import dev.weir.log.epoch.LeaderEpochHistory.EpochEnd;
+import dev.weir.metadata.record.PartitionCreated;
+import dev.weir.metadata.record.TopicCreated;
+
+import org.junit.jupiter.api.Test;
+
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.UUID;
+
+/// Tests that a share group skips no record that has taken the offset of a lost one.
+class ShareTruncationTest {
+
+    private final ShareGroupFixture group = new ShareGroupFixture();
+    private final ShareGroupFixture.Session grpc = group.grpcSession();
+    private final ShareGroupFixture.Session kafka = group.kafkaSession();
+
+    @Test
+    void lateAcknowledgementInAnotherSessionDoesNotFinishTheReplacement() {
+        acquireOffsetOne();
+        kafka.close();
+        replaceOffsetOne();
+        group.failOver();
+        for (int i = 0; i < 10; i++) {
+            group.advance(LOCK_MS);
+            group.call(heartbeat(1));
+        }
+
+        assertOnlySecondAcknowledgementCounts(group.kafkaSession());
+    }
+
+    @Test
+    void retriedAcknowledgementDoesNotVerifyItsMember() {
+        acquireOffsetOne();
+        replaceOffsetOne();
+        kafka.acquire(1);
+        long received = kafka.receivedSequence;
+
+        for (var demand : List.of(ShareDemand.NONE, demand(1, false), demand(1, false))) {
+            kafka.receivedSequence = received;
+            assertThat(
+                            kafka.poll(demand, false, Acknowledgement.of(PARTITION, 1, 1, ACCEPT))
+                                    .refused())
+                    .containsExactly(0);
+        }
+    }
+
+    @Test
+    void memberThatWasRemovedDuringTheElectionIsUnverified() {
+        acquireOffsetOne();
+        group.advance(45_000);
+        replaceOffsetOne();
+
+        assertThat(group.errorOf(heartbeat(1))).isEqualTo(GroupError.UNKNOWN_MEMBER);
+        group.call(heartbeat(0));
+
+        assertOnlySecondAcknowledgementCounts(kafka);
+    }
+
+    @Test
+    void membersAreUnverifiedEvenIfTheCoordinatorHasLostTheirDeliveries() {
+        group.append(1, 1);
+        kafka.acquire(1);
+        var log = group.coordinator.log;
+        int kept = log.size();
+        group.append(1, 1);
+        kafka.acquire(1);
+        log.subList(kept, log.size()).clear();
+        group.failOver();
+
+        replaceOffsetOne();
+
+        assertOnlySecondAcknowledgementCounts(kafka);
+    }
+
+    @Test
+    void cleanElectionsRepeatNothing() {
+        acquireOffsetOne();
+        for (int i = 0; i < 20; i++) {
+            group.changeLeader();
+            group.changeLeader();
+            group.append(1, 1);
+        }
+
+        kafka.acknowledge(ACCEPT, 1, 1);
+        assertThat(kafka.acquire(50)).containsExactly(new AcquiredRange(2, 21, 1));
+    }
+
+    @Test
+    void groupWithoutMembersLaterReceivesTheRecordsOfAReturningLeader() {
+        group.append(2, 1);
+        group.electUncleanly(2, 0);
+        group.append(3, 1);
+        grpc.acquire(5);
+        grpc.acknowledge(ACCEPT, 0, 4);
+        group.call(heartbeat(-1));
+        group.failOver();
+
+        group.electUncleanly(2, 6);
+
+        assertThat(grpc.acquire(10)).containsExactly(new AcquiredRange(2, 7, 1));
+    }
+
+    @Test
+    void idleGroupRewindsWithoutWaitingForAMember() {
+        group.append(5, 1);
+        grpc.acquire(5);
+        grpc.acknowledge(ACCEPT, 0, 4);
+        group.advance(86_400_000);
+
+        replaceOffsetOne();
+
+        assertThat(group.state().startOffset()).isEqualTo(1);
+        assertThat(group.scans).isEmpty();
+    }
+
+    @Test
+    void membersAreUnverifiedAfterAQuorumRecovery() {
+        group.append(1, 1);
+        kafka.acquire(1);
+
+        group.recoverQuorum();
+        group.append(5, 1);
+
+        assertOnlySecondAcknowledgementCounts(kafka);
+    }
+
+    @Test
+    void groupThatIsPausedAtALimitRewinds() {
+        group.configure("share.ordering", "key");
+        group.configure("share.partition.max.pending.records", 100);
+        group.append(200, 1);
+        grpc.acquire(1);
+        assertThat(group.state().limit()).isEqualTo(Limit.PENDING_RECORDS);
+
+        group.electUncleanly(50, 0);
+
+        assertThat(group.state().nextOffset()).isEqualTo(50);
+    }
+
+    @Test
+    void resetDoesNotSkipRecordsThatAreWrittenAfterIt() {
+        group.append(5, 1);
+        group.call(heartbeat(-1));
+        group.call(new ShareEvent.ResetOffsets(new TreeMap<>(Map.of(PARTITION, 5L))));
+        group.failOver();
+
+        replaceOffsetOne();
+
+        assertThat(grpc.acquire(10)).containsExactly(new AcquiredRange(1, 5, 1));
+    }
+
+    @Test
+    void startAtTheEndDoesNotSkipRecordsThatAreWrittenAfterIt() {
+        group.append(5, 1);
+        assertThat(kafka.acquire(1)).isEmpty();
+        group.failOver();
+
+        replaceOffsetOne();
+
+        assertThat(grpc.acquire(10)).containsExactly(new AcquiredRange(1, 5, 1));
+    }
+
+    @Test
+    void recreatedTopicIsReadFromItsStart() {
+        acquireOffsetOne();
+        group.coordinator.deleteTopic("t");
+        var id = new UUID(7, 7);
+        group.apply(
+                new TopicCreated(id, "t"),
+                new PartitionCreated(id, 0, ShareGroupFixture.newPartition(0).state()));
+        var demand = new ShareDemand(new TreeSet<>(List.of(id)), new TreeSet<>(), 10, 1_000, false);
+        group.call(new ShareEvent.Await(kafka.id, demand, 0));
+
+        assertThat(kafka.poll(demand, false).acquired().getFirst().ranges())
+                .containsExactly(new AcquiredRange(0, 1, 1));
+        assertThat(kafka.tryAcknowledge(ACCEPT, 1, 1)).isFalse();
+    }
+
+    @Test
+    void logWithoutEvidenceOfCommonRecordsIsReadFromItsStart() {
+        var read =
+                new LogVersion(
+                        3,
+                        LeaderEpochHistory.empty().assign(3, 50),
+                        Optional.of(new LogVersion.Batch(60, 1)));
+        var sameEpoch = new EpochEnd(3, 90);
+        int recovered = RecoveredLeaderEpochs.SKIPPED;
+
+        assertThat(read.commonEndOffset(4, 10, _ -> new EpochEnd(2, 90), _ -> true)).isEqualTo(10);
+        assertThat(read.commonEndOffset(recovered, 10, _ -> sameEpoch, _ -> false)).isEqualTo(10);
+        assertThat(read.commonEndOffset(recovered, 10, _ -> sameEpoch, _ -> true)).isEqualTo(90);
+        assertThat(read.commonEndOffset(4, 10, _ -> sameEpoch, _ -> false)).isEqualTo(90);
+    }
+
+    private void acquireOffsetOne() {
+        group.append(1, 1);
+        kafka.acquire(1);
+        group.append(1, 1);
+        assertThat(kafka.acquire(1)).containsExactly(new AcquiredRange(1, 1, 1));
+    }
+
+    private void replaceOffsetOne() {
+        group.electUncleanly(1, 0);
+        group.append(5, 1);
+    }
+
+    private void assertOnlySecondAcknowledgementCounts(ShareGroupFixture.Session session) {
+        assertThat(session.acquire(10)).containsExactly(new AcquiredRange(1, 1, 1));
+        assertThat(session.tryAcknowledge(ACCEPT, 1, 1)).isFalse();
+        assertThat(session.acquire(10)).containsExactly(new AcquiredRange(1, 1, 1));
+        session.acknowledge(ACCEPT, 1, 1);
+
+        group.failOver();
+        assertThat(session.acquire(10)).containsExactly(new AcquiredRange(2, 5, 1));
+        session.acknowledge(ACCEPT, 2, 5);
+    }
+}
