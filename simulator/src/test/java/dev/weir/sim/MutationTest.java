@@ -24,8 +24,8 @@ class MutationTest {
     private static final boolean IS_ALL = "all".equals(System.getProperty("sim.mutations"));
     private static final long MAX_SEEDS = IS_ALL ? 10_000 : 200;
 
-    /// The limit for classic groups, voters, the journal and operator mistakes, whose seeds are
-    /// cheap and some of whose bugs need rare events.
+    /// The limit for classic groups, share groups, voters, the journal and operator mistakes, whose
+    /// seeds are cheap and some of whose bugs need rare events.
     private static final long MAX_CHEAP_SEEDS = 10_000;
 
     /// Some bugs in transactions occur in about one seed of a hundred. They are searched for only
@@ -94,6 +94,7 @@ class MutationTest {
             var startNs = System.nanoTime();
             boolean isCheap =
                     scenario == SimulationScenario.CLASSIC
+                            || scenario == SimulationScenario.SHARE
                             || scenario == SimulationScenario.VOTERS
                             || scenario == SimulationScenario.JOURNAL
                             || scenario == SimulationScenario.MISTAKES;

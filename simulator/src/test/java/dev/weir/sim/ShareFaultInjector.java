@@ -20,6 +20,7 @@ final class ShareFaultInjector {
         ADD_PARTITION(300),
         FAIL_DEAD_LETTER_TOPIC(500),
         ELECT_UNCLEANLY(200),
+        ELECT_FORMER_LEADER(150),
         DELETE_RECORDS(200),
         COMPACT_RECORDS(300),
         RESET_OFFSETS(150);
@@ -68,8 +69,8 @@ final class ShareFaultInjector {
                     simulation.replaceSession(engine.nextInt(plan.sessions()), engine.chance(800));
             case COMPACT_OFFSETS -> simulation.log().compact();
             case CHANGE_LEADER -> {
-                partition.elect(engine.chance(500), 0);
-                engine.schedule(engine.nextInt(600), "elect", () -> partition.elect(true, 0));
+                partition.elect(engine.chance(500));
+                engine.schedule(engine.nextInt(600), "elect", () -> partition.elect(true));
             }
             case ADD_PARTITION -> {
                 if (simulation.partitions().size() < MAX_PARTITIONS) {
@@ -77,7 +78,8 @@ final class ShareFaultInjector {
                 }
             }
             case FAIL_DEAD_LETTER_TOPIC -> simulation.failDeadLetterTopic(engine.nextInt(3_000));
-            case ELECT_UNCLEANLY -> partition.elect(true, engine.pick(2, 10, 200));
+            case ELECT_UNCLEANLY -> partition.electUncleanly(engine.pick(2, 10, 200));
+            case ELECT_FORMER_LEADER -> partition.electFormerLeader();
             case DELETE_RECORDS -> partition.deletePrefix();
             case COMPACT_RECORDS -> partition.compact();
             case RESET_OFFSETS ->

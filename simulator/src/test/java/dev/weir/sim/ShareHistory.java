@@ -2,6 +2,7 @@
 package dev.weir.sim;
 
 import dev.weir.broker.service.group.core.GroupEffect;
+import dev.weir.broker.service.group.share.core.Acknowledgement;
 import dev.weir.broker.service.group.share.core.ShareEvent;
 import dev.weir.broker.service.group.share.core.ShareResult;
 import dev.weir.broker.service.group.share.core.ShareTask;
@@ -10,6 +11,7 @@ import org.jspecify.annotations.Nullable;
 
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -39,6 +41,16 @@ final class ShareHistory {
     private final List<Entry> entries = new ArrayList<>();
     private final Map<Long, GroupEffect> responses = new HashMap<>();
     private final Map<Long, ShareEvent.Poll> pollsOfDeposed = new HashMap<>();
+    private final IdentityHashMap<Acknowledgement, Integer> readEpochs = new IdentityHashMap<>();
+
+    /// Notes the leader epoch in which a member read the records that it is going to acknowledge.
+    void addReadEpoch(Acknowledgement acknowledgement, int leaderEpoch) {
+        readEpochs.put(acknowledgement, leaderEpoch);
+    }
+
+    @Nullable Integer readEpochOf(Acknowledgement acknowledgement) {
+        return readEpochs.get(acknowledgement);
+    }
 
     List<Entry> entries() {
         return entries;

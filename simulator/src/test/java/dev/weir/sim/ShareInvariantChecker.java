@@ -29,7 +29,10 @@ import java.util.Set;
 ///   letter.
 /// - `HOLDER`: no record is acquired while its previous lock is valid.
 /// - `ACK`: only the holder's acknowledgement is confirmed, and it is not refused while the lock is
-///   valid, even after a failover.
+///   valid, even after a failover. The exception is a Kafka acknowledgement after an unclean
+///   election, whose records may be delivered again.
+/// - `REPLACED`: a member's acknowledgement never finishes or releases another record than the one
+///   that it has read.
 /// - `ORDER`: with order per key, a record is acquired only after the earlier ones of its key are
 ///   finished.
 /// - `COUNT`: the delivery count includes every delivery, excludes responses that are known to be
@@ -39,7 +42,7 @@ import java.util.Set;
 /// - `OFFSET`: an acquired offset is that of a record in the reported leader epoch.
 final class ShareInvariantChecker {
 
-    /// What the history so far proves about one record.
+    /// The state of one record, as far as the checked part of the history determines it.
     private static final class Progress {
         final SimSharePartition.Item item;
         final List<ShareHistory.Request> requests = new ArrayList<>();
@@ -60,6 +63,7 @@ final class ShareInvariantChecker {
 
         boolean mayBeAccepted;
         boolean mayBeRejected;
+        boolean mayBeRepeated;
         boolean isAccepted;
         boolean isArchiving;
         boolean hasAcquiredSuccessor;
@@ -190,6 +194,14 @@ final class ShareInvariantChecker {
             boolean isHolder =
                     meant.size()
                             == acknowledgement.lastOffset() - acknowledgement.firstOffset() + 1;
+            if (isHolder
+                    && isAmbiguous(acknowledgement)
+                    && (result == null || result.refused().contains(i))) {
+                for (var record : meant) {
+                    record.mayBeRepeated = true;
+                    onUndelivered(record, false);
+                }
+            }
             if (result != null && result.refused().contains(i)) {
                 counters.refusals++;
                 // Kafka's acknowledgements of a partition fail together.
@@ -216,10 +228,34 @@ final class ShareInvariantChecker {
         }
         locks.values().removeIf(record -> record.holder == null);
         if (result == null) {
+            // The poll may have acquired these again, under a lock that the next poll takes back.
+            held.stream()
+                    .filter(record -> record.mayBeRepeated)
+                    .forEach(record -> unlock(record, false));
             counters.unansweredPolls++;
             unansweredPolls++;
         } else {
             result.acquired().forEach(acquisition -> onAcquisition(request, poll, acquisition));
+        }
+    }
+
+    private boolean isAmbiguous(Acknowledgement acknowledgement) {
+        return acknowledgement.deliveryCount() == 0
+                && acknowledgement.type() != Acknowledgement.Type.RENEW
+                && simulation.partition(acknowledgement.partition()).firstUncleanElectionMs()
+                        <= nowMs;
+    }
+
+    private void checkIdentity(Progress record, Acknowledgement acknowledgement) {
+        var readEpoch = history.readEpochOf(acknowledgement);
+        if (readEpoch != null && acknowledgement.type() != Acknowledgement.Type.RENEW) {
+            var read =
+                    simulation.partition(record.item.partition).find(record.item.offset, readEpoch);
+            require(
+                    record.item.equals(read),
+                    "REPLACED",
+                    record,
+                    "got the acknowledgement of the record that it has replaced");
         }
     }
 
@@ -250,6 +286,7 @@ final class ShareInvariantChecker {
     private void onAcknowledged(
             Progress record, Acknowledgement acknowledgement, boolean isConfirmed) {
         if (isConfirmed) {
+            checkIdentity(record, acknowledgement);
             // The lock still existed, so no earlier attempt took effect.
             record.mayBeAccepted = false;
             record.mayBeRejected = false;
@@ -310,6 +347,11 @@ final class ShareInvariantChecker {
                 }
                 var record = progressOf(item);
                 record.requests.add(request);
+                if (record.mayBeRepeated
+                        && record.holder != null
+                        && record.holder.session().equals(poll.session())) {
+                    record.lockedUntilMs = 0;
+                }
                 checkAcquirable(record, range.deliveryCount());
                 lock(record, poll, range.deliveryCount());
             }
@@ -359,6 +401,7 @@ final class ShareInvariantChecker {
         counters.redeliveries += count > 1 ? 1 : 0;
         counters.expiredLocks += record.lockedUntilMs > 0 ? 1 : 0;
         record.holder = poll;
+        record.mayBeRepeated = false;
         record.lockedUntilMs = nowMs + plan.lockMs();
         record.count = count;
         record.minCount = count;
@@ -370,14 +413,16 @@ final class ShareInvariantChecker {
 
     private void onCopy(ShareTask.CopyDeadLetters task) {
         for (var letter : task.letters()) {
-            var items =
-                    simulation.partition(task.partition()).written().stream()
-                            .filter(item -> item.offset == letter.offset())
-                            .toList();
-            // A task has no leader epoch, so an offset that was reused after a truncation is
-            // ambiguous.
-            if (items.size() == 1 && !resetting.contains(task.partition())) {
-                var record = progressOf(items.getFirst());
+            if (!resetting.contains(task.partition())) {
+                var item =
+                        simulation
+                                .partition(task.partition())
+                                .find(letter.offset(), task.leaderEpoch());
+                if (item == null) {
+                    throw new InvariantViolation(
+                            "OFFSET", "no record has offset " + letter.offset() + " of " + task);
+                }
+                var record = progressOf(item);
                 require(
                         mayBeGivenUp(record)
                                 && (record.mayBeRejected

@@ -43,14 +43,14 @@ final class ShareMutations {
                                     "PartitionDeliveries",
                                     "&& record.lock.holder.equals(holder)",
                                     "")
-                            .withLikelySeed(19),
+                            .withLikelySeed(23),
                     inShare(
                                     "confirms a renewal without a commit",
                                     "ACK",
                                     "PollProcessor",
                                     "context.host.confirmLeadership();",
                                     "")
-                            .withLikelySeed(54),
+                            .withLikelySeed(81),
                     inShare(
                             "does not block a key during a retry delay",
                             "ORDER",
@@ -64,14 +64,14 @@ final class ShareMutations {
                                     "SharePartition",
                                     "outcome.copied().forEach(",
                                     "outcome.task().letters().stream().map(ShareTask.DeadLetter::offset).forEach(")
-                            .withLikelySeed(8),
+                            .withLikelySeed(1),
                     inShare(
                                     "writes the header before the pages",
                                     "LOST ORDER",
                                     "SharePartition",
                                     "pages.write(records); writeHeader();",
                                     "writeHeader(); pages.write(records);")
-                            .withLikelySeed(9),
+                            .withLikelySeed(4),
                     inShare(
                                     "skips the records that do not fit a limit",
                                     "LOST ORDER",
@@ -85,7 +85,7 @@ final class ShareMutations {
                                     "PollProcessor",
                                     "holder.undoLocksAfter(poll.receivedSequence());",
                                     "")
-                            .withLikelySeed(3),
+                            .withLikelySeed(6),
                     inShare(
                             "forgets retry delays in a failover",
                             "DELAY",
@@ -103,6 +103,51 @@ final class ShareMutations {
                             "OFFSET",
                             "SharePartition",
                             "deliveries.removeFrom(nextOffset);",
+                            ""),
+                    inShare(
+                            "compares only the last leader epoch",
+                            "LOST ORDER OFFSET",
+                            "LogVersion",
+                            "end.leaderEpoch() == own.leaderEpoch()",
+                            "true"),
+                    inShare(
+                            "ignores where a common epoch ended in the log that was read",
+                            "LOST ORDER OFFSET",
+                            "LogVersion",
+                            "Math.min(ownEndOffset, end.endOffset())",
+                            "end.endOffset()"),
+                    inShare(
+                            "forgets the leader epochs in a failover",
+                            "LOST ORDER OFFSET",
+                            "SharePartition",
+                            "log = header.log();",
+                            "log = LogVersion.inEpoch(validatedEpoch);"),
+                    inShare(
+                                    "trusts all members after a truncation",
+                                    "REPLACED",
+                                    "UnverifiedMembers",
+                                    "add(context.consumerIds.get());",
+                                    "")
+                            .withLikelySeed(155),
+                    inShare(
+                                    "verifies a member by its first acknowledgement",
+                                    "REPLACED",
+                                    "UnverifiedMembers",
+                                    "!repetition.isDelivered ||",
+                                    "")
+                            .withLikelySeed(66),
+                    inShare(
+                                    "forgets unverified members in a failover",
+                                    "REPLACED",
+                                    "UnverifiedMembers",
+                                    "hashes = stored;",
+                                    "hashes = List.of();")
+                            .withLikelySeed(177),
+                    inShare(
+                            "never verifies a member",
+                            "STUCK",
+                            "PartitionDeliveries",
+                            "unverified.onRepeated(holder, repeated);",
                             ""),
                     inShare(
                             "does not wake waiting sessions",

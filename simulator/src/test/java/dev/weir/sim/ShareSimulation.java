@@ -200,10 +200,14 @@ final class ShareSimulation extends CoordinatorSimulation {
                 case LOCKS -> counters.lockLimits++;
                 case PENDING_RECORDS -> counters.pendingLimits++;
                 case MEMORY -> counters.memoryLimits++;
-                case NONE, ORDERING_CHANGE -> {}
+                case NONE, ORDERING_CHANGE, DISK -> {}
             }
         }
         engine.schedule(engine.nextInt(600), "produce", this::produce);
+    }
+
+    ShareHistory history() {
+        return history;
     }
 
     ShareSimulationPlan plan() {
@@ -382,6 +386,9 @@ final class ShareSimulation extends CoordinatorSimulation {
 
     private ShareEvent copy(ShareTask.CopyDeadLetters task) {
         var copied = new ArrayList<Long>();
+        if (task.leaderEpoch() != partition(task.partition()).epoch()) {
+            return new ShareEvent.DeadLettersCopied(task, copied, "the leader has changed");
+        }
         for (var letter : task.letters()) {
             if (engine.nowMs() < deadLettersFailUntilMs || isUnlucky()) {
                 counters.failedCopies++;

@@ -51,7 +51,7 @@ record ShareSimulationPlan(
         }
         int sessions = engine.pick(1, 2, 3, 5);
         // Enough for three partitions and the sessions, but for few records.
-        int scarceBytes = 12_000 + 2_200 * sessions;
+        int scarceBytes = 14_400 + 2_200 * sessions;
         return new ShareSimulationPlan(
                 sessions,
                 engine.pick(2, 6, 30),
@@ -72,6 +72,11 @@ record ShareSimulationPlan(
                 engine.pick(30, 200, 500),
                 engine.pick(300, 800, 2_000),
                 List.copyOf(faults));
+    }
+
+    boolean hasUncleanElections() {
+        return faults.contains(ShareFaultInjector.Fault.ELECT_UNCLEANLY)
+                || faults.contains(ShareFaultInjector.Fault.ELECT_FORMER_LEADER);
     }
 
     /// Returns whether workers join the group. Offsets can be reset only while it has no members.

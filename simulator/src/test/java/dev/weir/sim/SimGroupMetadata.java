@@ -112,9 +112,10 @@ final class SimGroupMetadata {
     }
 
     /// Starts a leader epoch of a partition other than the offsets partition.
-    void elect(TopicIdPartition id, boolean hasLeader, int epoch) {
+    void elect(TopicIdPartition id, boolean hasLeader, int epoch, int uncleanEpoch) {
         var next =
                 state(1, epoch, epoch).toBuilder()
+                        .uncleanEpoch(uncleanEpoch)
                         .leader(hasLeader ? OptionalInt.of(1) : OptionalInt.empty())
                         .build();
         change(List.of(PartitionChanged.to(id.topicId(), id.partition(), next)));

@@ -1,14 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.sim;
 
+import dev.weir.broker.service.group.share.core.LogVersion;
 import dev.weir.broker.service.group.share.core.ScanOutcome;
 import dev.weir.broker.service.group.share.core.ScanQuery;
 import dev.weir.common.TopicIdPartition;
+import dev.weir.log.epoch.LeaderEpochHistory;
+import dev.weir.log.epoch.LeaderEpochHistory.EpochEnd;
+import dev.weir.replica.core.LogTail;
 
 import org.jspecify.annotations.Nullable;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.TreeMap;
@@ -61,10 +66,14 @@ final class SimSharePartition {
     private final List<Item> written = new ArrayList<>();
     private final NavigableMap<Long, Item> retained = new TreeMap<>();
 
-    /// The end offset of each earlier leader epoch.
-    private final List<Long> epochEndOffsets = new ArrayList<>();
+    /// The highest end offset that the records of each leader epoch have ever had.
+    private final Map<Integer, Long> epochEndOffsets = new TreeMap<>();
 
     private final List<Runnable> waitingScans = new ArrayList<>();
+    private LeaderEpochHistory epochs = LeaderEpochHistory.empty();
+    private int epoch;
+    private int uncleanEpoch;
+    private long firstUncleanElectionMs = Long.MAX_VALUE;
     private long startOffset;
     private long endOffset;
     private boolean hasLeader = true;
@@ -88,7 +97,11 @@ final class SimSharePartition {
     }
 
     int epoch() {
-        return epochEndOffsets.size();
+        return epoch;
+    }
+
+    long firstUncleanElectionMs() {
+        return firstUncleanElectionMs;
     }
 
     /// Returns all records that were ever appended.
@@ -123,31 +136,71 @@ final class SimSharePartition {
     /// Appends a batch. It often follows offsets that are not delivered, such as aborted records,
     /// so that a few records occupy several of the coordinator's pages.
     void append(int count) {
-        endOffset += engine.pick(0, 0, 1, 60, 125);
+        write(epoch, engine.pick(0, 0, 1, 60, 125), count);
+        completeWaitingScans();
+    }
+
+    private void write(int inEpoch, int skippedOffsets, int count) {
+        epochs = epochs.assign(inEpoch, endOffset);
+        endOffset += skippedOffsets;
         long batchEndOffset = endOffset + count;
         for (; endOffset < batchEndOffset; endOffset++) {
             var item = new Item(this, engine.nextInt(simulation.plan().keys() + 1), batchEndOffset);
             written.add(item);
             retained.put(endOffset, item);
         }
-        completeWaitingScans();
+        epochEndOffsets.put(inEpoch, endOffset);
     }
 
-    /// Starts a new leader epoch.
-    ///
-    /// @param lostOffsets the length of the tail that an unclean election removes
-    void elect(boolean findsLeader, int lostOffsets) {
-        endOffset = Math.max(startOffset, endOffset - lostOffsets);
-        epochEndOffsets.add(endOffset);
-        epochEndOffsets.replaceAll(offset -> Math.min(offset, endOffset));
+    /// Starts a new leader epoch with the same log.
+    void elect(boolean findsLeader) {
+        epoch++;
+        announce(findsLeader);
+    }
+
+    /// Elects a leader that lacks the end of the log. It often reuses the lost offsets at once.
+    void electUncleanly(int lostOffsets) {
+        startUncleanEpoch(Math.max(startOffset, endOffset - lostOffsets));
+        if (engine.chance(700)) {
+            write(epoch, 0, 10);
+        }
+        announce(true);
+    }
+
+    /// Elects a former leader that lacks the last epoch, and has records of its own epoch that it
+    /// never replicated. If there can be none, changes the leader so that a later call finds one.
+    void electFormerLeader() {
+        var entries = epochs.entries();
+        if (entries.size() >= 2) {
+            int formerEpoch = entries.get(entries.size() - 2).leaderEpoch();
+            long commonOffset = entries.getLast().startOffset();
+            if (commonOffset >= startOffset
+                    && epochEndOffsets.getOrDefault(formerEpoch, 0L) == commonOffset) {
+                startUncleanEpoch(commonOffset);
+                write(formerEpoch, 0, engine.pick(1, 10));
+                announce(true);
+                return;
+            }
+        }
+        elect(true);
+    }
+
+    private void startUncleanEpoch(long commonOffset) {
+        uncleanEpoch = ++epoch;
+        firstUncleanElectionMs = Math.min(firstUncleanElectionMs, engine.nowMs());
+        endOffset = commonOffset;
+        epochs = epochs.truncateFromEnd(endOffset);
         for (var item : written) {
             if (item.offset >= endOffset && !item.isTruncated()) {
                 item.truncatedInEpoch = epoch();
             }
         }
         remove(endOffset, Long.MAX_VALUE);
+    }
+
+    private void announce(boolean findsLeader) {
         hasLeader = findsLeader;
-        simulation.metadata().elect(id, hasLeader, epoch());
+        simulation.metadata().elect(id, hasLeader, epoch, uncleanEpoch);
         completeWaitingScans();
     }
 
@@ -202,15 +255,24 @@ final class SimSharePartition {
             return new ScanOutcome.Failed("the partition has no leader");
         }
         if (query.start().isPresent()) {
-            return new ScanOutcome.Summary(List.of(), startOffset, startOffset, epoch());
+            return new ScanOutcome.Summary(List.of(), startOffset, startOffset, version());
         }
-        boolean isEarlierEpoch = query.leaderEpoch() >= 0 && query.leaderEpoch() < epoch();
-        long validEndOffset = isEarlierEpoch ? epochEndOffsets.get(query.leaderEpoch()) : endOffset;
+        long validEndOffset =
+                query.log().commonEndOffset(epoch, startOffset, this::endOfEpoch, _ -> true);
         if (validEndOffset < query.offset()) {
             simulation.counters().truncations++;
-            return new ScanOutcome.Truncated(validEndOffset, epoch());
+            return new ScanOutcome.Truncated(validEndOffset, version());
         }
         return summarize(query);
+    }
+
+    private LogVersion version() {
+        return LogVersion.of(epoch, new LogTail(endOffset, endOffset, epochs));
+    }
+
+    private EpochEnd endOfEpoch(int requested) {
+        return epochs.endOffsetFor(requested, endOffset)
+                .orElseGet(() -> new EpochEnd(epochs.latestEpoch().orElse(requested), endOffset));
     }
 
     private ScanOutcome summarize(ScanQuery query) {
@@ -242,6 +304,6 @@ final class SimSharePartition {
                             endsBatch,
                             query.hashesKeys() ? keys : List.of()));
         }
-        return new ScanOutcome.Summary(runs, offset, startOffset, epoch());
+        return new ScanOutcome.Summary(runs, offset, startOffset, version());
     }
 }

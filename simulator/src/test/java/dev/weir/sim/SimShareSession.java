@@ -28,7 +28,19 @@ final class SimShareSession {
     private static final int HEARTBEAT_MS = 10_000;
 
     /// An acknowledgement that the worker will send.
-    private record Decision(long dueMs, Acknowledgement acknowledgement) {}
+    ///
+    /// @param sequence the poll that acquired the records
+    /// @param leaderEpoch the epoch in which they were read
+    private record Decision(
+            long dueMs, long sequence, int leaderEpoch, Acknowledgement acknowledgement) {
+
+        boolean isReplacedBy(ShareResult.Acquisition acquisition, AcquiredRange range) {
+            return leaderEpoch != acquisition.leaderEpoch()
+                    && acknowledgement.partition().equals(acquisition.partition())
+                    && acknowledgement.firstOffset() <= range.lastOffset()
+                    && acknowledgement.lastOffset() >= range.firstOffset();
+        }
+    }
 
     private final ShareSimulation simulation;
     private final SimulationEngine engine;
@@ -109,7 +121,7 @@ final class SimShareSession {
 
     private void fetch(boolean wasEmpty) {
         var due = takeDue();
-        boolean hasCapacity = decisions.size() < window;
+        boolean hasCapacity = hasCapacity();
         if (!due.isEmpty() || (hasCapacity && !wasEmpty)) {
             poll(due);
             return;
@@ -128,6 +140,18 @@ final class SimShareSession {
         after(waitMs, () -> fetch(true));
     }
 
+    /// Returns whether the worker processes one response after the other, and prefetches only one.
+    /// Kafka's consumers always do, but the group may rely on that only after an unclean election.
+    private boolean isSequential() {
+        return id.isKafka() && simulation.plan().hasUncleanElections();
+    }
+
+    private boolean hasCapacity() {
+        return decisions.size() < window
+                && (!isSequential()
+                        || decisions.stream().map(Decision::sequence).distinct().count() < 2);
+    }
+
     private List<Acknowledgement> takeDue() {
         Predicate<Decision> isDue = decision -> decision.dueMs() <= engine.nowMs();
         var due = decisions.stream().filter(isDue).map(Decision::acknowledgement).toList();
@@ -136,7 +160,7 @@ final class SimShareSession {
     }
 
     private ShareDemand demand() {
-        if (isClosed || decisions.size() >= window) {
+        if (isClosed || !hasCapacity()) {
             return ShareDemand.NONE;
         }
         var topics = new TreeSet<UUID>();
@@ -189,9 +213,16 @@ final class SimShareSession {
     /// Reads acquired records from the log, and passes them to the worker in parts of random
     /// length.
     private void read(ShareResult.Acquisition acquisition, AcquiredRange range) {
+        if (!id.isKafka()) {
+            // A gRPC stream invalidates its earlier deliveries of these offsets.
+            decisions.removeIf(decision -> decision.isReplacedBy(acquisition, range));
+        }
         var log = simulation.partition(acquisition.partition());
         if (log.epoch() != acquisition.leaderEpoch() || simulation.isUnlucky()) {
             decide(0, log.id(), range, Acknowledgement.Type.UNDELIVERED, engine.pick(0, 500));
+            return;
+        }
+        if (tryReplaceWhileProcessing(log, range)) {
             return;
         }
         long first = range.firstOffset();
@@ -200,7 +231,9 @@ final class SimShareSession {
             if (last == range.lastOffset()
                     || isGap != (log.read(last + 1) == null)
                     || engine.chance(400)) {
-                var part = new AcquiredRange(first, last, id.isKafka() ? 0 : range.deliveryCount());
+                var part =
+                        new AcquiredRange(
+                                first, last, id.isKafka() && !isGap ? 0 : range.deliveryCount());
                 if (isGap) {
                     simulation.counters().gaps++;
                     decide(0, log.id(), part, Acknowledgement.Type.GAP);
@@ -210,6 +243,27 @@ final class SimShareSession {
                 first = last + 1;
             }
         }
+    }
+
+    /// Sometimes works slowly on a record that an unclean election replaces meanwhile. Faults at
+    /// random times would rarely let the worker prefetch the replacement before it acknowledges.
+    private boolean tryReplaceWhileProcessing(SimSharePartition log, AcquiredRange range) {
+        long offset = range.firstOffset();
+        long lostOffsets = log.endOffset() - offset;
+        if (!isSequential()
+                || !simulation.isFaulty()
+                || !decisions.isEmpty()
+                || log.read(offset) == null
+                || lostOffsets > 200
+                || !engine.chance(150)) {
+            return false;
+        }
+        decide(800, log.id(), new AcquiredRange(offset, offset, 0), Acknowledgement.Type.ACCEPT);
+        engine.schedule(0, "elect", () -> log.electUncleanly((int) lostOffsets));
+        if (engine.chance(500)) {
+            engine.schedule(300, "fault", simulation::changeCoordinator);
+        }
+        return true;
     }
 
     private void process(TopicIdPartition partition, AcquiredRange range) {
@@ -260,17 +314,30 @@ final class SimShareSession {
             Acknowledgement.Type type,
             int delayMs) {
         var reason = type == Acknowledgement.Type.REJECT ? "rejected by " + memberId() : "";
-        decisions.add(
-                new Decision(
-                        engine.nowMs() + afterMs,
-                        new Acknowledgement(
-                                partition,
-                                range.firstOffset(),
-                                range.lastOffset(),
-                                type,
-                                range.deliveryCount(),
-                                delayMs,
-                                reason)));
+        var acknowledgement =
+                new Acknowledgement(
+                        partition,
+                        range.firstOffset(),
+                        range.lastOffset(),
+                        type,
+                        range.deliveryCount(),
+                        delayMs,
+                        reason);
+        int leaderEpoch = simulation.partition(partition).epoch();
+        long dueMs = engine.nowMs() + afterMs;
+        boolean isFromWorker =
+                type != Acknowledgement.Type.UNDELIVERED && type != Acknowledgement.Type.GAP;
+        if (isFromWorker && isSequential()) {
+            dueMs =
+                    decisions.stream()
+                            .filter(earlier -> earlier.sequence() < sequence)
+                            .mapToLong(Decision::dueMs)
+                            .reduce(dueMs, Math::max);
+        }
+        if (isFromWorker && memberEpoch > 0) {
+            simulation.history().addReadEpoch(acknowledgement, leaderEpoch);
+        }
+        decisions.add(new Decision(dueMs, sequence, leaderEpoch, acknowledgement));
     }
 
     private void call(ShareEvent event, Consumer<ShareResult> onResult, Runnable retry) {
