@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker;
 
-import dev.weir.broker.foundation.config.BrokerConfigKey;
 import dev.weir.broker.foundation.limits.OpenStreamRegistry;
 import dev.weir.broker.foundation.limits.memory.MemoryBudget;
 import dev.weir.broker.kafka.KafkaAdapter;
@@ -23,6 +22,7 @@ import dev.weir.broker.kafka.records.MetadataHandler;
 import dev.weir.broker.kafka.records.OffsetForLeaderEpochHandler;
 import dev.weir.broker.kafka.records.ProduceHandler;
 import dev.weir.broker.kafka.share.ShareHandlerRegistrar;
+import dev.weir.broker.kafka.share.ShareSessionRegistry;
 import dev.weir.broker.kafka.transaction.TransactionHandlerRegistrar;
 import dev.weir.broker.operations.reassignment.ReassignmentService;
 import dev.weir.broker.service.admin.AdminServices;
@@ -66,7 +66,7 @@ record KafkaAdapterFactory(
         TransactionService transactions,
         ShareServices shares,
         MemoryBudget fetchSessionMemory,
-        MemoryBudget shareSessionMemory,
+        ShareSessionRegistry shareSessions,
         Scheduler timers) {
 
     /// Creates an adapter for the client listener, or for the internal listener, which serves nodes
@@ -102,12 +102,8 @@ record KafkaAdapterFactory(
         new AdminHandlerRegistrar(admin, reassignments, node, usages, quorum).register(handlers);
         GroupHandlerRegistrar.register(handlers, groups, shares.admin(), transactions, node);
         TransactionHandlerRegistrar.register(handlers, transactions, node);
-        // Loading the handlers would slow down the start of a node that never needs them.
-        if (dependencies.config().get(BrokerConfigKey.SHARE_GROUPS_ENABLE)) {
-            var leaders = new LeaderHintResolver(node, dependencies.partitions());
-            new ShareHandlerRegistrar(shares, groups, leaders, shareSessionMemory)
-                    .register(handlers);
-        }
+        var leaders = new LeaderHintResolver(node, dependencies.partitions());
+        new ShareHandlerRegistrar(shares, groups, leaders, shareSessions).register(handlers);
         return handlers;
     }
 

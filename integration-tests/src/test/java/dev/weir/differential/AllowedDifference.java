@@ -249,6 +249,12 @@ enum AllowedDifference {
                             && d.path().endsWith("start_offset")
                             && d.has(ShareGroupRequestGenerator.FINISHED_OFFSET, d.weir().asInt())
                             && d.kafka().asLong() < d.weir().asLong()),
+    SHARE_LEADER_HINT(
+            d ->
+                    (d.is(ApiKeys.SHARE_FETCH) || d.is(ApiKeys.SHARE_ACKNOWLEDGE))
+                            && d.path().matches(".*current_leader.leader_(id|epoch)")
+                            && d.kafka().asInt() == 0
+                            && d.weir().asInt() == -1),
     NEGATIVE_LEADER_EPOCH(
             d ->
                     d.path().endsWith("committed_leader_epoch")

@@ -2,6 +2,7 @@
 package dev.weir.broker.kafka;
 
 import static dev.weir.broker.AuthenticationFixture.PASSWORD;
+import static dev.weir.testkit.Await.await;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -36,6 +37,10 @@ import org.apache.kafka.common.message.SaslAuthenticateRequestData;
 import org.apache.kafka.common.message.SaslAuthenticateResponseData;
 import org.apache.kafka.common.message.SaslHandshakeRequestData;
 import org.apache.kafka.common.message.SaslHandshakeResponseData;
+import org.apache.kafka.common.message.ShareFetchRequestData;
+import org.apache.kafka.common.message.ShareFetchResponseData;
+import org.apache.kafka.common.message.ShareGroupHeartbeatRequestData;
+import org.apache.kafka.common.message.ShareGroupHeartbeatResponseData;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.security.auth.AuthenticateCallbackHandler;
@@ -482,6 +487,45 @@ class KafkaAuthenticationTest {
                 assertThat(client.isClosed()).isTrue();
             }
         }
+    }
+
+    @Test
+    void shareSessionCannotBeUsedByAnotherUser() throws Exception {
+        try (var alice = raw();
+                var bob = raw()) {
+            assertThat(login(alice, "alice").errorCode()).isZero();
+            assertThat(login(bob, "bob").errorCode()).isZero();
+            var join =
+                    new ShareGroupHeartbeatRequestData()
+                            .setGroupId("queue")
+                            .setMemberId("member")
+                            .setSubscribedTopicNames(List.of(TOPIC));
+            await("the share group")
+                    .until(
+                            () ->
+                                    alice.call(
+                                            KafkaApi.SHARE_GROUP_HEARTBEAT,
+                                            1,
+                                            join,
+                                            new ShareGroupHeartbeatResponseData()),
+                            response -> response.errorCode() == 0);
+            assertThat(shareFetch(alice, 0)).isEqualTo(Errors.NONE);
+
+            assertThat(shareFetch(bob, -1)).isEqualTo(Errors.SHARE_SESSION_NOT_FOUND);
+
+            assertThat(shareFetch(alice, -1)).isEqualTo(Errors.NONE);
+        }
+    }
+
+    private static Errors shareFetch(RawKafkaClient client, int epoch) {
+        var request =
+                new ShareFetchRequestData()
+                        .setGroupId("queue")
+                        .setMemberId("member")
+                        .setShareSessionEpoch(epoch);
+        return Errors.forCode(
+                client.call(KafkaApi.SHARE_FETCH, 2, request, new ShareFetchResponseData())
+                        .errorCode());
     }
 
     private static RawKafkaClient raw() throws IOException {

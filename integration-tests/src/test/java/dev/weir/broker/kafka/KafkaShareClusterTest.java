@@ -34,6 +34,7 @@ import org.junit.jupiter.api.io.TempDir;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 
 /// Tests Kafka's share protocol when a partition's leader changes. Node 3 is a gateway.
@@ -47,13 +48,13 @@ class KafkaShareClusterTest {
     @BeforeAll
     static void start() {
         var address = "127.0.0.1:" + FreePorts.next();
-        var gateway = new HashMap<>(KafkaShareFixture.ENABLED);
+        var gateway = new HashMap<String, String>();
         gateway.put("listen.address", address);
         gateway.put("kafka.advertised.address", address);
         cluster =
                 TestCluster.builder(directory)
                         .nodes(3)
-                        .settings(id -> id == 3 ? gateway : KafkaShareFixture.ENABLED)
+                        .settings(id -> id == 3 ? gateway : Map.of())
                         .start();
         queues = new KafkaShareFixture(address);
     }
@@ -103,6 +104,33 @@ class KafkaShareClusterTest {
             assertThat(response.nodeEndpoints().find(2).port()).isEqualTo(cluster.node(2).port());
             assertThat(atNew.acquire(2)).containsExactly("1#2");
         }
+    }
+
+    /// A load balancer can give the two connections of a client to different nodes. At least one of
+    /// the sessions is not on the coordinator.
+    @Test
+    void gatewayTakesAcknowledgementsToNodeThatHasSession() throws Exception {
+        createAtNode1("balanced");
+        try (var member = new RawShareMember(cluster.node(1).port(), "balanced");
+                var gateway = new RawKafkaClient(cluster.node(3).port())) {
+            assertThat(member.acquire(2)).hasSize(2);
+            assertThat(member.acceptOn(gateway, 0)).isEqualTo(Errors.NONE);
+            assertThat(member.acceptOn(gateway, 1)).isEqualTo(Errors.NONE);
+            assertThat(member.acceptOn(gateway, 1)).isEqualTo(Errors.INVALID_RECORD_STATE);
+
+            moveToNode2("balanced");
+            for (int nodeId = 2; nodeId <= 3; nodeId++) {
+                member.send(member.request(0).setShareSessionEpoch(-1));
+                assertThat(member.acceptOn(gateway, 1)).isEqualTo(Errors.SHARE_SESSION_NOT_FOUND);
+
+                long offset = queues.offsets("balanced").startOffset();
+                queues.produce("balanced", 0, 1);
+                member.reconnect(cluster.node(nodeId).port()).close();
+                assertThat(member.acquire(1)).containsExactly(offset + "#1");
+                assertThat(member.acceptOn(gateway, offset)).isEqualTo(Errors.NONE);
+            }
+        }
+        assertThat(queues.offsets("balanced").startOffset()).isEqualTo(4);
     }
 
     private static void createAtNode1(String name) throws Exception {

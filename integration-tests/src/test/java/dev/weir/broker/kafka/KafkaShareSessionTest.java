@@ -11,7 +11,6 @@ import static dev.weir.testkit.Await.await;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.weir.broker.SharedCluster;
 import dev.weir.broker.TestCluster;
 import dev.weir.broker.TestNode;
 import dev.weir.broker.kafka.protocol.KafkaApi;
@@ -35,14 +34,13 @@ import java.util.Map;
 /// Tests the sessions and acknowledgements of Kafka's share protocol with single requests.
 class KafkaShareSessionTest {
 
-    @SharedCluster private static TestNode nodeWithDefaults;
     @TempDir private static Path directory;
     private static TestCluster cluster;
     private static KafkaShareFixture queues;
 
     @BeforeAll
     static void start() {
-        cluster = TestCluster.builder(directory).settings(KafkaShareFixture.ENABLED).start();
+        cluster = TestCluster.builder(directory).start();
         queues = new KafkaShareFixture(cluster.bootstrap());
     }
 
@@ -53,9 +51,8 @@ class KafkaShareSessionTest {
     }
 
     @Test
-    void shareApisAreAdvertisedOnlyIfEnabled() {
+    void shareApisAreAdvertised() {
         assertThat(apiVersions(cluster.member(1))).contains("share.version", "apiKey=78,");
-        assertThat(apiVersions(nodeWithDefaults)).doesNotContain("share.version", "apiKey=78,");
     }
 
     @Test
@@ -124,11 +121,55 @@ class KafkaShareSessionTest {
     }
 
     @Test
+    void sessionAcceptsAcknowledgementsFromOtherConnectionsAndOutlivesThem() throws Exception {
+        queues.create("second", 2);
+        try (var member = member("second")) {
+            assertThat(member.acquire(2)).hasSize(2);
+            for (int offset = 0; offset < 2; offset++) {
+                try (var other = new RawKafkaClient(cluster.node(1).port())) {
+                    assertThat(member.acceptOn(other, offset)).isEqualTo(Errors.NONE);
+                }
+            }
+            assertThat(queues.offsets("second").startOffset()).isEqualTo(2);
+        }
+    }
+
+    @Test
+    void sessionOnNewConnectionReplacesFormerOne() throws Exception {
+        queues.create("replaced", 1);
+        queues.configure("replaced", "share.record.lock.duration.ms", "600000");
+        try (var member = member("replaced")) {
+            assertThat(member.acquire(1)).containsExactly("0#1");
+            try (var _ = member.reconnect(cluster.node(1).port())) {
+                assertThat(member.acquire(1)).containsExactly("0#2");
+            }
+            assertThat(member.acknowledge(batch(0, 0, ACCEPT))).isEqualTo(Errors.NONE);
+        }
+    }
+
+    @Test
+    void fetchOfZeroBytesGetsNoRecords() throws Exception {
+        queues.create("zero", 2);
+        try (var member = member("zero")) {
+            assertThat(member.acquire(1)).containsExactly("0#1");
+
+            assertThat(acquired(member.send(member.request(1).setMaxBytes(0)))).isEmpty();
+
+            await("a record above the limit")
+                    .until(
+                            () ->
+                                    acquired(member.send(member.request(1).setMaxBytes(1)))
+                                            .contains("1#1"));
+        }
+    }
+
+    @Test
     void sessionKeepsPartitionThatNodeDoesNotKnowYet() throws Exception {
         queues.create("early", 0);
         try (var member = member("early")) {
-            assertThat(partition(member.send(member.request(1, 1))).errorCode())
-                    .isEqualTo(Errors.UNKNOWN_TOPIC_OR_PARTITION.code());
+            var unknown = partition(member.send(member.request(1, 1)));
+            assertThat(unknown.errorCode()).isEqualTo(Errors.UNKNOWN_TOPIC_OR_PARTITION.code());
+            assertThat(unknown.currentLeader().leaderId()).isEqualTo(-1);
 
             queues.admin.createPartitions(Map.of("early", NewPartitions.increaseTo(2))).all().get();
             queues.produce("early", 1, 1);

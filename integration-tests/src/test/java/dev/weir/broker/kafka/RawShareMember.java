@@ -8,6 +8,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.weir.broker.kafka.protocol.KafkaApi;
 
 import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.message.ShareAcknowledgeRequestData;
+import org.apache.kafka.common.message.ShareAcknowledgeRequestData.AcknowledgePartition;
+import org.apache.kafka.common.message.ShareAcknowledgeRequestData.AcknowledgeTopic;
+import org.apache.kafka.common.message.ShareAcknowledgeResponseData;
 import org.apache.kafka.common.message.ShareFetchRequestData;
 import org.apache.kafka.common.message.ShareFetchRequestData.AcknowledgementBatch;
 import org.apache.kafka.common.message.ShareFetchRequestData.FetchPartition;
@@ -30,7 +34,7 @@ final class RawShareMember implements AutoCloseable {
     static final int RELEASE = 2;
     static final int RENEW = 4;
 
-    private final RawKafkaClient client;
+    private RawKafkaClient client;
     private final String group;
     private final String memberId = Uuid.randomUuid().toString();
     private final Uuid topicId;
@@ -99,6 +103,43 @@ final class RawShareMember implements AutoCloseable {
     /// Acknowledges records of partition 0.
     Errors acknowledge(AcknowledgementBatch... batches) {
         return Errors.forCode(partition(send(request(0, 0, batches))).acknowledgeErrorCode());
+    }
+
+    /// Accepts a record of partition 0 with a `ShareAcknowledge` request on another connection.
+    Errors acceptOn(RawKafkaClient connection, long offset) {
+        var batch =
+                new ShareAcknowledgeRequestData.AcknowledgementBatch()
+                        .setFirstOffset(offset)
+                        .setLastOffset(offset)
+                        .setAcknowledgeTypes(List.of((byte) ACCEPT));
+        var topic = new AcknowledgeTopic().setTopicId(topicId);
+        topic.partitions()
+                .add(new AcknowledgePartition().setAcknowledgementBatches(List.of(batch)));
+        var request =
+                new ShareAcknowledgeRequestData()
+                        .setGroupId(group)
+                        .setMemberId(memberId)
+                        .setShareSessionEpoch(epoch++);
+        request.topics().add(topic);
+        var response =
+                connection.call(
+                        KafkaApi.SHARE_ACKNOWLEDGE, 2, request, new ShareAcknowledgeResponseData());
+        if (response.errorCode() != 0) {
+            return Errors.forCode(response.errorCode());
+        }
+        var result = response.responses().iterator().next().partitions().getFirst();
+        if (result.errorCode() != 0) {
+            assertThat(result.currentLeader().leaderId()).as("the leader hint").isEqualTo(-1);
+        }
+        return Errors.forCode(result.errorCode());
+    }
+
+    /// Starts a new session on a new connection, and returns the former connection, still open.
+    RawKafkaClient reconnect(int port) {
+        var former = client;
+        client = new RawKafkaClient(port);
+        epoch = 0;
+        return former;
     }
 
     static AcknowledgementBatch batch(long first, long last, int... types) {

@@ -47,6 +47,8 @@ import org.apache.kafka.common.message.OffsetFetchResponseData;
 import org.apache.kafka.common.message.OffsetForLeaderEpochRequestData;
 import org.apache.kafka.common.message.OffsetForLeaderEpochResponseData;
 import org.apache.kafka.common.message.ProduceResponseData;
+import org.apache.kafka.common.message.ShareAcknowledgeRequestData;
+import org.apache.kafka.common.message.ShareAcknowledgeResponseData;
 import org.apache.kafka.common.message.SyncGroupRequestData;
 import org.apache.kafka.common.message.SyncGroupResponseData;
 import org.apache.kafka.common.message.TxnOffsetCommitRequestData;
@@ -75,6 +77,10 @@ public record GatewayApis(GatewayService service, KafkaHandlerRegistry handlers)
     public void register() {
         wrap(KafkaApi.PRODUCE, ProduceResponseData::new, ProduceRelay::new);
         wrap(KafkaApi.FETCH, FetchResponseData::new, GatewayApis::fetch);
+        wrap(
+                KafkaApi.SHARE_ACKNOWLEDGE,
+                ShareAcknowledgeResponseData::new,
+                GatewayApis::shareAcknowledge);
         registerPartitionLookups();
         registerGroupLists();
         registerTransactions();
@@ -106,6 +112,14 @@ public record GatewayApis(GatewayService service, KafkaHandlerRegistry handlers)
         return (request, call) ->
                 call.connectionAttribute(FetchMultiplexer.class, () -> new FetchMultiplexer(relay))
                         .fetch(request, call);
+    }
+
+    private static KafkaApiHandler<ShareAcknowledgeRequestData> shareAcknowledge(
+            Relay<ShareAcknowledgeRequestData, ShareAcknowledgeResponseData> relay) {
+        return (request, call) ->
+                call.connectionAttribute(
+                                ShareAcknowledgeRelay.class, () -> new ShareAcknowledgeRelay(relay))
+                        .acknowledge(request, call);
     }
 
     private void registerPartitionLookups() {

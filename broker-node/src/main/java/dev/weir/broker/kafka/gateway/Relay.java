@@ -61,7 +61,8 @@ record Relay<Q extends ApiMessage, R extends ApiMessage>(
         return result;
     }
 
-    private CompletableFuture<Reply<R>> send(int nodeId, Q request, KafkaCall call) {
+    /// Executes a request at a node, which may be this one, without a retry or a timeout.
+    CompletableFuture<Reply<R>> send(int nodeId, Q request, KafkaCall call) {
         if (nodeId == service.nodeId()) {
             return callLocal(request, call);
         }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka.share;
 
+import dev.weir.broker.foundation.error.ApiError;
 import dev.weir.broker.foundation.error.ApiException;
 import dev.weir.broker.foundation.metadata.TopicMetadata;
 import dev.weir.broker.foundation.security.RequestedTopic;
@@ -56,6 +57,7 @@ final class InFlightShareFetch {
     private final Map<UUID, Lookup> topics = new TreeMap<>();
     private final List<Acknowledgement> acknowledgements = new ArrayList<>();
     private final SortedMap<TopicIdPartition, PartitionData> entries = new TreeMap<>();
+    private final SortedSet<TopicIdPartition> demanded = new TreeSet<>();
     private final ShareFetchResponseData response = new ShareFetchResponseData();
 
     /// A topic that the caller may read, or null and the reason.
@@ -82,23 +84,24 @@ final class InFlightShareFetch {
         if (limits.maxRecords() == 0 || call.isStopping()) {
             return new ShareSession.Request(acknowledgements, abandoned, ShareDemand.NONE, 0);
         }
-        var demanded = new TreeSet<TopicIdPartition>();
+
         for (var id : sessionPartitions) {
             var error = check(id);
             if (error == Errors.NONE) {
                 demanded.add(id);
             } else {
-                entry(id).setErrorCode(error.code());
+                fail(id, error);
             }
             if (error == Errors.NOT_LEADER_OR_FOLLOWER) {
                 abandoned.add(id);
                 addLeaderHint(id);
             }
         }
+        // As in Kafka, a fetch of 0 bytes gets no records. It still waits, to avoid a busy loop.
         var demand =
                 new ShareDemand(
                         Collections.emptySortedSet(),
-                        demanded,
+                        limits.maxBytes() == 0 ? Collections.emptySortedSet() : demanded,
                         limits.maxRecords(),
                         limits.maxBytes(),
                         limits.completesBatch());
@@ -151,7 +154,6 @@ final class InFlightShareFetch {
     }
 
     private void addLeaderHint(TopicIdPartition id) {
-        var hint = entry(id).currentLeader().setLeaderId(-1).setLeaderEpoch(-1);
         var leader =
                 view.findTopic(id.topicId())
                         .map(
@@ -165,7 +167,7 @@ final class InFlightShareFetch {
         if (leader == null) {
             return;
         }
-        hint.setLeaderId(leader.nodeId()).setLeaderEpoch(leader.epoch());
+        entry(id).currentLeader().setLeaderId(leader.nodeId()).setLeaderEpoch(leader.epoch());
         if (response.nodeEndpoints().find(leader.nodeId()) == null) {
             response.nodeEndpoints()
                     .add(
@@ -185,8 +187,8 @@ final class InFlightShareFetch {
                                 refuse(
                                         acknowledgements.get(index).partition(),
                                         ShareFailure.ofEntry(error)));
-        result.partitionErrors()
-                .forEach((id, error) -> entry(id).setErrorCode(KafkaErrors.ofLookup(error).code()));
+        result.unavailable().ifPresent(this::failDemanded);
+        result.partitionErrors().forEach((id, error) -> fail(id, KafkaErrors.ofLookup(error)));
         for (var delivery : result.deliveries()) {
             entry(delivery.partition())
                     .setRecords(MemoryRecords.readableRecords(concatenate(delivery.batches())))
@@ -203,6 +205,21 @@ final class InFlightShareFetch {
             topic.partitions().add(entry.getValue());
         }
         return response.setAcquisitionLockTimeoutMs(result.lockDurationMs());
+    }
+
+    /// Kafka's Java consumer retries this code, whereas one about a coordinator makes it throw.
+    private void failDemanded(ApiError cause) {
+        for (var id : demanded) {
+            fail(id, Errors.KAFKA_STORAGE_ERROR).setErrorMessage(cause.message());
+        }
+    }
+
+    /// Sets a partition's error and marks its leader as unknown. With the field's default value,
+    /// franz-go would send all further fetches of the partition to a node with the id 0.
+    private PartitionData fail(TopicIdPartition id, Errors error) {
+        var entry = entry(id);
+        entry.currentLeader().setLeaderId(-1).setLeaderEpoch(-1);
+        return entry.setErrorCode(error.code());
     }
 
     private void refuse(TopicIdPartition id, ShareFailure failure) {

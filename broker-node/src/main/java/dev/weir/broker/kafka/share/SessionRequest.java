@@ -103,7 +103,7 @@ record SessionRequest(
         }
         return new Limits(
                 Math.min(request.maxRecords(), ShareLimits.MAX_RECORDS),
-                Math.max(1, request.maxBytes()),
+                Math.max(0, request.maxBytes()),
                 Math.max(0, request.maxWaitMs()),
                 request.shareAcquireMode() != RECORD_LIMIT);
     }

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka.share;
 
-import dev.weir.broker.foundation.limits.memory.MemoryBudget;
 import dev.weir.broker.kafka.KafkaHandlerRegistry;
 import dev.weir.broker.kafka.LeaderHintResolver;
 import dev.weir.broker.kafka.protocol.KafkaApi;
@@ -17,17 +16,15 @@ import org.apache.kafka.common.message.ShareGroupDescribeRequestData;
 import org.apache.kafka.common.message.ShareGroupHeartbeatRequestData;
 
 /// Registers the handlers for Kafka's share group APIs.
-///
-/// @param sessionMemory is charged for the partition lists of share sessions
 public record ShareHandlerRegistrar(
         ShareServices shares,
         GroupService groups,
         LeaderHintResolver leaders,
-        MemoryBudget sessionMemory) {
+        ShareSessionRegistry sessions) {
 
     /// Adds the handlers to `handlers`.
     public void register(KafkaHandlerRegistry handlers) {
-        var records = new ShareRecordHandlers(shares.members(), leaders, sessionMemory);
+        var records = new ShareRecordHandlers(shares.members(), leaders, sessions);
         var metadata = leaders.node().metadata();
         var changes = new ShareOffsetChangeHandlers(shares.admin(), metadata);
         handlers.register(

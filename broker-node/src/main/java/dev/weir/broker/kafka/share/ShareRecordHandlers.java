@@ -3,10 +3,9 @@ package dev.weir.broker.kafka.share;
 
 import dev.weir.broker.foundation.error.ApiException;
 import dev.weir.broker.foundation.limits.memory.FetchMemoryLimiter;
-import dev.weir.broker.foundation.limits.memory.MemoryBudget;
+import dev.weir.broker.foundation.security.RequestContext;
 import dev.weir.broker.kafka.KafkaCall;
 import dev.weir.broker.kafka.LeaderHintResolver;
-import dev.weir.broker.kafka.share.ConnectionShareSessions.Session;
 import dev.weir.broker.service.share.model.ShareService;
 
 import org.apache.kafka.common.message.ShareAcknowledgeRequestData;
@@ -17,7 +16,6 @@ import org.apache.kafka.common.message.ShareFetchRequestData;
 import org.apache.kafka.common.message.ShareFetchResponseData;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
-import org.jspecify.annotations.Nullable;
 
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -27,7 +25,7 @@ import java.util.function.Function;
 /// acknowledge records. This class finds, opens and closes the request's session, and
 /// [InFlightShareFetch] translates its partitions.
 record ShareRecordHandlers(
-        ShareService service, LeaderHintResolver leaders, MemoryBudget sessionMemory) {
+        ShareService service, LeaderHintResolver leaders, ShareSessionRegistry sessions) {
 
     /// The longest delay of a failed fetch. Clients repeat it without a backoff.
     private static final int FAILURE_DELAY_MS = 500;
@@ -62,21 +60,15 @@ record ShareRecordHandlers(
             SessionRequest request,
             KafkaCall call,
             Function<ShareFetchResponseData, ApiMessage> convert) {
-        var sessions =
-                call.connectionAttribute(
-                        ConnectionShareSessions.class, ConnectionShareSessions::new);
         var memory = call.leaseFetchMemory();
         CompletableFuture<ShareFetchResponseData> result;
         try {
-            result = execute(request, sessions, call, memory);
+            result = execute(request, call, memory);
         } catch (ApiException e) {
-            result = CompletableFuture.failedFuture(e);
+            result = fail(request, ShareFailure.ofSession(e), call);
         }
         var _ =
-                result.exceptionallyComposeAsync(
-                                cause -> fail(request, sessions, cause, call), call::runOnEventLoop)
-                        .thenAccept(
-                                response -> call.respond(convert.apply(response), memory::close))
+                result.thenAccept(response -> call.respond(convert.apply(response), memory::close))
                         .exceptionally(
                                 failure -> {
                                     memory.close();
@@ -86,64 +78,56 @@ record ShareRecordHandlers(
     }
 
     private CompletableFuture<ShareFetchResponseData> execute(
-            SessionRequest request,
-            ConnectionShareSessions sessions,
-            KafkaCall call,
-            FetchMemoryLimiter.Lease memory) {
-        var existing = sessions.find(request);
-        var violation = findViolation(request, existing);
-        if (violation != null) {
-            // A denial takes precedence, because a new session would not help the client.
-            service.requireAccess(request.group(), call.caller());
-            return CompletableFuture.completedFuture(errorResponse(violation));
+            SessionRequest request, KafkaCall call, FetchMemoryLimiter.Lease memory) {
+        boolean isFirst = request.epoch() == SessionRequest.OPEN;
+        if (request.memberId().isEmpty()) {
+            return refuse(request, ShareFailure.invalid("MemberId must not be empty"), call);
         }
-        var session = existing == null ? open(request, sessions, call) : existing;
-        session.advance(request);
+        if (isFirst && !request.acknowledgements().isEmpty()) {
+            var problem = "a session's first request must not acknowledge records";
+            return refuse(request, ShareFailure.invalid(problem), call);
+        }
+        var session = isFirst ? sessions.open(request, call) : sessions.find(request, call);
+        if (session == null) {
+            return refuse(request, ShareFailure.of(Errors.SHARE_SESSION_NOT_FOUND), call);
+        }
+        // A request that a gateway has relayed to the session must still reach the coordinator.
+        var caller =
+                call.caller().isForwarded()
+                        ? call.caller().withSource(RequestContext.Source.THIS_NODE)
+                        : call.caller();
         var fetch = new InFlightShareFetch(request, call, leaders);
+        var result = session.tryExecute(request, fetch, caller, memory).orElse(null);
+        if (result == null) {
+            return refuse(request, ShareFailure.of(Errors.INVALID_SHARE_SESSION_EPOCH), call);
+        }
+        call.onStopping(session::wakeUp);
+        boolean isLast = request.epoch() == SessionRequest.CLOSE;
         var response =
-                session.records()
-                        .fetch(fetch.toServiceRequest(session.partitions()), call.caller(), memory)
-                        .thenApplyAsync(fetch::toResponse, call::runOnEventLoop);
-        call.onStopping(session.records()::wakeUp);
-        return request.epoch() == SessionRequest.CLOSE
+                result.thenApplyAsync(fetch::toResponse, call::runOnEventLoop)
+                        .exceptionallyCompose(
+                                cause -> {
+                                    var failure = ShareFailure.ofSession(cause);
+                                    if (failure.endsSession()) {
+                                        var _ = session.close();
+                                    }
+                                    return fail(request, failure, call);
+                                });
+        return isLast
                 ? response.thenCompose(last -> session.close().thenApply(_ -> last))
                 : response;
     }
 
-    private static @Nullable ShareFailure findViolation(
-            SessionRequest request, @Nullable Session session) {
-        if (request.memberId().isEmpty()) {
-            return ShareFailure.invalid("MemberId must not be empty");
-        }
-        if (request.epoch() == SessionRequest.OPEN) {
-            return request.acknowledgements().isEmpty()
-                    ? null
-                    : ShareFailure.invalid(
-                            "a session's first request must not acknowledge records");
-        }
-        if (session == null) {
-            return ShareFailure.of(Errors.SHARE_SESSION_NOT_FOUND);
-        }
-        return session.accepts(request.epoch())
-                ? null
-                : ShareFailure.of(Errors.INVALID_SHARE_SESSION_EPOCH);
-    }
-
-    private Session open(SessionRequest request, ConnectionShareSessions sessions, KafkaCall call) {
-        var records = service.openSession(request.group(), request.memberId(), true, call.caller());
-        return sessions.add(request, records, sessionMemory.forOwner(call.caller().owner()));
+    /// Responds to a request that violates the protocol.
+    private CompletableFuture<ShareFetchResponseData> refuse(
+            SessionRequest request, ShareFailure violation, KafkaCall call) {
+        // A denial takes precedence, because a new session would not help the client.
+        service.requireAccess(request.group(), call.caller());
+        return CompletableFuture.completedFuture(errorResponse(violation));
     }
 
     private static CompletableFuture<ShareFetchResponseData> fail(
-            SessionRequest request,
-            ConnectionShareSessions sessions,
-            Throwable cause,
-            KafkaCall call) {
-        var failure = ShareFailure.ofSession(cause);
-        var session = sessions.find(request);
-        if (session != null && (failure.endsSession() || request.epoch() == SessionRequest.CLOSE)) {
-            var _ = session.close();
-        }
+            SessionRequest request, ShareFailure failure, KafkaCall call) {
         var delayed = new CompletableFuture<ShareFetchResponseData>();
         Runnable respond = () -> delayed.complete(errorResponse(failure));
         int delayMs = Math.min(request.limits().maxWaitMs(), FAILURE_DELAY_MS);
@@ -173,6 +157,10 @@ record ShareRecordHandlers(
                                 .setPartitionIndex(partition.partitionIndex())
                                 .setErrorCode(partition.acknowledgeErrorCode())
                                 .setErrorMessage(partition.acknowledgeErrorMessage());
+                if (result.errorCode() != Errors.NONE.code()) {
+                    // The default value would refer the client to a node with the id 0.
+                    result.currentLeader().setLeaderId(-1).setLeaderEpoch(-1);
+                }
                 results.partitions().add(result);
             }
             response.responses().add(results);

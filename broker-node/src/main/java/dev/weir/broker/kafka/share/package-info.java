@@ -4,7 +4,8 @@
 /// individual records.
 ///
 /// [ShareHandlerRegistrar] registers the handlers. The services that they call reach the
-/// coordinator and the partition leaders from any node, so a gateway relays none of these APIs.
+/// coordinator and the partition leaders from any node, so a gateway relays only the
+/// acknowledgements for a session on another node.
 @NullMarked
 package dev.weir.broker.kafka.share;
 

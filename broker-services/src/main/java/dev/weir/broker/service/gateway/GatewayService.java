@@ -99,6 +99,14 @@ public final class GatewayService {
         return router.nodeId();
     }
 
+    /// Returns the ids of the nodes that are not fenced.
+    public List<Integer> unfencedNodeIds() {
+        return image.get().brokers().all().stream()
+                .filter(broker -> !broker.isFenced())
+                .map(broker -> broker.nodeId())
+                .toList();
+    }
+
     /// Returns the meters that count the caller's requests.
     public RequestMeters meters(RequestContext caller) {
         return resources.meters(caller);
