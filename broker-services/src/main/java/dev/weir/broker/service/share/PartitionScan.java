@@ -23,6 +23,7 @@ import dev.weir.replica.core.LogTail;
 import dev.weir.replica.core.OffsetQuery;
 
 import java.util.List;
+import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
@@ -103,7 +104,8 @@ final class PartitionScan {
             var tail = readTail(epoch);
             version = LogVersion.of(epoch, tail);
             if (query.start().isPresent()) {
-                return withoutRecords(log.offset(), log.logStartOffset(), version);
+                return withoutRecords(
+                        log.offset(), log.logStartOffset(), withBatchBefore(log.offset(), version));
             }
             long commonEndOffset =
                     query.log()
@@ -114,11 +116,15 @@ final class PartitionScan {
                                     batch -> hasBatch(tail, batch));
             requireEpoch(epoch, lookUp(new OffsetQuery.Earliest()).leaderEpoch());
             if (commonEndOffset < query.offset()) {
-                return new ScanOutcome.Truncated(commonEndOffset, version);
+                return new ScanOutcome.Truncated(
+                        commonEndOffset, withBatchBefore(commonEndOffset, version));
             }
             version = version.withLastBatch(query.log().lastBatch());
         }
         long offset = Math.max(query.offset(), log.logStartOffset());
+        if (version.lastBatch().isEmpty() && offset > log.logStartOffset()) {
+            version = withBatchBefore(offset, version);
+        }
         if (query.maxRecords() == 0) {
             return withoutRecords(offset, log.logStartOffset(), version);
         }
@@ -148,6 +154,17 @@ final class PartitionScan {
         return new EpochEnd(end.leaderEpoch(), end.offset());
     }
 
+    /// Gives a group that has scanned nothing yet a batch to compare after a quorum recovery. If
+    /// that batch cannot be read, the next scan tries again.
+    private LogVersion withBatchBefore(long offset, LogVersion version) {
+        if (offset > 0 && fetch(offset - 1, false) instanceof FetchOutcome.Data data) {
+            var batch = takeFirstBatch(data);
+            requireEpoch(version.leaderEpoch(), data.leaderEpoch());
+            return version.withLastBatch(batch);
+        }
+        return version;
+    }
+
     private boolean hasBatch(LogTail tail, LogVersion.Batch expected) {
         if (expected.baseOffset() >= tail.endOffset()) {
             return false;
@@ -156,13 +173,22 @@ final class PartitionScan {
         if (!(outcome instanceof FetchOutcome.Data data)) {
             throw new ApiException(errors.of(outcome));
         }
+        var found = takeFirstBatch(data);
+        if (found.isEmpty()) {
+            throw new ApiException(errors.of(new ListOffsetsOutcome.HighWatermarkNotReady()));
+        }
+        return expected.equals(found.get());
+    }
+
+    /// Identifies the first batch of a read, and releases the read.
+    private static Optional<LogVersion.Batch> takeFirstBatch(FetchOutcome.Data data) {
         try {
             var batches = RecordBatches.in(data.slice().buffer()).iterator();
             if (!batches.hasNext()) {
-                throw new ApiException(errors.of(new ListOffsetsOutcome.HighWatermarkNotReady()));
+                return Optional.empty();
             }
-            var found = batches.next();
-            return expected.equals(new LogVersion.Batch(found.baseOffset(), found.crc()));
+            var first = batches.next();
+            return Optional.of(new LogVersion.Batch(first.baseOffset(), first.crc()));
         } finally {
             data.slice().release();
         }

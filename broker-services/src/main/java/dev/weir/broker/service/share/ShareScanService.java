@@ -36,6 +36,7 @@ public final class ShareScanService {
     private final SharePeerClient peers;
     private final RequestResources resources;
     private final CompiledFilterCache filters;
+    private final ScanQuotas quotas;
 
     /// @param filterMemory is charged for compiled filters
     public ShareScanService(
@@ -50,12 +51,13 @@ public final class ShareScanService {
         this.router = router;
         this.peers = peers;
         this.resources = resources;
+        this.quotas = new ScanQuotas(resources.quotas());
         this.filters = new CompiledFilterCache(filterMemory, router.scheduler());
     }
 
     /// Scans at the leader, on this node or another.
     ///
-    /// @param owner pays for the memory, and waits for its turn if records are decoded
+    /// @param owner pays for the memory and the time, and waits for its turn if records are decoded
     /// @param caller must be a node
     /// @return fails with an [ApiException] instead of returning [ScanOutcome.Failed]. Cancelling
     ///   it ends the scan
@@ -82,6 +84,7 @@ public final class ShareScanService {
                                                     query,
                                                     owner,
                                                     filters,
+                                                    quotas,
                                                     memory)
                                             .start(),
                             (nodeId, context) -> peers.scan(nodeId, context, query, owner));
