@@ -8,7 +8,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.weir.api.v1.PartitionDescription;
+import dev.weir.api.v1.ReceiveRequest;
+import dev.weir.api.v1.ReceiveResponse;
+import dev.weir.api.v1.ReceiveStart;
+import dev.weir.api.v1.ShareGroupServiceGrpc;
 import dev.weir.broker.TestCluster;
+import dev.weir.broker.api.RecordedStream;
+import dev.weir.broker.api.TestApiClient;
 import dev.weir.broker.kafka.protocol.KafkaApi;
 import dev.weir.broker.service.coordinator.runtime.CoordinatorTopic;
 import dev.weir.client.AdminResults;
@@ -40,6 +46,7 @@ import org.junit.jupiter.api.io.TempDir;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.nio.file.Path;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
@@ -60,6 +67,7 @@ class FullDiskGroupsTest {
 
     @TempDir private Path directory;
     private List<SimulatedDisk> disks;
+    private final Map<Integer, Long> capacityBytesByNode = new HashMap<>();
     private List<ReservedSpaceDisk> guarded;
     private TestCluster cluster;
     private WeirClient client;
@@ -166,8 +174,57 @@ class FullDiskGroupsTest {
         await("the limit ends").until(() -> commit(2, group, PARTITIONS) == Errors.NONE);
     }
 
+    @Test
+    @Tag("long")
+    void workersUseTheReserveAndLearnWhyTheyAreDelayed() throws Exception {
+        startWithFreeSpace(1);
+        var api = new TestApiClient(cluster.channel(1));
+        api.append(api.createTopic("jobs", 1), TestApiClient.batch("a", "b"));
+        fill(1, 60 * MIB);
+        var holder = startWorker("jobs");
+        await("a delivery").until(() -> holder.next().getDeliveriesCount() > 0);
+        holder.send(ReceiveRequest.newBuilder().addAccept(1).build());
+        await("the second delivery").until(() -> holder.next().getDeliveriesCount() > 0);
+        var worker = startWorker("jobs");
+
+        try (var kafka = new RawShareMember(cluster.node(1).port(), "jobs")) {
+            // These commits exceed the allowance that remains afterwards for about a minute.
+            for (int i = 0; i < 5; i++) {
+                assertThat(commit(LIGHT, "large", PARTITIONS)).isEqualTo(Errors.NONE);
+            }
+            fill(1, 35 * MIB);
+            holder.complete();
+
+            var refused = RawShareMember.partition(kafka.send(kafka.request(1, 0)));
+            assertThat(Errors.forCode(refused.errorCode())).isEqualTo(Errors.KAFKA_STORAGE_ERROR);
+            assertThat(refused.errorMessage()).contains("full disk");
+            assertThat(client.admin().explainGroup("jobs").toString()).contains("state is full");
+            var notice = await("the cause").until(worker::next, ReceiveResponse::hasUnavailable);
+            assertThat(notice.getUnavailable().getMessage()).contains("full disk");
+
+            disks.getFirst().limitTo(CAPACITY_BYTES);
+            await("the stream continues").until(() -> worker.next().getDeliveriesCount() > 0);
+        }
+    }
+
+    private RecordedStream<ReceiveRequest, ReceiveResponse> startWorker(String queue) {
+        var stream =
+                RecordedStream.open(ShareGroupServiceGrpc.newStub(cluster.channel(1))::receive);
+        var start = ReceiveStart.newBuilder().setGroup(queue).addTopics(queue);
+        stream.send(ReceiveRequest.newBuilder().setStart(start).build());
+        await("the worker joins").until(() -> stream.next().hasStarted());
+        return stream;
+    }
+
     /// Starts a cluster in which node 1 has a full disk with `freeBytes` of its reserve left.
     private void start(int nodes, long freeBytes) throws Exception {
+        startWithFreeSpace(nodes);
+        fill(1, freeBytes);
+        admin.listConsumerGroupOffsets("creates-the-topic").all().get();
+        cluster.awaitMetadataSync();
+    }
+
+    private void startWithFreeSpace(int nodes) {
         disks = Stream.generate(SimulatedDisk::new).limit(nodes).toList();
         disks.forEach(disk -> disk.limitTo(CAPACITY_BYTES));
         guarded = disks.stream().map(FullDiskGroupsTest::withReserve).toList();
@@ -180,16 +237,16 @@ class FullDiskGroupsTest {
         client = WeirClient.connect(cluster.bootstrap());
         admin = Admin.create(Map.of("bootstrap.servers", cluster.bootstrap()));
         cluster.createTopic(TOPIC, PARTITIONS);
-        fill(1, freeBytes);
-        admin.listConsumerGroupOffsets("creates-the-topic").all().get();
-        cluster.awaitMetadataSync();
     }
 
     private void fill(int node, long freeBytes) {
         var disk = disks.get(node - 1);
-        disk.limitTo(CAPACITY_BYTES - disk.usableBytes(ROOT) + freeBytes);
+        long usedBytes =
+                capacityBytesByNode.getOrDefault(node, CAPACITY_BYTES) - disk.usableBytes(ROOT);
+        capacityBytesByNode.put(node, usedBytes + freeBytes);
+        disk.limitTo(usedBytes + freeBytes);
         // A rejected write makes the node check the free space from now on.
-        try (var file = guarded.get(node - 1).create(ROOT.resolve("probe.log"))) {
+        try (var file = guarded.get(node - 1).create(ROOT.resolve("probe-" + freeBytes + ".log"))) {
             assertThatThrownBy(() -> file.allocate(0, CAPACITY_BYTES)).hasMessageContaining("full");
         }
     }

@@ -33,6 +33,14 @@ import java.util.function.LongConsumer;
 /// call's first request starts the `ReceiveStream`. gRPC delivers the inbound events one at a time.
 final class GrpcReceiveStream implements StreamObserver<ReceiveRequest>, ReceiveStream.Responder {
 
+    /// A client over its `request_percentage` waits up to a second before further requests are
+    /// read. This many waits suffice for one request per delivery, so that its locks do not expire
+    /// first.
+    private static final int MAX_QUOTA_WAITS_PER_WINDOW = 4;
+
+    /// Limits the requests that are read before other clients get their turn.
+    private static final int MAX_EXTRA_REQUESTS = 64;
+
     private final ServerCallStreamObserver<ReceiveResponse> call;
     private final RequestContext caller;
     private final ReceiveService service;
@@ -87,6 +95,10 @@ final class GrpcReceiveStream implements StreamObserver<ReceiveRequest>, Receive
         var stream = service.start(caller, options, silence, this);
         started = Optional.of(stream);
         ExpiringStream.register(stream);
+        int extraRequests = options.maxUnacknowledged() / MAX_QUOTA_WAITS_PER_WINDOW;
+        if (extraRequests > 0) {
+            call.request(Math.min(extraRequests, MAX_EXTRA_REQUESTS));
+        }
         return stream;
     }
 
@@ -187,6 +199,14 @@ final class GrpcReceiveStream implements StreamObserver<ReceiveRequest>, Receive
     @Override
     public void sendDrained() {
         call.onNext(ReceiveResponse.newBuilder().setDrained(true).build());
+    }
+
+    @Override
+    public void sendUnavailable(ApiError cause) {
+        call.onNext(
+                ReceiveResponse.newBuilder()
+                        .setUnavailable(ApiErrorMapper.toStatus(cause))
+                        .build());
     }
 
     @Override

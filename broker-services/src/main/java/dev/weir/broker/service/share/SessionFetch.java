@@ -79,7 +79,11 @@ final class SessionFetch {
             acknowledgements.failRemaining(e.error());
         }
         return new ShareSession.Response(
-                acknowledgements.errors(), partitionErrors, deliveries, poller.lockDurationMs());
+                acknowledgements.errors(),
+                partitionErrors,
+                deliveries,
+                poller.lockDurationMs(),
+                poller.failure());
     }
 
     private List<ShareSession.Delivery> acquire(

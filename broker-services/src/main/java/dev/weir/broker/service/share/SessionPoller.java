@@ -3,6 +3,7 @@ package dev.weir.broker.service.share;
 
 import dev.weir.broker.cluster.routing.LeaderRequest;
 import dev.weir.broker.cluster.routing.LeaderRequest.Retry;
+import dev.weir.broker.foundation.error.ApiError;
 import dev.weir.broker.foundation.error.ApiException;
 import dev.weir.broker.foundation.error.ErrorReason;
 import dev.weir.broker.foundation.error.StreamErrors;
@@ -14,6 +15,7 @@ import dev.weir.broker.service.group.share.core.ShareEvent;
 import dev.weir.broker.service.group.share.core.ShareLimits;
 import dev.weir.broker.service.group.share.core.ShareResult;
 import dev.weir.broker.service.group.share.core.ShareSessionId;
+import dev.weir.broker.service.share.model.ShareApiErrors;
 import dev.weir.common.TopicIdPartition;
 
 import java.util.Collections;
@@ -73,6 +75,7 @@ final class SessionPoller {
     private long receivedSequence;
     private int lockDurationMs;
     private boolean isIdle;
+    private Optional<ApiError> failure = Optional.empty();
 
     SessionPoller(
             ShareRouter router,
@@ -94,6 +97,11 @@ final class SessionPoller {
     /// Returns the lock duration in the last response, or 0 before the first one.
     int lockDurationMs() {
         return lockDurationMs;
+    }
+
+    /// Returns why the last poll got no response, or empty if it got one.
+    Optional<ApiError> failure() {
+        return failure;
     }
 
     /// Returns whether the last request found no records, so that a poll is unlikely to get any.
@@ -198,6 +206,7 @@ final class SessionPoller {
             try {
                 var reply = BlockingSteps.result(route(bounded, request), bounded.deadlineMs());
                 lockDurationMs = reply.polled().lockDurationMs();
+                failure = Optional.empty();
                 return Optional.of(reply);
             } catch (ApiException e) {
                 if (PERMANENT_ERRORS.contains(e.error().reason())) {
@@ -206,6 +215,7 @@ final class SessionPoller {
                     }
                     throw e;
                 }
+                failure = Optional.of(ShareApiErrors.unavailable(group, e.error()));
                 BlockingSteps.sleep(RETRY_BACKOFF_MS);
             }
         } while (changesLocks && BlockingSteps.nowMs() < bounded.deadlineMs());

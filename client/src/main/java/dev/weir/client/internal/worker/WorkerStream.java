@@ -140,6 +140,9 @@ final class WorkerStream implements StreamObserver<ReceiveResponse> {
                 }
             }
             onFailures(response.getFailuresList());
+            if (response.hasUnavailable()) {
+                LOG.warn("Deliveries are delayed: {}", response.getUnavailable().getMessage());
+            }
             isDrained |= response.getDrained();
         }
         return isSendingClosed ? List.of() : deliveries;

@@ -248,7 +248,11 @@ class ReceiveStreamTest {
         void respond(ShareSession.Delivery... deliveries) {
             response.complete(
                     new ShareSession.Response(
-                            new TreeMap<>(), new TreeMap<>(), List.of(deliveries), 30_000));
+                            new TreeMap<>(),
+                            new TreeMap<>(),
+                            List.of(deliveries),
+                            30_000,
+                            Optional.empty()));
         }
 
         List<String> acknowledgements() {
@@ -327,6 +331,9 @@ class ReceiveStreamTest {
 
         @Override
         public void sendDrained() {}
+
+        @Override
+        public void sendUnavailable(ApiError cause) {}
 
         @Override
         public void reset() {}

@@ -191,6 +191,10 @@ public record ShareGroupFindings(
             case MEMORY ->
                     paused(partitions, "the coordinator has no more memory for the group's owner")
                             .withAdvice("delete unused groups, or increase WEIR_HEAP");
+            case DISK ->
+                    paused(partitions, "the disk that stores the group's state is full")
+                            .withAdvice("free space on it; until then, the group delivers slowly")
+                            .withCommand("weir cluster health");
             case ORDERING_CHANGE ->
                     paused(partitions, "order per key starts when earlier records are finished");
             case NONE -> throw new IllegalArgumentException("no limit is reached");

@@ -116,7 +116,10 @@ final class SharePartition {
     }
 
     void updateLeader(PartitionState state) {
-        firstIntactEpoch = Math.max(state.uncleanEpoch(), RecoveredLeaderEpochs.firstSinceRecovery(state.leaderEpoch()));
+        firstIntactEpoch =
+                Math.max(
+                        state.uncleanEpoch(),
+                        RecoveredLeaderEpochs.firstSinceRecovery(state.leaderEpoch()));
         if (state.leaderEpoch() != currentLeaderEpoch || state.leader().isPresent() != hasLeader) {
             currentLeaderEpoch = state.leaderEpoch();
             hasLeader = state.leader().isPresent();
