@@ -43,7 +43,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 
 /// Runs 50 workers of a share group with order per key on three partitions, while their processes
-/// and the nodes are killed. `-Dshare.chaos.seconds` sets the duration.
+/// and the nodes are killed. Ten workers use Kafka's protocol, and the others gRPC.
+/// `-Dshare.chaos.seconds` sets the duration.
 ///
 /// A delivery can reach its worker after its lock has ended. The checks therefore order the
 /// deliveries of a record by their counts, not by their arrival.
@@ -62,20 +63,13 @@ class ShareChaosIT {
     private static final int SEND_INTERVAL_MS = 5;
     private static final int JOBS_BETWEEN_FAULTS = 300;
 
-    private static final ProcessCluster.NodeEnvironment WITH_SHARE_GROUPS =
-            new ProcessCluster.LoopbackEnvironment() {
-                @Override
-                public String extraConfig(int node) {
-                    return "share.groups.enable=true";
-                }
-            };
-
     private int rounds;
+    private long lastNodeKillMs;
 
     @Test
     void everyRecordIsAcceptedOrDeadLetteredInKeyOrder(
             @TempDir(cleanup = CleanupMode.ON_SUCCESS) Path directory) {
-        try (var cluster = ProcessCluster.start(directory, NODES, WITH_SHARE_GROUPS);
+        try (var cluster = ProcessCluster.start(directory, NODES);
                 var client = cluster.connect()) {
             configure(cluster, client);
             try (var _ = VerifiableWorkload.startInBackground(cluster, client);
@@ -115,6 +109,8 @@ class ShareChaosIT {
                 .alterConfigs(
                         new ConfigResource.Group(GROUP),
                         Map.of(
+                                "share.auto.offset.reset",
+                                "earliest",
                                 "share.ordering",
                                 "key",
                                 "share.retry.backoff.ms",
@@ -170,6 +166,7 @@ class ShareChaosIT {
             int coordinator = awaitProgress(client).getCoordinator();
             int victim = rounds % 2 == 0 ? coordinator : coordinator % NODES + 1;
             cluster.node(victim).kill();
+            lastNodeKillMs = System.currentTimeMillis();
             awaitProgress(client);
             cluster.restart(victim);
             for (var topic : List.of(TOPIC, DEAD_LETTERS, "__consumer_offsets")) {
@@ -237,7 +234,18 @@ class ShareChaosIT {
                 events.stream()
                         .collect(
                                 Collectors.groupingBy(
-                                        Event::step, TreeMap::new, Collectors.counting())));
+                                        event ->
+                                                event.step()
+                                                        + (event.isKafka() ? "(Kafka)" : "(gRPC)"),
+                                        TreeMap::new,
+                                        Collectors.counting())));
+        assertThat(
+                        withStep(events, Step.ACCEPT_CONFIRMED).stream()
+                                .filter(event -> event.timeMs() > lastNodeKillMs)
+                                .map(Event::isKafka)
+                                .distinct())
+                .as("workers of both protocols continue after a node is killed")
+                .hasSize(2);
         var eventsByJob = events.stream().collect(Collectors.groupingBy(Event::job));
         var keyFinishedAtMs = new long[KEYS];
         for (int job = 0; job < jobs; job++) {

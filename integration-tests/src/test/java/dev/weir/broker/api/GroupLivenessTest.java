@@ -10,6 +10,9 @@ import dev.weir.api.v1.ConsumeStart;
 import dev.weir.api.v1.GroupMember;
 import dev.weir.api.v1.JoinRequest;
 import dev.weir.api.v1.Output;
+import dev.weir.api.v1.ReceiveRequest;
+import dev.weir.api.v1.ReceiveStart;
+import dev.weir.api.v1.ShareGroupServiceGrpc;
 import dev.weir.api.v1.Subscription;
 import dev.weir.broker.TestCluster;
 import dev.weir.broker.foundation.error.ErrorReason;
@@ -90,10 +93,16 @@ class GroupLivenessTest {
                 new TestGroupMember(
                         cluster.channel(2), TestGroupMember.of("frozen", "frozen").build());
         withoutHeartbeats.awaitPartitions(0);
+        var worker =
+                RecordedStream.open(ShareGroupServiceGrpc.newStub(cluster.channel(1))::receive);
+        var queue = ReceiveStart.newBuilder().setGroup("frozen-queue").addTopics("frozen");
+        worker.send(ReceiveRequest.newBuilder().setStart(queue).build());
+        await("a delivery").until(() -> worker.next().getDeliveriesCount() > 0);
         long startNs = System.nanoTime();
 
         consume.heartbeat();
         joins.forEach(each -> each.send(HEARTBEAT));
+        worker.send(ReceiveRequest.newBuilder().setHeartbeat(true).build());
 
         withoutHeartbeats.awaitPartitions(1);
         assertThat(consume.awaitEnd()).isEqualTo(ErrorReason.SESSION_TIMED_OUT);
@@ -105,6 +114,14 @@ class GroupLivenessTest {
                         SESSION_TIMEOUT.minusSeconds(2),
                         SESSION_TIMEOUT.multipliedBy(3).dividedBy(2));
         assertThat(memberIds("frozen")).hasSize(1);
+        assertThat(TestApiClient.rejection(worker.error()).reason())
+                .isEqualTo(ErrorReason.SESSION_TIMED_OUT);
+        await("the worker has left and released its record")
+                .until(
+                        () -> client.admin().shareGroups().describe("frozen-queue"),
+                        group ->
+                                group.getMembersCount() == 0
+                                        && group.getPartitions(0).getAcquired() == 0);
     }
 
     @Test

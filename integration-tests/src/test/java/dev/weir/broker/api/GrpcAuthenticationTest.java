@@ -16,7 +16,9 @@ import dev.weir.api.v1.ProduceRequest;
 import dev.weir.api.v1.ProduceResponse;
 import dev.weir.api.v1.ProduceServiceGrpc;
 import dev.weir.api.v1.ReadRequest;
+import dev.weir.api.v1.ReceiveRequest;
 import dev.weir.api.v1.SecurityServiceGrpc;
+import dev.weir.api.v1.ShareGroupServiceGrpc;
 import dev.weir.api.v1.StartPosition;
 import dev.weir.api.v1.TopicRef;
 import dev.weir.api.v1.WatchMetadataRequest;
@@ -259,7 +261,11 @@ class GrpcAuthenticationTest {
                 .setGroup(UUID.randomUUID().toString())
                 .getSubscriptionBuilder()
                 .addTopics("orders");
+        var receive = ReceiveRequest.newBuilder();
+        receive.getStartBuilder().setGroup(UUID.randomUUID().toString()).addTopics("orders");
         return List.of(
+                open(channel, ShareGroupServiceGrpc.getReceiveMethod(), null),
+                open(channel, ShareGroupServiceGrpc.getReceiveMethod(), receive.build()),
                 open(channel, ProduceServiceGrpc.getProduceMethod(), null),
                 open(channel, FetchServiceGrpc.getFetchMethod(), null),
                 open(channel, GroupServiceGrpc.getJoinMethod(), null),

@@ -24,7 +24,9 @@ import dev.weir.broker.TestCluster;
 import dev.weir.broker.TestNode;
 import dev.weir.broker.foundation.error.ErrorReason;
 import dev.weir.client.ConnectionConfig;
+import dev.weir.client.DeliveryHandler;
 import dev.weir.client.WeirClient;
+import dev.weir.client.WorkerConfig;
 import dev.weir.client.net.NodeAddress;
 import dev.weir.testkit.TcpProxy;
 
@@ -49,6 +51,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 import java.util.stream.Stream;
@@ -189,6 +192,23 @@ class StreamKeepaliveTest {
 
             assertThat(watch.next(Duration.ofMinutes(1)).orElseThrow().getMetadataOffset())
                     .isGreaterThan(offset);
+        }
+    }
+
+    @Test
+    void workerKeepsItsStreamWhileKeepalivesArrive() {
+        client.append(client.createTopic("jobs", 1), batch("a"));
+        var confirmedAttempt = new CompletableFuture<Integer>();
+        DeliveryHandler handler =
+                delivery -> {
+                    awaitIntervals(5);
+                    delivery.accept().join();
+                    confirmedAttempt.complete(delivery.deliveryCount());
+                };
+
+        try (var weir = WeirClient.connect(node.address());
+                var _ = weir.worker(WorkerConfig.of("jobs", "jobs"), handler)) {
+            assertThat(confirmedAttempt).succeedsWithin(Duration.ofMinutes(1)).isEqualTo(1);
         }
     }
 
