@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Prints the jobs of a work queue (preview), with only grpcio and generated stubs. Arguments: HOST:PORT TOPIC GROUP"""
+"""Prints the jobs of a work queue, with only grpcio and generated stubs. Arguments: HOST:PORT TOPIC GROUP"""
 import queue, sys
 import grpc
 from weir.v1.share_pb2 import ReceiveRequest

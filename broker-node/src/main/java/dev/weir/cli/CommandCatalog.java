@@ -104,7 +104,7 @@ final class CommandCatalog {
                 new Entry("group", "Manages consumer groups and their offsets.", GroupCommand::new),
                 new Entry(
                         "queue",
-                        "Manages work queues, also called share groups (preview).",
+                        "Manages work queues, also called share groups.",
                         QueueCommand::new),
                 new Entry(
                         "transaction", "Shows and aborts transactions.", TransactionCommand::new));

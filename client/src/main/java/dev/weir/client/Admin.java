@@ -161,7 +161,7 @@ public interface Admin {
     /// the replication factor, balancing the cluster and decommissioning a node.
     ReassignmentAdmin reassignments();
 
-    /// Returns the operations on share groups, which serve topics as work queues (preview).
+    /// Returns the operations on share groups, which serve topics as work queues.
     ShareGroupAdmin shareGroups();
 
     /// Returns the operations on users, ACLs and quotas.

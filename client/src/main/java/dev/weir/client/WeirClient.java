@@ -74,8 +74,8 @@ public interface WeirClient extends AutoCloseable {
     /// assigned, revoked or lost.
     Consumer consumer(ConsumerConfig consumerConfig, ConsumerRebalanceListener listener);
 
-    /// Starts a worker, which joins a share group and passes its records to `handler` (preview).
-    /// Does not block; [Worker#terminated] reports a failure. The caller must close the worker.
+    /// Starts a worker, which joins a share group and passes its records to `handler`. Does not
+    /// block; [Worker#terminated] reports a failure. The caller must close the worker.
     Worker worker(WorkerConfig workerConfig, DeliveryHandler handler);
 
     /// Creates a writer for batches that are copied from another log and keep their offsets. The

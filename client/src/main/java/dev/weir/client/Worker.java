@@ -4,9 +4,9 @@ package dev.weir.client;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 
-/// A member of a share group that passes each record it receives to a [DeliveryHandler] (preview).
-/// The members of such a group lock and acknowledge individual records, so there can be more
-/// workers than partitions.
+/// A member of a share group that passes each record it receives to a [DeliveryHandler]. The
+/// members of such a group lock and acknowledge individual records, so there can be more workers
+/// than partitions.
 ///
 /// The worker renews the locks of its records for as long as their handlers run, and reconnects if
 /// its node fails. A record whose acceptance was not confirmed can be delivered again, so handlers

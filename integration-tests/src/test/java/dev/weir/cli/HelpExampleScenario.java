@@ -232,7 +232,6 @@ final class HelpExampleScenario implements AutoCloseable {
     private void prepareShareGroup() {
         useEmptyCluster();
         operator.configureStatically(1, 1);
-        operator.set(1, "share.groups.enable", "true");
         cluster().start(1);
         createTopic("orders");
         run("topic create orders-dlq --config errors.deadletterqueue.group.enable=true");

@@ -14,6 +14,7 @@ import dev.weir.broker.TestTransactionalProducer;
 import dev.weir.broker.kafka.RawKafkaClient;
 import dev.weir.broker.kafka.protocol.KafkaApi;
 import dev.weir.client.WeirClient;
+import dev.weir.client.WorkerConfig;
 import dev.weir.common.Endpoint;
 import dev.weir.common.feature.FeatureLevels;
 import dev.weir.metadata.image.ClusterImage;
@@ -38,6 +39,7 @@ import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -134,6 +136,53 @@ class UpgradeCommandTest {
             assertThat(restore.exitCode()).isOne();
             assertThat(restore.err()).contains("group large has a filter", "level " + level);
             assertThat(run(node, "topic list").succeeded()).doesNotContain("orders");
+        }
+    }
+
+    @Test
+    void shareGroupsWaitForTheirFeatureLevel(@TempDir Path backup) {
+        try (var node = TestCluster.singleNode(directory)) {
+            var create = "queue reset-offsets workers --topic jobs --to-latest";
+            for (var line :
+                    List.of(
+                            "topic create jobs",
+                            create,
+                            "backup create " + backup,
+                            "queue delete workers",
+                            "topic delete jobs")) {
+                run(node, line).succeeded();
+            }
+            int level = FeatureLevels.SHARE_GROUPS_LEVEL - 1;
+            node.restart(() -> editSnapshot(node, image -> withLevel(image, level)));
+
+            assertThat(offersShareFetch(node)).isFalse();
+            assertThat(run(node, "backup restore " + backup).err()).contains("level " + level);
+            assertThat(run(node, "topic list").succeeded()).doesNotContain("jobs");
+            assertThat(run(node, "queue list").succeeded()).doesNotContain("workers");
+            try (var client = WeirClient.connect(node.address())) {
+                assertThat(client.worker(WorkerConfig.of("workers", "jobs"), _ -> {}).terminated())
+                        .failsWithin(Duration.ofMinutes(1))
+                        .withThrowableThat()
+                        .withMessageContaining("weir cluster upgrade --finalize");
+            }
+
+            run(node, "cluster upgrade --finalize --yes").succeeded();
+
+            assertThat(offersShareFetch(node)).isTrue();
+            run(node, "backup restore " + backup).succeeded();
+            assertThat(run(node, "queue list").succeeded()).contains("workers");
+        }
+    }
+
+    private static boolean offersShareFetch(TestNode node) {
+        try (var kafka = new RawKafkaClient(node.node().port(), InetAddress.getLoopbackAddress())) {
+            var response =
+                    kafka.call(
+                            KafkaApi.API_VERSIONS,
+                            0,
+                            new ApiVersionsRequestData(),
+                            new ApiVersionsResponseData());
+            return response.apiKeys().find(KafkaApi.SHARE_FETCH.key()) != null;
         }
     }
 

@@ -105,7 +105,7 @@ class DifferentialIT {
         int count = sequenceCount(SHARE_SEQUENCES);
         try (var brokers = new KafkaAndWeirProcesses(directory, 1)) {
             var kafka = brokers.startKafka();
-            var weir = brokers.startWeir("share.groups.enable=true");
+            var weir = brokers.startWeir();
             awaitReady(kafka, 0);
             awaitReady(weir, 0);
             var run = context(kafka, weir);

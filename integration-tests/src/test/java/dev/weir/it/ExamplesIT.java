@@ -274,7 +274,7 @@ class ExamplesIT {
     @Test
     @Tag("clients")
     void pythonWorkerAcceptsEachOrder() {
-        try (var node = TestCluster.singleNode(directory, Map.of("share.groups.enable", "true"))) {
+        try (var node = TestCluster.singleNode(directory)) {
             var api = new TestApiClient(node.channel());
             api.append(api.createTopic(TOPIC, 1), TestApiClient.batch("a", "b", "c"));
 

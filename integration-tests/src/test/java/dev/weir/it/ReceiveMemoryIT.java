@@ -36,11 +36,6 @@ class ReceiveMemoryIT {
                 public List<String> commandPrefix(int node) {
                     return List.of("env", "WEIR_HEAP=256m");
                 }
-
-                @Override
-                public String extraConfig(int node) {
-                    return "share.groups.enable=true\n";
-                }
             };
 
     @Test

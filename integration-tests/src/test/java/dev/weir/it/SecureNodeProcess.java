@@ -50,7 +50,6 @@ final class SecureNodeProcess implements AutoCloseable {
                         data.dir=data
                         tls.dir=tls
                         console.enable=false
-                        share.groups.enable=true
                         listen.address=127.0.0.1:%d
                         quorum.listen.address=127.0.0.1:%d
                         internal.listen.address=127.0.0.1:%d

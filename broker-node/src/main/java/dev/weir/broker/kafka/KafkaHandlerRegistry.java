@@ -26,7 +26,7 @@ public final class KafkaHandlerRegistry {
     /// Creates an empty registry.
     ///
     /// @param areTransactionsEnabled whether the cluster's current feature level has transactions
-    /// @param areShareGroupsEnabled whether this node currently serves share groups
+    /// @param areShareGroupsEnabled whether that feature level has share groups
     public KafkaHandlerRegistry(
             BooleanSupplier areTransactionsEnabled, BooleanSupplier areShareGroupsEnabled) {
         this.areTransactionsEnabled = areTransactionsEnabled;

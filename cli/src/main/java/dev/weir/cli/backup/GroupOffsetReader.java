@@ -67,14 +67,6 @@ final class GroupOffsetReader {
             if (failure != null && failure.reason().equals(ErrorReasons.ACL_DENIED)) {
                 failure = null;
                 keepEarlier(group, previous, "this user may not describe group " + group);
-            } else if (failure != null
-                    && listedShareGroups.contains(group)
-                    && ShareGroupOffsets.isUnsupported(failure)) {
-                var cause =
-                        "share group %s cannot be read (%s)"
-                                .formatted(group, ClusterRetrier.describe(failure));
-                failure = null;
-                keepEarlier(group, previous, cause);
             }
         }
     }

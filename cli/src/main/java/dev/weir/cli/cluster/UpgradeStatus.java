@@ -178,7 +178,7 @@ record UpgradeStatus(int featureLevel, List<Node> nodes, Binary binary) {
             case FeatureLevels.GROWTH_LEVEL ->
                     "topics that are created with more than 5,000 partitions";
             case FeatureLevels.GROUP_FILTERS_LEVEL -> "filters of consumer groups";
-            case FeatureLevels.SHARE_GROUPS_LEVEL -> "share groups (preview)";
+            case FeatureLevels.SHARE_GROUPS_LEVEL -> "share groups";
             default -> "the features that the changelog lists for it";
         };
     }

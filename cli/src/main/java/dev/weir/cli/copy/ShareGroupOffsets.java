@@ -22,8 +22,8 @@ public final class ShareGroupOffsets {
         this.admin = admin;
     }
 
-    /// Returns whether a call failed because share groups are disabled, or the cluster's version or
-    /// feature level does not have them.
+    /// Returns whether a call failed because the cluster's version or feature level has no share
+    /// groups.
     public static boolean isUnsupported(ClientException failure) {
         return switch (failure.reason()) {
             case ErrorReasons.UNIMPLEMENTED, ErrorReasons.FEATURE_LEVEL_TOO_LOW -> true;

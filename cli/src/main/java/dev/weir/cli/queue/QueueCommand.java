@@ -20,7 +20,6 @@ import java.util.List;
         mixinStandardHelpOptions = true,
         description = {
             "Manages share groups, which use topics as work queues.",
-            "Share groups are a preview, and need share.groups.enable=true on every node.",
             "'weir group config' sets their retries, dead letters and order per key."
         })
 public final class QueueCommand extends Subcommand.Group {

@@ -43,7 +43,7 @@ class DeadLetterOutageTest {
 
     @Test
     void expiredRecordIsReportedAndCopiedAfterRestart(@TempDir Path directory) {
-        cluster = TestCluster.ofThree(directory, Map.of("share.groups.enable", "true"));
+        cluster = TestCluster.ofThree(directory);
         int deadLetterNode = createGroup();
         cluster.stop(deadLetterNode);
         receiveWithoutAcknowledging(cluster.runningIds().getFirst());

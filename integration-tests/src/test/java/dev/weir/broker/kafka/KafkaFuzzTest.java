@@ -55,7 +55,7 @@ class KafkaFuzzTest {
 
     @BeforeAll
     static void start() {
-        node = TestCluster.singleNode(directory, KafkaShareFixture.ENABLED);
+        node = TestCluster.singleNode(directory);
         try (var client = WeirClient.connect("127.0.0.1:" + node.node().port())) {
             client.admin()
                     .createTopic(new NewTopic(RandomRequestGenerator.TOPIC, 3, 1, Map.of()), false);

@@ -41,7 +41,7 @@ class KafkaShareConsumerTest {
 
     @BeforeAll
     static void start() {
-        cluster = TestCluster.builder(directory).settings(KafkaShareFixture.ENABLED).start();
+        cluster = TestCluster.builder(directory).start();
         queues = new KafkaShareFixture(cluster.bootstrap());
     }
 

@@ -30,8 +30,6 @@ import java.util.Optional;
 /// Uses share groups through Kafka's Java clients. Each group reads the topic of the same name.
 final class KafkaShareFixture implements AutoCloseable {
 
-    static final Map<String, String> ENABLED = Map.of("share.groups.enable", "true");
-
     final Admin admin;
     private final String bootstrap;
 

@@ -108,7 +108,7 @@ class RequestWorkTest {
     static void start() throws Exception {
         assertThat(KeyedEntries.isInUse()).isTrue();
         cpu = new CpuMeter();
-        node = AuthenticationFixture.startNode(directory, Map.of("share.groups.enable", "true"));
+        node = AuthenticationFixture.startNode(directory, Map.of());
         user = node.certificate("alice", Duration.ofDays(1));
         stranger = node.noCertificate();
         createTopic();
@@ -143,14 +143,7 @@ class RequestWorkTest {
     void kafkaRequestsAtGateway(@TempDir Path gatewayDirectory) throws Exception {
         int port = FreePorts.next();
         var address = "127.0.0.1:" + port;
-        var settings =
-                Map.of(
-                        "listen.address",
-                        address,
-                        "kafka.advertised.address",
-                        address,
-                        "share.groups.enable",
-                        "true");
+        var settings = Map.of("listen.address", address, "kafka.advertised.address", address);
         try (var gateway = TestCluster.builder(gatewayDirectory).settings(settings).start();
                 var kafka = new KafkaSender(() -> new Socket("127.0.0.1", port))) {
             gateway.createTopic(RequestShape.TOPIC, 1);

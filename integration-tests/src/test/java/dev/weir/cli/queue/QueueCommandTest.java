@@ -7,11 +7,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import dev.weir.broker.BrokerNode;
 import dev.weir.broker.TestCluster;
 import dev.weir.broker.TestNode;
-import dev.weir.broker.TestNodeSettings;
-import dev.weir.broker.foundation.config.BrokerConfig;
 import dev.weir.cli.CliRunResult;
 import dev.weir.client.ProducerConfig;
 import dev.weir.client.ProducerRecord;
@@ -32,8 +29,6 @@ import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Map;
-import java.util.UUID;
 
 /// Tests `weir queue`, and the backup of share groups, against a node in this process. Each test
 /// uses one name for its topic and its group.
@@ -44,9 +39,7 @@ class QueueCommandTest {
 
     @BeforeAll
     static void startNode() {
-        node =
-                TestCluster.singleNode(
-                        directory.resolve("node"), Map.of("share.groups.enable", "true"));
+        node = TestCluster.singleNode(directory.resolve("node"));
         client = WeirClient.connect(node.address());
     }
 
@@ -144,11 +137,6 @@ class QueueCommandTest {
         run("topic delete saved").succeeded();
         run("topic delete saved-dlq").succeeded();
 
-        try (var disabled = TestCluster.singleNode(directory.resolve("disabled"))) {
-            assertThat(runOn(disabled, "backup restore " + backup).err())
-                    .contains("share.groups.enable");
-            assertThat(runOn(disabled, "topic list").succeeded()).doesNotContain("saved");
-        }
         createTopic("other");
         run("group reset-offsets saved --topic other --to-latest").succeeded();
         assertThat(run("backup restore " + backup).err()).contains("a consumer group in this");
@@ -162,37 +150,6 @@ class QueueCommandTest {
         run("queue delete saved").succeeded();
         run("group reset-offsets saved --topic saved --to-latest").succeeded();
         run("backup create " + backup).succeeded();
-    }
-
-    @Test
-    @Tag("long")
-    void backupKeepsAGroupWhileShareGroupsAreDisabled() {
-        var settings = TestNodeSettings.ofSingleNode(directory.resolve("off"), UUID.randomUUID());
-        var disabled = BrokerConfig.of(settings);
-        settings.put("share.groups.enable", "true");
-        TestNodeSettings.format(disabled);
-        var bootstrap = " --bootstrap " + disabled.advertisedAddress();
-        var backup = directory.resolve("kept");
-        try (var _ = BrokerNode.start(BrokerConfig.of(settings), (_, _) -> {})) {
-            for (var line :
-                    List.of(
-                            "topic create kept --partitions 1",
-                            "queue reset-offsets kept --topic kept --to-latest",
-                            "backup create " + backup)) {
-                CliRunResult.of(line + bootstrap).succeeded();
-            }
-        }
-
-        try (var _ = BrokerNode.start(disabled, (_, _) -> {})) {
-            for (var target : List.of(backup, directory.resolve("first"))) {
-                var result = CliRunResult.of("backup create " + target + bootstrap);
-                result.succeeded();
-                assertThat(result.err()).contains("share group kept cannot be read");
-            }
-        }
-
-        run("backup restore " + backup).succeeded();
-        assertThat(run("queue list").succeeded()).contains("kept");
     }
 
     private static void createTopic(String name) {

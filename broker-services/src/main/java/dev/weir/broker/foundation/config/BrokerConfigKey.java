@@ -263,14 +263,6 @@ public record BrokerConfigKey<T>(
                     "The URL of a Confluent-compatible schema registry. The console uses it to"
                         + " display schema-encoded records as JSON. The URL may contain a password,"
                         + " so it is never returned or logged.");
-    public static final BrokerConfigKey<Boolean> SHARE_GROUPS_ENABLE =
-            optional(
-                    "share.groups.enable",
-                    ConfigValueType.bool(),
-                    "",
-                    "false",
-                    "Whether the node serves share groups (work queues), which are a preview. Use"
-                            + " the same value on every node.");
     public static final BrokerConfigKey<Boolean> KAFKA_PROTOCOL_ENABLE =
             optional(
                     "kafka.protocol.enable",

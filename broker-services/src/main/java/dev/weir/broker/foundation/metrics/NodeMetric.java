@@ -90,8 +90,8 @@ public enum NodeMetric {
     SHARE_GROUPS(
             "weir_share_groups",
             "gauge",
-            "Share groups that this node coordinates. All `weir_share_*` metrics need"
-                    + " `share.groups.enable`, cover these groups, and are NaN while unknown."),
+            "Share groups that this node coordinates. All `weir_share_*` metrics"
+                    + " cover these groups, and are NaN while unknown."),
     SHARE_UNFINISHED(
             "weir_share_unfinished_records",
             "gauge",

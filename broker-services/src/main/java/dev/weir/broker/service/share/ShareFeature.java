@@ -6,21 +6,13 @@ import dev.weir.broker.foundation.error.ApiException;
 import dev.weir.broker.foundation.error.ErrorReason;
 import dev.weir.broker.foundation.metadata.MetadataSource;
 import dev.weir.broker.foundation.security.RequestContext;
-import dev.weir.broker.service.share.model.ShareApiErrors;
 import dev.weir.common.feature.FeatureLevels;
 
-/// Decides whether this node serves share groups. That requires the setting `share.groups.enable`,
-/// and a feature level at which every node can read their stored state. Thread-safe.
-///
-/// @param isConfigured the value of the setting
-public record ShareFeature(int nodeId, boolean isConfigured, MetadataSource metadata) {
+/// Decides whether the cluster serves share groups. That requires a feature level at which every
+/// node can read their stored state. Thread-safe.
+public record ShareFeature(MetadataSource metadata) {
 
     boolean isEnabled() {
-        return isConfigured && mayHaveGroups();
-    }
-
-    /// Returns whether the cluster can store share groups, whatever this node's setting is.
-    boolean mayHaveGroups() {
         return metadata.image().featureLevel() >= FeatureLevels.SHARE_GROUPS_LEVEL;
     }
 
@@ -31,13 +23,11 @@ public record ShareFeature(int nodeId, boolean isConfigured, MetadataSource meta
             return;
         }
         var message =
-                isConfigured
-                        ? "share groups need feature level "
-                                + FeatureLevels.SHARE_GROUPS_LEVEL
-                                + ", but the cluster has level "
-                                + metadata.image().featureLevel()
-                                + "; upgrade all nodes, and run 'weir cluster upgrade --finalize'"
-                        : ShareApiErrors.disabledMessage(nodeId);
+                "share groups need feature level "
+                        + FeatureLevels.SHARE_GROUPS_LEVEL
+                        + ", but the cluster has level "
+                        + metadata.image().featureLevel()
+                        + "; upgrade all nodes, and run 'weir cluster upgrade --finalize'";
         var reason =
                 caller.isForwarded()
                         ? ErrorReason.NOT_COORDINATOR

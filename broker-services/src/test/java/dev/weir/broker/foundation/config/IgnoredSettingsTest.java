@@ -34,7 +34,7 @@ class IgnoredSettingsTest {
             metadata.watches.max metrics.address node.id num.partitions produce.credit.bytes
             quorum.advertised.address quorum.election.timeout.ms quorum.listen.address
             quorum.voters read.max.bytes replica.lag.time.max.ms request.partitions.max
-            sasl.oauthbearer.jwks.endpoint.url share.groups.enable shutdown.drain.ms stream.idle.ms
+            sasl.oauthbearer.jwks.endpoint.url shutdown.drain.ms stream.idle.ms
             stream.subscriptions.max tls.dir transaction.max.timeout.ms
             transactional.id.expiration.ms worker.threads
             """;

@@ -50,7 +50,7 @@ class MetricsDocTest {
     @Test
     void nodeExportsExactlyTheListedMetrics(@TempDir Path directory) throws Exception {
         var address = "127.0.0.1:" + FreePorts.next();
-        var settings = Map.of("metrics.address", address, "share.groups.enable", "true");
+        var settings = Map.of("metrics.address", address);
         try (var node = TestCluster.singleNode(directory, settings);
                 var http = HttpClient.newHttpClient()) {
             causeRequestError(node);

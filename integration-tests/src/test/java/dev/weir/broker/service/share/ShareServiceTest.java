@@ -124,6 +124,9 @@ class ShareServiceTest {
             var log = scanned.toBuilder().setLeaderEpoch(-1).clearEpochs().clearStartOffsets();
             request.setOffset(1);
 
+            assertThat(leader.shareScan(request.build()).getLog().getBatchCrc())
+                    .as("the batch of a group that starts at the end")
+                    .isEqualTo(scanned.getBatchCrc());
             assertThat(leader.shareScan(request.setLog(log).build()).getTruncated()).isFalse();
             log.setBatchCrc(scanned.getBatchCrc() + 1);
             assertThat(leader.shareScan(request.setLog(log).build()).getTruncated()).isTrue();

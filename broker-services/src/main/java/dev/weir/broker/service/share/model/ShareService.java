@@ -13,7 +13,7 @@ import java.util.concurrent.CompletableFuture;
 /// must not be blocked.
 public interface ShareService {
 
-    /// Returns whether `share.groups.enable` is set and the feature level allows share groups.
+    /// Returns whether the cluster's feature level allows share groups.
     boolean isEnabled();
 
     /// Sends a heartbeat to the coordinator. Requires `READ` on the group and `DESCRIBE` on the

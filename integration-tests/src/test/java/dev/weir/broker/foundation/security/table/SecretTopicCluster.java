@@ -58,7 +58,6 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.nio.file.Path;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -135,13 +134,11 @@ final class SecretTopicCluster implements AutoCloseable {
     private int nameCount;
 
     SecretTopicCluster(Path directory) {
-        var settings = Map.of("share.groups.enable", "true");
-        var gateway = new HashMap<>(settings);
-        gateway.put("kafka.advertised.address", "127.0.0.1:" + FreePorts.next());
+        var gateway = Map.of("kafka.advertised.address", "127.0.0.1:" + FreePorts.next());
         nodes =
                 TestCluster.builder(directory)
                         .nodes(3)
-                        .settings(id -> id == 3 ? gateway : settings)
+                        .settings(id -> id == 3 ? gateway : Map.of())
                         .authenticator(SecretTopicCluster::authenticate)
                         .authorizers(this::authorizer)
                         .start();
