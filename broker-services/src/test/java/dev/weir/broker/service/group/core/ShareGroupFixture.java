@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.service.group.core;
 
-import dev.weir.common.RecoveredLeaderEpochs;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.broker.service.group.share.core.Acknowledgement;
@@ -17,6 +16,7 @@ import dev.weir.broker.service.group.share.core.ShareResult;
 import dev.weir.broker.service.group.share.core.ShareSessionId;
 import dev.weir.broker.service.group.share.core.ShareTask;
 import dev.weir.broker.service.group.wire.GroupStateRecordCodec;
+import dev.weir.common.RecoveredLeaderEpochs;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.common.config.ConfigScope;
 import dev.weir.log.epoch.LeaderEpochHistory;
@@ -67,6 +67,7 @@ final class ShareGroupFixture {
 
     private LeaderEpochHistory epochs = LeaderEpochHistory.empty().assign(0, 0);
     private int leaderEpoch;
+    private int partitionEpoch;
     private int uncleanEpoch;
     private int seenEffects;
     private long sessionCount;
@@ -201,7 +202,7 @@ final class ShareGroupFixture {
         var state =
                 newPartition(0).state().toBuilder()
                         .leaderEpoch(leaderEpoch)
-                        .partitionEpoch(leaderEpoch)
+                        .partitionEpoch(++partitionEpoch)
                         .uncleanEpoch(uncleanEpoch)
                         .build();
         apply(PartitionChanged.to(PARTITION.topicId(), 0, state));
