@@ -49,6 +49,17 @@ final class ShareGroupCopier {
         }
         var target = new ShareGroupOffsets(weir.admin());
         var current = target.started(group);
+        if (offsets.entrySet().stream()
+                .anyMatch(
+                        each ->
+                                current.getOrDefault(each.getKey(), -1L)
+                                        > each.getValue().offset())) {
+            warnings.accept(
+                    ("share group %s is ahead of the source in some partitions: its higher offsets"
+                         + " in Weir were kept. If it has not processed those records, use 'weir"
+                         + " queue reset-offsets'")
+                            .formatted(group));
+        }
         offsets.entrySet()
                 .removeIf(
                         each ->

@@ -152,9 +152,9 @@ class KafkaMigrationTest {
             targetClient.admin().alterGroupOffsets("readers", Map.of(first, 70L));
             targetClient.admin().shareGroups().resetShareOffsets("workers", Map.of(second, 50L));
             assertThat(migration.copyGroups().warnings())
-                    .singleElement()
-                    .asString()
-                    .contains("readers", "is ahead of the source");
+                    .satisfiesExactly(
+                            each -> assertThat(each).contains("readers is ahead of the source"),
+                            each -> assertThat(each).contains("workers is ahead of the source"));
             assertThat(shareOffsets.started("workers")).containsEntry(second, 50L);
         }
         try (var reader = targetClient.reader(ReaderConfig.DEFAULT)) {
