@@ -20,7 +20,8 @@ import java.util.function.Predicate;
 /// @param leaderEpoch the epoch of the leader that had this log, or -1 if it is unknown
 /// @param epochs the log's latest [LogTail#MAX_EPOCHS] epochs, and `leaderEpoch` even if it had no
 ///   records yet; empty until a leader has reported them
-/// @param lastBatch the last batch with records that the group has scanned
+/// @param lastBatch the last batch with records that the group has scanned, or else the one before
+///   its position
 public record LogVersion(int leaderEpoch, LeaderEpochHistory epochs, Optional<Batch> lastBatch) {
 
     /// A stored batch and its checksum.
