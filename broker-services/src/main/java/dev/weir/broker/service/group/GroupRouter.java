@@ -28,6 +28,7 @@ import dev.weir.common.feature.FeatureLevels;
 
 import java.util.Objects;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.LongFunction;
@@ -61,6 +62,12 @@ public record GroupRouter(
     public CompletableFuture<RouteTarget> targetOfExisting(String group) {
         return routes().targetOfExisting(
                         group, () -> GroupApiErrors.of(GroupError.UNKNOWN_GROUP, group));
+    }
+
+    /// Returns the id of the group's coordinator, or empty during a failover. Creates the offsets
+    /// topic and fails like [#target].
+    public CompletableFuture<OptionalInt> findCoordinator(String group) {
+        return routes().findCoordinator(group);
     }
 
     /// Returns the ids of the nodes that lead a partition of the offsets topic.

@@ -72,7 +72,7 @@ public final class DefaultShareAdminService implements ShareAdminService {
     @Override
     public CompletableFuture<String> findCoordinator(String group, RequestContext caller) {
         return router.authorize(caller, Operation.DESCRIBE, group)
-                .thenCompose(_ -> groups.routes().findCoordinator(group))
+                .thenCompose(_ -> groups.findCoordinator(group))
                 .thenApply(
                         nodeId ->
                                 clientAddress(nodeId)
