@@ -5,7 +5,7 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.util.List;
 
-/// A process with three kinds of group members on each [ProxyRoute], which [ProxiesIT] freezes with
+/// A process with four kinds of group members on each [ProxyRoute], which [ProxiesIT] freezes with
 /// one signal. Each member has its own group.
 final class FreezableMembers {
 
@@ -14,6 +14,7 @@ final class FreezableMembers {
     static final String STUB = "frozen-stub";
     static final String STUB_WITH_HEARTBEATS = "frozen-stub-with-heartbeats";
     static final List<String> GROUPS = List.of(CLIENT, STUB, STUB_WITH_HEARTBEATS);
+    static final String SHARE_GROUP = "frozen-worker";
 
     private FreezableMembers() {}
 
@@ -22,6 +23,7 @@ final class FreezableMembers {
         for (int i = 1; i < arguments.length; i++) {
             var clients = new RouteClients(ProxyRoute.parse(arguments[i]));
             clients.startConsumer(TOPIC, CLIENT, _ -> {});
+            clients.startWorker(TOPIC, SHARE_GROUP, _ -> {});
             var stubs = new StubReaders(clients);
             stubs.consume(TOPIC, STUB, Integer.parseInt(arguments[0]), _ -> {});
             stubs.transformWithHeartbeats(TOPIC, STUB_WITH_HEARTBEATS, value -> value);

@@ -72,6 +72,7 @@ class ProxiesIT {
     private static final String LONG_TOPIC = "long";
     private static final String LONG_CLIENT = "long-client";
     private static final String LONG_STUB = "long-stub";
+    private static final String LONG_WORKER = "long-worker";
 
     private static final int BULK_RECORDS = 200;
     private static final int BULK_RECORD_BYTES = 500_000;
@@ -171,11 +172,17 @@ class ProxiesIT {
         longWorkers = connectToEachRoute();
         for (var worker : longWorkers) {
             worker.startTransformer(LONG_TOPIC, LONG_CLIENT, handler);
+            worker.startWorker(
+                    LONG_TOPIC,
+                    LONG_WORKER,
+                    value -> {
+                        var _ = handler.apply(value);
+                    });
             new StubReaders(worker).transformWithHeartbeats(LONG_TOPIC, LONG_STUB, handler);
         }
         writeDirectly(LONG_TOPIC);
         await("all workers have their delivery")
-                .until(() -> longDeliveries.get() >= 2 * routes.size());
+                .until(() -> longDeliveries.get() >= 3 * routes.size());
         longDeliveryStartNs = System.nanoTime();
     }
 
@@ -215,6 +222,7 @@ class ProxiesIT {
                 new ArrayList<>(List.of(String.valueOf(ProxyTimeouts.processingTimeoutMs())));
         for (var route : routes) {
             arguments.add(route.toArgument());
+            timeouts.put(route.qualify(FreezableMembers.SHARE_GROUP), ProxyTimeouts.SESSION);
             timeouts.put(route.qualify(FreezableMembers.CLIENT), ProxyTimeouts.SESSION);
             timeouts.put(
                     route.qualify(FreezableMembers.STUB_WITH_HEARTBEATS), ProxyTimeouts.SESSION);
@@ -235,7 +243,7 @@ class ProxiesIT {
             awaitCluster("all members have joined")
                     .pollInterval(Duration.ofMillis(500))
                     .failFast(members::assertAlive)
-                    .until(() -> timeouts.keySet().stream().allMatch(this::ownsPartition));
+                    .until(() -> timeouts.keySet().stream().allMatch(this::hasJoined));
             signal("-STOP", examples);
             Concurrently.forEach(workloads, RouteWorkload::write);
             signal("-STOP", List.of(members.handle()));
@@ -250,7 +258,17 @@ class ProxiesIT {
         assertWorkloadsContinue();
     }
 
-    private boolean ownsPartition(String group) {
+    private boolean hasJoined(String group) {
+        if (group.endsWith(FreezableMembers.SHARE_GROUP)) {
+            // The group starts in a partition only after the worker was told that it has joined.
+            return direct
+                    .admin()
+                    .shareGroups()
+                    .describeWithoutBacklog(group)
+                    .getPartitionsList()
+                    .stream()
+                    .anyMatch(partition -> partition.hasStartOffset());
+        }
         return direct.admin().describeGroup(group).getPartitionsList().stream()
                 .anyMatch(partition -> !partition.getOwner().isEmpty());
     }
@@ -264,6 +282,9 @@ class ProxiesIT {
                         () -> {
                             var emptyGroups = new HashSet<>(timeouts.keySet());
                             direct.admin().listGroups().getGroupsList().stream()
+                                    .filter(group -> group.getMembers() > 0)
+                                    .forEach(group -> emptyGroups.remove(group.getGroup()));
+                            direct.admin().shareGroups().list().getGroupsList().stream()
                                     .filter(group -> group.getMembers() > 0)
                                     .forEach(group -> emptyGroups.remove(group.getGroup()));
                             emptyGroups.forEach(
@@ -280,6 +301,7 @@ class ProxiesIT {
 
     private void assertSuccessorsCommit(ProxyRoute route) {
         try (var successors = new RouteClients(route)) {
+            successors.startWorker(FreezableMembers.TOPIC, FreezableMembers.SHARE_GROUP, _ -> {});
             for (var group : FreezableMembers.GROUPS) {
                 var received = new CopyOnWriteArrayList<String>();
                 new StubReaders(successors)
@@ -287,6 +309,7 @@ class ProxiesIT {
                 awaitFirstCommit(successors, group);
                 assertThat(received).hasSize(1);
             }
+            awaitFirstAccept(successors, FreezableMembers.SHARE_GROUP);
         }
     }
 
@@ -300,6 +323,7 @@ class ProxiesIT {
         Concurrently.forEach(
                 longWorkers,
                 worker -> {
+                    awaitFirstAccept(worker, LONG_WORKER);
                     for (var group : List.of(LONG_CLIENT, LONG_STUB)) {
                         awaitFirstCommit(worker, group);
                         var results = worker.route().qualify(group);
@@ -313,7 +337,7 @@ class ProxiesIT {
                                                         .containsExactly("done"));
                     }
                 });
-        assertThat(longDeliveries).as("calls of the handlers").hasValue(2 * routes.size());
+        assertThat(longDeliveries).as("calls of the handlers").hasValue(3 * routes.size());
         longWorkers.forEach(RouteClients::close);
     }
 
@@ -482,6 +506,13 @@ class ProxiesIT {
         awaitCluster(name + " commits")
                 .failFast(clients::assertNoFailure)
                 .until(() -> RouteWorkload.committedOffset(direct, name) == 1);
+    }
+
+    private void awaitFirstAccept(RouteClients clients, String shareGroup) {
+        var name = clients.route().qualify(shareGroup);
+        awaitCluster(name + " accepts")
+                .failFast(clients::assertNoFailure)
+                .until(() -> RouteWorkload.shareStartOffset(direct, name) == 1);
     }
 
     /// Creates the topics for each route, and waits until all nodes know them.

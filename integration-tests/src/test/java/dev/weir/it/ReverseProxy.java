@@ -41,7 +41,8 @@ final class ReverseProxy implements AutoCloseable {
             Pattern.compile("```\\w+\n# (\\S+)\n(.*?)```", Pattern.DOTALL);
 
     private static final Pattern STREAM_CALL =
-            Pattern.compile("Service/(Produce|Fetch|Consume|Join|Transact|WatchMetadata) HTTP");
+            Pattern.compile(
+                    "Service/(Produce|Fetch|Consume|Receive|Join|Transact|WatchMetadata) HTTP");
 
     private static final String HOST = "127.0.0.1";
 

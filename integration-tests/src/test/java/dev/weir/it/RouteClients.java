@@ -9,6 +9,7 @@ import dev.weir.client.ProducerRecord;
 import dev.weir.client.Serde;
 import dev.weir.client.TypedTopic;
 import dev.weir.client.WeirClient;
+import dev.weir.client.WorkerConfig;
 
 import io.grpc.Channel;
 import io.grpc.ClientInterceptors;
@@ -130,6 +131,14 @@ final class RouteClients implements AutoCloseable {
                         consumer.transform(records -> records.stream().map(transform).toList(), 1);
                     }
                 });
+    }
+
+    /// Starts a worker of a share group that passes each value to the handler.
+    void startWorker(String topic, String group, Consumer<String> handler) {
+        var config =
+                WorkerConfig.of(route.qualify(group), route.qualify(topic)).withConcurrency(16);
+        var worker = client.worker(config, delivery -> handler.accept(value(delivery.record())));
+        start(() -> worker.terminated().get());
     }
 
     static String value(ConsumerRecord record) {

@@ -46,6 +46,7 @@ final class RouteWorkload implements AutoCloseable {
     static final List<String> BILLING_GROUPS =
             List.of("bill-client", "bill-stub", "bill-PYTHON", "bill-NODE");
 
+    private static final String SHARE_GROUP = "workers";
     private static final String INVOICE = "invoice for ";
 
     /// More than the capacity of a pipe and of its reader's buffers.
@@ -100,6 +101,7 @@ final class RouteWorkload implements AutoCloseable {
                 "client-transact",
                 value -> transactions.run(tx -> tx.send(ProducerRecord.ofUtf8(topic, value))));
         clients.startConsumer(ORDERS, "client", handler("client"));
+        clients.startWorker(ORDERS, SHARE_GROUP, handler(SHARE_GROUP));
         clients.startTransformer(ORDERS, "bill-client", this::invoice);
         clients.start(
                 () -> {
@@ -187,12 +189,13 @@ final class RouteWorkload implements AutoCloseable {
 
     /// Returns the full names of the groups whose member is an example.
     Stream<String> exampleGroups() {
-        return groups().filter(examples::containsKey).map(route::qualify);
+        return consumerGroups().filter(examples::containsKey).map(route::qualify);
     }
 
-    private Stream<String> groups() {
+    private Stream<String> consumerGroups() {
         return Stream.of(receivedByGroup.keySet(), BILLING_GROUPS, List.of("join"))
-                .flatMap(Collection::stream);
+                .flatMap(Collection::stream)
+                .filter(group -> !group.equals(SHARE_GROUP));
     }
 
     /// Waits until every group has received and committed every order, and both watches have
@@ -220,11 +223,14 @@ final class RouteWorkload implements AutoCloseable {
     private void assertStored(WeirClient direct) {
         var orders = committedValues(direct, route.qualify(ORDERS));
         assertThat(orders.values()).containsExactlyInAnyOrderElementsOf(written);
-        for (var group : groups().map(route::qualify).toList()) {
+        for (var group : consumerGroups().map(route::qualify).toList()) {
             assertThat(committedOffset(direct, group))
                     .as("offset of %s", group)
                     .isGreaterThan(orders.lastKey());
         }
+        assertThat(shareStartOffset(direct, route.qualify(SHARE_GROUP)))
+                .as("finished by the workers")
+                .isGreaterThan(orders.lastKey());
         var invoices = orders.values().stream().map(order -> INVOICE + order).toList();
         for (var group : BILLING_GROUPS) {
             assertThat(committedValues(direct, route.qualify(group)).values())
@@ -252,6 +258,15 @@ final class RouteWorkload implements AutoCloseable {
     static long committedOffset(WeirClient client, String group) {
         var offsets = client.admin().listGroupOffsets(group, List.of()).getOffsetsList();
         return offsets.isEmpty() ? 0 : offsets.getFirst().getOffset();
+    }
+
+    /// Returns the start offset of a share group that reads one partition.
+    static long shareStartOffset(WeirClient client, String group) {
+        return client.admin()
+                .shareGroups()
+                .describeWithoutBacklog(group)
+                .getPartitions(0)
+                .getStartOffset();
     }
 
     /// Returns the values of a topic with one partition by offset, without their padding.
