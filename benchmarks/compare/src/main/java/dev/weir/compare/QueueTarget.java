@@ -3,9 +3,10 @@ package dev.weir.compare;
 
 import dev.weir.compare.clients.QueueClient;
 
+import org.apache.kafka.common.utils.Utils;
+
 import java.util.List;
 import java.util.UUID;
-import org.apache.kafka.common.utils.Utils;
 
 /// A cluster with a backlog of records and one kind of client, which the work queue benchmark
 /// measures together.

@@ -126,7 +126,7 @@ final class RabbitBenchmarkCluster {
                     if (!nodes.stream().allMatch(Process::isAlive)) {
                         throw new ComparisonException(
                                 "a RabbitMQ node has exited: see server.log, which --dir DIR --keep"
-                                    + " preserves");
+                                        + " preserves");
                     }
                     return amqpPorts.stream()
                             .limit(nodes.size())

@@ -82,7 +82,7 @@ record PartitionProgress(ShareGroupPartition state) {
             case SHARE_PARTITION_LIMIT_UNSPECIFIED -> "";
             case SHARE_PARTITION_LIMIT_LOCKS -> "at share.partition.max.record.locks";
             case SHARE_PARTITION_LIMIT_PENDING_RECORDS -> "at share.partition.max.pending.records";
-            case SHARE_PARTITION_LIMIT_DISK -> "slowed by a full disk on the coordinator";
+            case SHARE_PARTITION_LIMIT_DISK -> "by a full disk on the coordinator";
             case SHARE_PARTITION_LIMIT_MEMORY -> "at the memory limit of the group's owner";
             case SHARE_PARTITION_LIMIT_ORDERING_CHANGE ->
                     "until the records from before share.ordering=key are finished";

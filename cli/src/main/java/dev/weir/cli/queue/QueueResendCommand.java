@@ -32,7 +32,7 @@ final class QueueResendCommand extends AbstractQueueCommand {
             names = "--skip-invalid",
             description =
                     "Skip dead letters that are malformed, name a topic outside the group, or are"
-                        + " refused by their topic. Later runs do not return to them.")
+                            + " refused by their topic. Later runs do not return to them.")
     private boolean skipsInvalid;
 
     private long resent;

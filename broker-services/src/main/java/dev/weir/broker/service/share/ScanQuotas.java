@@ -70,8 +70,8 @@ final class ScanQuotas {
                         ApiError.of(
                                 ErrorReason.QUOTA_EXCEEDED,
                                 "the group's owner has exceeded its request_percentage quota on the"
-                                    + " partition's leader; raise the quota, or use fewer or"
-                                    + " cheaper filters"));
+                                        + " partition's leader; raise the quota, or use fewer or"
+                                        + " cheaper filters"));
             }
             BlockingSteps.awaitAny(BlockingSteps.nowMs() + throttle(owner).delayMs(), cancelled);
             return scan.get();
