@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.api;
 
+import static dev.weir.broker.TestTransactionalProducer.CALLER;
 import static dev.weir.broker.api.TestApiClient.batch;
 import static dev.weir.broker.api.TestApiClient.rejection;
+import static dev.weir.testkit.Await.await;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
@@ -15,7 +17,9 @@ import dev.weir.api.v1.StartPosition;
 import dev.weir.api.v1.Subscription;
 import dev.weir.broker.TestCluster;
 import dev.weir.broker.TestNode;
+import dev.weir.broker.TestShareMember;
 import dev.weir.broker.foundation.error.ErrorReason;
+import dev.weir.broker.service.group.share.core.ShareGroupSnapshot;
 import dev.weir.client.ClientException;
 import dev.weir.client.ConsumerConfig;
 import dev.weir.client.WeirClient;
@@ -33,6 +37,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.TreeSet;
 
 /// Tests reads and consumer groups that reach a stored batch with a flipped bit. Offsets 2 to 4 are
 /// corrupt; offsets 0, 1 and 5 are intact.
@@ -52,6 +57,10 @@ class CorruptBatchTest {
         client.append(topic, batch("needle", "c", "d"));
         // A smaller log would be read completely when it is opened, and rejected as corrupt.
         client.append(topic, batch("e".repeat(20_000)));
+        try (var member = new TestShareMember(node.node(), "workers", "rots")) {
+            assertThat(member.fetch(List.of(), 1, 0).join().deliveries()).isEmpty();
+            await("the scan").until(() -> shareState().nextOffset() == 6);
+        }
         node.restart(() -> flipBitIn("needle", directory.resolve("data")));
     }
 
@@ -135,6 +144,28 @@ class CorruptBatchTest {
                 assertThat(consumer.skippedBatches()).isEqualTo(1);
             }
         }
+    }
+
+    @Test
+    void shareGroupReportsABatchThatItHasScannedAndDeliversTheOthers() {
+        var offsets = new TreeSet<Long>();
+        try (var member = new TestShareMember(node.node(), "workers", "rots")) {
+            await().untilAsserted(
+                            () -> {
+                                var response = member.fetch(List.of(), 10, 100).get();
+                                TestShareMember.recordsOf(response)
+                                        .forEach(each -> offsets.add(each.offset()));
+                                assertThat(offsets).containsExactly(0L, 1L, 5L);
+                                assertThat(shareState().scanFailure())
+                                        .contains("corrupt batch at offset 2");
+                            });
+            assertThat(shareState().counts().unfinished()).isEqualTo(6);
+        }
+    }
+
+    private static ShareGroupSnapshot.PartitionState shareState() {
+        var admin = TestShareMember.servicesOf(node.node()).admin();
+        return admin.describe("workers", false, CALLER).join().group().partitions().getFirst();
     }
 
     private static void flipBitIn(String value, Path directory) {

@@ -46,7 +46,7 @@ final class AcknowledgementQueue {
             if (error.isPresent()) {
                 errors.put(i, error.get());
             } else {
-                valid.add(truncateReason(each));
+                valid.add(each.withReason(each.reason()));
                 requestIndexes.add(i);
             }
         }
@@ -73,22 +73,6 @@ final class AcknowledgementQueue {
                                     + each.delayMs()));
         }
         return Optional.empty();
-    }
-
-    private static Acknowledgement truncateReason(Acknowledgement each) {
-        int length = ShareLimits.MAX_REASON_LENGTH;
-        if (each.reason().length() <= length) {
-            return each;
-        }
-        boolean splitsPair = Character.isHighSurrogate(each.reason().charAt(length - 1));
-        return new Acknowledgement(
-                each.partition(),
-                each.firstOffset(),
-                each.lastOffset(),
-                each.type(),
-                each.deliveryCount(),
-                each.delayMs(),
-                each.reason().substring(0, splitsPair ? length - 1 : length));
     }
 
     /// Returns whether [#take] has returned all valid acknowledgements.

@@ -2,7 +2,9 @@
 package dev.weir.broker.service.share;
 
 import dev.weir.broker.cluster.routing.model.RouteTarget;
+import dev.weir.broker.foundation.error.ApiError;
 import dev.weir.broker.foundation.error.ApiException;
+import dev.weir.broker.foundation.error.ErrorReason;
 import dev.weir.broker.foundation.error.PartitionErrors;
 import dev.weir.broker.foundation.limits.memory.FetchMemoryLimiter;
 import dev.weir.broker.foundation.security.RequestContext;
@@ -32,10 +34,13 @@ final class AcquiredRecordReader {
 
     private static final long TIMEOUT_MS = 5_000;
 
-    /// How long records that could not be read stay unavailable.
+    /// How long records that could not be read stay unavailable at first.
     private static final int FAILURE_DELAY_MS = 500;
 
     private static final int MAX_PARALLEL_READS = 8;
+
+    /// The most acknowledgements that name an error, which bounds the size of their poll.
+    private static final int MAX_REASONS = 100;
 
     /// The records to send, and the acknowledgements that give back all other acquired records.
     record Result(List<ShareSession.Delivery> deliveries, List<Acknowledgement> omitted) {}
@@ -66,6 +71,7 @@ final class AcquiredRecordReader {
     private final Result result = new Result(new ArrayList<>(), new ArrayList<>());
     private long keptBytes;
     private boolean isFull;
+    private int reasonCount;
 
     /// @param maxBytes the size that the poll asked for. Whole batches are sent, so the result may
     ///   have twice that size, or one batch of any size
@@ -184,18 +190,44 @@ final class AcquiredRecordReader {
     private void collect(ShareResult.Acquisition acquisition) {
         var builder = new DeliveryBuilder(acquisition, this::tryKeep);
         var read = Optional.ofNullable(firstReads.poll());
-        while (read.isPresent() && finishRead(read.get(), builder) && !builder.isComplete()) {
-            read = startRead(acquisition, builder.nextOffset(), builder.nextRangeBytes());
+        var failure = "";
+        try {
+            while (read.isPresent() && finishRead(read.get(), builder) && !builder.isComplete()) {
+                read = startRead(acquisition, builder.nextOffset(), builder.nextRangeBytes());
+            }
+            boolean lacksSpace = isFull || (read.isEmpty() && !isOverdue());
+            builder.giveUp(lacksSpace ? 0 : FAILURE_DELAY_MS);
+        } catch (ApiException e) {
+            failure = e.error().message();
+            builder.giveUpBelow(endOfFailure(e.error(), builder.nextOffset()), FAILURE_DELAY_MS);
+            // With the same delay, later records would always be acquired behind the failing ones.
+            builder.giveUp(0);
         }
-        boolean lacksSpace = isFull || (read.isEmpty() && !isOverdue());
-        builder.giveUp(lacksSpace ? 0 : FAILURE_DELAY_MS);
         builder.delivery(topics.require(acquisition.partition().topicId()).name())
                 .ifPresent(result.deliveries()::add);
-        result.omitted().addAll(builder.omitted());
+        for (var each : builder.omitted()) {
+            if (!failure.isEmpty() && each.delayMs() > 0 && reasonCount < MAX_REASONS) {
+                reasonCount++;
+                result.omitted().add(each.withReason(failure));
+            } else {
+                result.omitted().add(each);
+            }
+        }
+    }
+
+    /// Returns the first offset that may be readable after a read from `offset` has failed.
+    private static long endOfFailure(ApiError error, long offset) {
+        if (error.reason() != ErrorReason.STORED_BATCH_CORRUPT) {
+            return Long.MAX_VALUE;
+        }
+        return Math.max(
+                offset + 1, Long.parseLong(error.metadata().getOrDefault("next_offset", "0")));
     }
 
     /// Passes the batches of a read to `builder`, and returns whether that has advanced. Only the
     /// batches that it keeps remain counted.
+    ///
+    /// @throws ApiException if the read has failed or timed out
     private boolean finishRead(Read read, DeliveryBuilder builder) {
         try (read) {
             if (isFull) {
@@ -206,9 +238,6 @@ final class AcquiredRecordReader {
             boolean hasAdvanced = builder.add(BlockingSteps.resultNow(read.batches()));
             memory.add(keptBytes - earlierBytes);
             return hasAdvanced;
-        } catch (ApiException _) {
-            // The remaining records are given back, and a later poll acquires them again.
-            return false;
         }
     }
 

@@ -300,8 +300,8 @@ public final class DefaultShareAdminService implements ShareAdminService {
         if (valid.isEmpty() && !errors.isEmpty()) {
             return CompletableFuture.completedFuture(errors);
         }
-        return groupService
-                .resetShareOffsets(group, valid, caller)
+        return backlogs.raiseToLogStart(valid, groups.metadata()::image, caller)
+                .thenCompose(raised -> groupService.resetShareOffsets(group, raised, caller))
                 .thenRun(onReset)
                 .thenApply(_ -> errors);
     }

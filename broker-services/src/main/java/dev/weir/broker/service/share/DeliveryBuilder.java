@@ -87,7 +87,12 @@ final class DeliveryBuilder {
 
     /// Gives back the records that were not read, to be available again after `delayMs`.
     void giveUp(int delayMs) {
-        takeBelow(Long.MAX_VALUE, range -> omit(range, Acknowledgement.Type.UNDELIVERED, delayMs));
+        giveUpBelow(Long.MAX_VALUE, delayMs);
+    }
+
+    /// Like [#giveUp], for only the records below `endOffset`.
+    void giveUpBelow(long endOffset, int delayMs) {
+        takeBelow(endOffset, range -> omit(range, Acknowledgement.Type.UNDELIVERED, delayMs));
     }
 
     Optional<ShareSession.Delivery> delivery(String topic) {

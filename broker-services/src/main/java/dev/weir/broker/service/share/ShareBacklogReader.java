@@ -14,6 +14,7 @@ import dev.weir.broker.service.group.share.core.ResendPosition;
 import dev.weir.broker.service.group.share.core.ShareGroupSnapshot.PartitionState;
 import dev.weir.broker.service.share.model.ShareGroupDetails.Backlog;
 import dev.weir.common.TopicIdPartition;
+import dev.weir.metadata.image.ClusterImage;
 import dev.weir.record.Record;
 import dev.weir.replica.core.IsolationLevel;
 import dev.weir.replica.core.OffsetQuery;
@@ -30,6 +31,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.BiFunction;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /// Asks the partition leaders how much work a share group has left, and how old it is. Whatever is
@@ -99,6 +101,40 @@ public record ShareBacklogReader(
                 BlockingSteps::start);
     }
 
+    /// Raises the offsets of a reset to the log start offsets, so that the group does not report
+    /// records as lost that were deleted before the reset. An offset stays unchanged unless the
+    /// partition's current leader responds, because a former one may have had another log.
+    CompletableFuture<SortedMap<TopicIdPartition, Long>> raiseToLogStart(
+            SortedMap<TopicIdPartition, Long> offsets,
+            Supplier<ClusterImage> image,
+            RequestContext caller) {
+        var earliest = new OffsetQuery.Earliest();
+        return CompletableFuture.supplyAsync(
+                () -> {
+                    var starts =
+                            queryAll(
+                                    List.copyOf(offsets.keySet()),
+                                    id -> id,
+                                    MAX_PARALLEL_LOOKUPS,
+                                    caller,
+                                    (id, node) ->
+                                            BlockingSteps.result(
+                                                    fetch.listOffsets(node, target(id), earliest),
+                                                    node.deadlineMs()));
+                    var raised = new TreeMap<>(offsets);
+                    starts.forEach(
+                            (id, start) -> {
+                                var state = image.get().topics().partition(id);
+                                if (state.isPresent()
+                                        && start.leaderEpoch() >= state.get().leaderEpoch()) {
+                                    raised.merge(id, start.logStartOffset(), Math::max);
+                                }
+                            });
+                    return raised;
+                },
+                BlockingSteps::start);
+    }
+
     private boolean isValid(
             TopicIdPartition id,
             ResendPosition position,
@@ -152,7 +188,8 @@ public record ShareBacklogReader(
         var isolation = Objects.requireNonNull(isolationByTopic.get(state.topic()));
         var end =
                 BlockingSteps.result(
-                        fetch.listOffsets(node, target(state), new OffsetQuery.Latest(isolation)),
+                        fetch.listOffsets(
+                                node, target(state.id()), new OffsetQuery.Latest(isolation)),
                         node.deadlineMs());
         long unexamined =
                 Math.max(0, end.offset() - Math.max(state.nextOffset(), end.logStartOffset()));
@@ -175,7 +212,7 @@ public record ShareBacklogReader(
         try (var memory = resources.memory(node).fetch().lease(caller.owner())) {
             var read =
                     BlockingSteps.result(
-                            fetch.read(node, target(state), query, memory), node.deadlineMs());
+                            fetch.read(node, target(state.id()), query, memory), node.deadlineMs());
             var timestamp =
                     read.records().stream()
                             .mapToLong(Record::timestampMs)
@@ -190,10 +227,8 @@ public record ShareBacklogReader(
         }
     }
 
-    private static ReadTarget target(PartitionState state) {
+    private static ReadTarget target(TopicIdPartition id) {
         return new ReadTarget(
-                new RequestedTopic.ById(state.id().topicId()),
-                state.id().partition(),
-                OptionalInt.empty());
+                new RequestedTopic.ById(id.topicId()), id.partition(), OptionalInt.empty());
     }
 }

@@ -20,7 +20,8 @@ import java.util.stream.Collectors;
 /// Decides from periodic samples which share groups need an operator. Not thread-safe.
 ///
 /// A busy group often reaches a limit, and a read fails at every change of leader. Either is a
-/// problem only if the partition also finishes no record for a minute.
+/// problem only if the partition also finishes no record for a minute. Other records can pass an
+/// unreadable one, so while reads fail, only finishing the oldest record counts as progress.
 final class ShareProblemTracker {
 
     private static final long STALLED_MS = 60_000;
@@ -36,7 +37,7 @@ final class ShareProblemTracker {
                 "had no members for a minute while records were waiting; start a worker"),
         STALLED(
                 HealthCode.SHARE_GROUP_STALLED,
-                "made no progress for a minute in a partition that is unreadable or at a limit"),
+                "stalled for a minute in a partition that is unreadable or at a limit"),
         REMOVED(
                 HealthCode.SHARE_RECORDS_REMOVED,
                 "lost unfinished records to retention or truncation within the last hour");
@@ -65,7 +66,7 @@ final class ShareProblemTracker {
 
     private record Key(String group, TopicIdPartition partition) {}
 
-    private record Stall(long finished, long sinceMs) {}
+    private record Stall(long finished, long startOffset, long sinceMs) {}
 
     private Map<Key, Stall> stalls = Map.of();
     private final Map<String, ShareBacklogHistory> backlogs = new HashMap<>();
@@ -102,7 +103,7 @@ final class ShareProblemTracker {
                 // Without members, nothing retries a failed read or works off a limit.
                 if (!group.members().isEmpty() && isPaused(partition)) {
                     var key = new Key(group.name(), partition.id());
-                    var stall = stall(key, partition.totals(), nowMs);
+                    var stall = stall(key, partition, nowMs);
                     current.put(key, stall);
                     if (nowMs - stall.sinceMs() >= STALLED_MS) {
                         kinds.add(Kind.STALLED);
@@ -124,11 +125,17 @@ final class ShareProblemTracker {
                 || !partition.scanFailure().isEmpty();
     }
 
-    private Stall stall(Key key, ShareGroupSnapshot.Totals totals, long nowMs) {
+    private Stall stall(Key key, ShareGroupSnapshot.PartitionState partition, long nowMs) {
+        var totals = partition.totals();
         long finished = totals.accepted() + totals.deadLettered() + totals.discarded();
         var before = stalls.get(key);
-        return before != null && before.finished() == finished
-                ? before
-                : new Stall(finished, nowMs);
+        long start = partition.startOffset();
+        boolean isUnreadable = !partition.scanFailure().isEmpty();
+        if (before != null
+                && (before.finished() == finished
+                        || (isUnreadable && before.startOffset() == start))) {
+            return new Stall(finished, start, before.sinceMs());
+        }
+        return new Stall(finished, start, nowMs);
     }
 }

@@ -39,6 +39,13 @@ class ShareProblemTrackerTest {
     }
 
     @Test
+    void unreadableRecordIsReportedWhileOthersAreFinished() {
+        assertThat(sample(0, Limit.NONE, 1, 0, "corrupt")).isEmpty();
+        assertThat(sample(60_000, Limit.NONE, 2, 0, "corrupt")).containsExactly(Kind.STALLED);
+        assertThat(sample(65_000, Limit.NONE, 3, 0, "")).isEmpty();
+    }
+
+    @Test
     void removalIsReportedForAnHour() {
         assertThat(sample(3_600_000, Limit.NONE, 0, 1)).containsExactly(Kind.REMOVED);
         assertThat(sample(3_600_001, Limit.NONE, 0, 1)).isEmpty();
@@ -115,6 +122,11 @@ class ShareProblemTrackerTest {
     }
 
     private Set<Kind> sample(long nowMs, Limit limit, long accepted, long lastRemovalMs) {
+        return sample(nowMs, limit, accepted, lastRemovalMs, "");
+    }
+
+    private Set<Kind> sample(
+            long nowMs, Limit limit, long accepted, long lastRemovalMs, String failure) {
         var partition =
                 new PartitionState(
                         "jobs",
@@ -124,7 +136,7 @@ class ShareProblemTrackerTest {
                         new Counts(0, 0, 100, 0, 0),
                         new Totals(accepted, 0, 0, 0, 0),
                         limit,
-                        "",
+                        failure,
                         "",
                         lastRemovalMs);
         var member = new Member("m", 1, "", "", "", List.of("jobs"), 100);

@@ -237,6 +237,27 @@ class ShareDeliveryTest {
     }
 
     @Test
+    void unreadableRecordBacksOffAndIsReportedUntilItIsDelivered() {
+        group.append(1, 1);
+        var failed =
+                new Acknowledgement(
+                        PARTITION, 0, 0, Acknowledgement.Type.UNDELIVERED, 1, 500, "corrupt");
+
+        for (int delayMs : List.of(500, 1_000, 2_000, 4_000, 8_000, 16_000, 32_000, 32_000)) {
+            assertThat(first.acquire(1)).containsExactly(new AcquiredRange(0, 0, 1));
+            first.poll(ShareDemand.NONE, false, failed);
+            assertThat(group.inspect(0).remainingMs()).isEqualTo(delayMs);
+            group.append(1, 1);
+            group.advance(delayMs);
+            assertThat(group.state().scanFailure()).isEqualTo(delayMs == 500 ? "" : "corrupt");
+        }
+
+        first.acquire(1);
+        first.acknowledge(RELEASE, 0, 0);
+        assertThat(group.state().scanFailure()).isEmpty();
+    }
+
+    @Test
     void fencingANodeReleasesItsLocks() {
         group.append(1, 1);
         first.acquire(1);

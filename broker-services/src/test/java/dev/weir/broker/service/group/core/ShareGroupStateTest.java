@@ -20,6 +20,7 @@ import dev.weir.broker.service.group.share.core.ShareResult.RecordState;
 
 import org.junit.jupiter.api.Test;
 
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -130,6 +131,35 @@ class ShareGroupStateTest {
 
         assertThat(coordinator.shard.deadlineMs()).isEqualTo(Long.MAX_VALUE);
         assertThat(group.state().scanFailure()).isEmpty();
+    }
+
+    @Test
+    void groupWithoutMembersDoesNotExpire() {
+        group.append(2, 1);
+        session.acquire(1);
+        session.acknowledge(ACCEPT, 0, 0);
+        group.call(heartbeat(-1));
+
+        for (int year = 0; year < 2; year++) {
+            group.advance(Duration.ofDays(365).toMillis());
+            group.failOver();
+        }
+
+        assertThat(group.state().startOffset()).isOne();
+    }
+
+    @Test
+    void retentionBetweenAResetAndTheFirstScanIsCounted() {
+        group.append(10, 1);
+        group.call(heartbeat(-1));
+        group.call(new ShareEvent.ResetOffsets(new TreeMap<>(Map.of(PARTITION, 2L))));
+        group.failOver();
+
+        group.logStartOffset = 7;
+
+        assertThat(session.acquire(1)).containsExactly(new AcquiredRange(7, 7, 1));
+        assertThat(group.state().totals().removed()).isEqualTo(5);
+        assertThat(group.state().lastRemovalMs()).isPositive();
     }
 
     @Test

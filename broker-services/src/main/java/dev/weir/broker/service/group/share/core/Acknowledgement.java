@@ -9,7 +9,8 @@ import dev.weir.common.TopicIdPartition;
 /// @param deliveryCount the delivery that is meant, or 0 for the one that the session holds
 /// @param delayMs for `RELEASE` and `UNDELIVERED`: from 0 to [ShareLimits#MAX_DELAY_MS], or
 ///   [#DEFAULT_DELAY]
-/// @param reason for `REJECT`: the message of the dead letter; otherwise empty
+/// @param reason for `REJECT`: the message of the dead letter; for `UNDELIVERED`: the error of a
+///   failed read, if any; otherwise empty
 public record Acknowledgement(
         TopicIdPartition partition,
         long firstOffset,
@@ -42,5 +43,15 @@ public record Acknowledgement(
     public static Acknowledgement of(
             TopicIdPartition partition, long firstOffset, long lastOffset, Type type) {
         return new Acknowledgement(partition, firstOffset, lastOffset, type, 0, DEFAULT_DELAY, "");
+    }
+
+    /// Returns a copy with a reason, which is truncated to [ShareLimits#MAX_REASON_LENGTH].
+    public Acknowledgement withReason(String text) {
+        int length = Math.min(text.length(), ShareLimits.MAX_REASON_LENGTH);
+        boolean splitsPair =
+                length < text.length() && Character.isHighSurrogate(text.charAt(length - 1));
+        var truncated = text.substring(0, splitsPair ? length - 1 : length);
+        return new Acknowledgement(
+                partition, firstOffset, lastOffset, type, deliveryCount, delayMs, truncated);
     }
 }

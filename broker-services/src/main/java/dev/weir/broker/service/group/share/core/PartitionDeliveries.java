@@ -27,6 +27,7 @@ final class PartitionDeliveries {
             new Status.Archiving("rejected by the consumer");
 
     final TopicIdPartition id;
+    final ReadFailures readFailures;
     final UnverifiedMembers unverified;
 
     private final ShareContext context;
@@ -49,6 +50,7 @@ final class PartitionDeliveries {
         this.context = context;
         this.id = header.partition();
         this.records = records;
+        readFailures = new ReadFailures(records);
         accepted = header.totals().accepted();
         redelivered = header.totals().redelivered();
         deadLettered = header.totals().deadLettered();
@@ -220,11 +222,17 @@ final class PartitionDeliveries {
                 removed += range.size();
                 lowestGapOffset = Math.min(lowestGapOffset, acknowledgement.firstOffset());
             }
-            case UNDELIVERED -> range.forEach(record -> undoDelivery(record, delayMs));
+            case UNDELIVERED ->
+                    range.forEach(
+                            record ->
+                                    undoDelivery(
+                                            record,
+                                            readFailures.onUndelivered(record, acknowledgement)));
         }
     }
 
     private void reject(List<UnfinishedRecord> range, String reason) {
+        range.forEach(readFailures::onDelivered);
         var given = new Status.Archiving(reason);
         boolean isUsable =
                 !reason.isEmpty()
@@ -235,6 +243,7 @@ final class PartitionDeliveries {
 
     /// The new locks keep the sequence numbers of the polls that delivered the records.
     private void renew(List<UnfinishedRecord> range) {
+        range.forEach(readFailures::onDelivered);
         RecordLock renewed = null;
         for (var record : range) {
             var old = Objects.requireNonNull(record.lock);
@@ -250,6 +259,7 @@ final class PartitionDeliveries {
     ///
     /// @param delayMs may be [Acknowledgement#DEFAULT_DELAY]
     void release(UnfinishedRecord record, LockHolder holder, int delayMs) {
+        readFailures.onDelivered(record);
         int limit = context.config.deliveryLimit;
         if (record.deliveryCount >= limit) {
             archive(

@@ -34,7 +34,8 @@ public record ShareGroupSnapshot(
     ///
     /// @param startOffset the oldest unfinished offset, or `nextOffset` if there is none
     /// @param nextOffset the first offset that the group has not examined; -1 without a position
-    /// @param scanFailure why the last scan failed; empty if it succeeded
+    /// @param scanFailure why the last scan failed, or scanned records cannot be read; otherwise
+    ///   empty
     /// @param deadLetterFailure why the last copy failed; empty if it succeeded
     /// @param lastRemovalMs when retention or truncation last removed unfinished records, in
     ///   milliseconds since the Unix epoch; 0 if never

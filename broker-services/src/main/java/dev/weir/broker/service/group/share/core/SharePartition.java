@@ -196,9 +196,8 @@ final class SharePartition {
             scans.fail("the disk of the group's coordinator is nearly full; free space on it");
             return;
         }
-        // A position that was never validated may have been below the log start from the beginning.
         long unscanned =
-                validatedEpoch < 0 ? 0 : Math.max(0, summary.logStartOffset() - nextOffset);
+                nextOffset == NO_POSITION ? 0 : Math.max(0, summary.logStartOffset() - nextOffset);
         deliveries.removeBelow(summary.logStartOffset(), unscanned);
         nextOffset = Math.max(nextOffset, admit(summary, storable));
         // If the coordinator's log has lost records too, members may have read beyond this
@@ -454,7 +453,7 @@ final class SharePartition {
                 records.counts(),
                 deliveries.totals(),
                 limit(),
-                scans.failure(),
+                scans.failure().isEmpty() ? deliveries.readFailures.cause() : scans.failure(),
                 copies.failure(),
                 deliveries.lastRemovalMs());
     }

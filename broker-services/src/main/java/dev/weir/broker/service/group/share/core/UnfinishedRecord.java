@@ -30,6 +30,9 @@ final class UnfinishedRecord {
     RecordState state = RecordState.NOT_ADMITTED;
     Status status = WAITING;
 
+    /// The consecutive failures that [ReadFailures] has counted.
+    byte failedReads;
+
     /// Present while the record is acquired.
     @Nullable RecordLock lock;
 
