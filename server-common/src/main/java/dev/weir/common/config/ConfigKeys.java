@@ -287,9 +287,9 @@ public final class ConfigKeys {
                     Long.toString(7 * DAY_MS),
                     false,
                     Set.of(ConfigKey.Level.CLUSTER, ConfigKey.Level.FILE),
-                    "How long a group's offsets are kept after its last member left and its last"
-                        + " commit. Lowering it needs confirmation (`--yes`); `--dry-run` does not"
-                        + " list the affected groups.");
+                    "How long a consumer group's offsets are kept after its last member left and"
+                        + " its last commit. Lowering it needs confirmation (`--yes`); `--dry-run`"
+                        + " does not list the affected groups.");
 
     /// Whether partition leadership is moved off a node.
     public static final ConfigKey LEADER_DRAIN =
