@@ -71,7 +71,7 @@ final class ShareMutations {
                                     "SharePartition",
                                     "pages.write(records); writeHeader();",
                                     "writeHeader(); pages.write(records);")
-                            .withLikelySeed(4),
+                            .withLikelySeed(2),
                     inShare(
                                     "skips the records that do not fit a limit",
                                     "LOST ORDER",
@@ -105,28 +105,30 @@ final class ShareMutations {
                             "deliveries.removeFrom(nextOffset);",
                             ""),
                     inShare(
-                            "compares only the last leader epoch",
-                            "LOST ORDER OFFSET",
-                            "LogVersion",
-                            "end.leaderEpoch() == own.leaderEpoch()",
-                            "true"),
+                                    "compares only the last leader epoch",
+                                    "LOST ORDER OFFSET",
+                                    "LogVersion",
+                                    "end.leaderEpoch() == own.leaderEpoch()",
+                                    "true")
+                            .withLikelySeed(3),
                     inShare(
-                            "ignores where a common epoch ended in the log that was read",
-                            "LOST ORDER OFFSET",
-                            "LogVersion",
-                            "Math.min(ownEndOffset, end.endOffset())",
-                            "end.endOffset()"),
+                                    "ignores where a common epoch ended in the log that was read",
+                                    "LOST ORDER OFFSET",
+                                    "LogVersion",
+                                    "Math.min(ownEndOffset, end.endOffset())",
+                                    "end.endOffset()")
+                            .withLikelySeed(3),
                     inShare(
                             "forgets the leader epochs in a failover",
                             "LOST ORDER OFFSET",
-                            "SharePartition",
+                            "PositionValidation",
                             "log = header.log();",
                             "log = LogVersion.inEpoch(validatedEpoch);"),
                     inShare(
                                     "trusts all members after a truncation",
                                     "REPLACED",
                                     "UnverifiedMembers",
-                                    "add(context.consumerIds.get());",
+                                    "lastLoss = histories.nextLoss();",
                                     "")
                             .withLikelySeed(155),
                     inShare(
@@ -140,9 +142,9 @@ final class ShareMutations {
                                     "forgets unverified members in a failover",
                                     "REPLACED",
                                     "UnverifiedMembers",
-                                    "hashes = stored;",
-                                    "hashes = List.of();")
-                            .withLikelySeed(177),
+                                    "lastLoss = stored;",
+                                    "lastLoss = 0;")
+                            .withLikelySeed(122),
                     inShare(
                             "never verifies a member",
                             "STUCK",

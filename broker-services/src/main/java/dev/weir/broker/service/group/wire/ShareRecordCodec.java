@@ -53,7 +53,8 @@ final class ShareRecordCodec {
             case ShareRecord.Removed _ -> {
                 return null;
             }
-            case ShareRecord.GroupEpoch(int epoch) -> value.setGroupEpoch(epoch);
+            case ShareRecord.GroupEpoch(int epoch, boolean expectsReturn) ->
+                    value.setGroupEpoch(epoch).setExpectsReturn(expectsReturn);
             case ShareRecord.Member member ->
                     value.setMember(
                             ShareStateValue.Member.newBuilder()
@@ -61,7 +62,8 @@ final class ShareRecordCodec {
                                     .setClientId(member.clientId())
                                     .setHost(member.host())
                                     .setRack(member.rack())
-                                    .addAllTopics(member.topics()));
+                                    .addAllTopics(member.topics())
+                                    .setLossesAtJoin(member.lossesAtJoin()));
             case ShareRecord.Topic topic -> {
                 var message =
                         ShareStateValue.Topic.newBuilder()
@@ -82,7 +84,7 @@ final class ShareRecordCodec {
                                     .setNextOffset(header.nextOffset())
                                     .setLeaderEpoch(header.leaderEpoch())
                                     .setLog(LogVersionCodec.encode(header.log()))
-                                    .addAllUnverifiedMembers(header.unverifiedMembers())
+                                    .setLastLoss(header.lastLoss())
                                     .setOrdered(header.isOrdered())
                                     .setAccepted(header.totals().accepted())
                                     .setRedelivered(header.totals().redelivered())
@@ -140,7 +142,8 @@ final class ShareRecordCodec {
             return new ShareRecord.Removed(key);
         }
         return switch (key) {
-            case ShareRecord.Key.OfGroup _ -> new ShareRecord.GroupEpoch(value.getGroupEpoch());
+            case ShareRecord.Key.OfGroup _ ->
+                    new ShareRecord.GroupEpoch(value.getGroupEpoch(), value.getExpectsReturn());
             case ShareRecord.Key.OfMember(var memberId) -> {
                 var member = value.getMember();
                 yield new ShareRecord.Member(
@@ -149,7 +152,8 @@ final class ShareRecordCodec {
                         member.getClientId(),
                         member.getHost(),
                         member.getRack(),
-                        List.copyOf(member.getTopicsList()));
+                        List.copyOf(member.getTopicsList()),
+                        member.getLossesAtJoin());
             }
             case ShareRecord.Key.OfTopic(var name) -> {
                 var topic = value.getTopic();
@@ -211,7 +215,7 @@ final class ShareRecordCodec {
                 header.getNextOffset(),
                 header.getLeaderEpoch(),
                 LogVersionCodec.decode(header.hasLog(), header.getLog(), header.getLeaderEpoch()),
-                header.getUnverifiedMembersList(),
+                header.getLastLoss(),
                 header.getOrdered(),
                 totals,
                 header.getLastRemovalMs());

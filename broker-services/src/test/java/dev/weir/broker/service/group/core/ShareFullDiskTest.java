@@ -39,7 +39,7 @@ class ShareFullDiskTest {
     }
 
     @Test
-    void heartbeatsOfUnknownMembersAreLimitedByTheAllowance() {
+    void heartbeatsOfUnknownMembersWriteOnlyOneRecord() {
         session.acquire(1);
         group.electUncleanly(0, 0);
         int earlierRecords = group.coordinator.log.size();
@@ -52,10 +52,8 @@ class ShareFullDiskTest {
                                     "m" + i, 1, "client", "host", "", Optional.empty())));
         }
 
-        assertThat(errors)
-                .startsWith(GroupError.UNKNOWN_MEMBER)
-                .endsWith(GroupError.DISK_RESERVE_LOW);
-        assertThat(group.coordinator.log).hasSizeLessThan(earlierRecords + 50);
+        assertThat(errors).containsOnly(GroupError.UNKNOWN_MEMBER);
+        assertThat(group.coordinator.log).hasSize(earlierRecords + 1);
     }
 
     @Test

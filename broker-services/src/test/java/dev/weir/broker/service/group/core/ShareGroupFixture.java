@@ -42,6 +42,7 @@ import java.util.OptionalInt;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.UUID;
+import java.util.stream.IntStream;
 
 /// Drives a share group in a real [GroupCoordinatorShard]. It acts as the leader of the topic `t`,
 /// whose partitions all have the same records, and as the nodes that hold the sessions.
@@ -143,8 +144,12 @@ final class ShareGroupFixture {
     }
 
     static ShareEvent heartbeat(int epoch) {
+        return heartbeat("m", epoch);
+    }
+
+    static ShareEvent heartbeat(String memberId, int epoch) {
         return new ShareEvent.Heartbeat(
-                "m",
+                memberId,
                 epoch,
                 "client",
                 "host",
@@ -205,7 +210,11 @@ final class ShareGroupFixture {
                         .partitionEpoch(++partitionEpoch)
                         .uncleanEpoch(uncleanEpoch)
                         .build();
-        apply(PartitionChanged.to(PARTITION.topicId(), 0, state));
+        int count = coordinator.image.topics().topic("t").orElseThrow().partitions().size();
+        apply(
+                IntStream.range(0, count)
+                        .mapToObj(number -> PartitionChanged.to(PARTITION.topicId(), number, state))
+                        .toArray(MetadataRecord[]::new));
     }
 
     void apply(MetadataRecord... records) {

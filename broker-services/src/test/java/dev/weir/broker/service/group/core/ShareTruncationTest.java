@@ -96,6 +96,112 @@ class ShareTruncationTest {
     }
 
     @Test
+    void inventedMemberIdsDoNotHideAReturningMember() {
+        acquireOffsetOne();
+        group.advance(600_000);
+        replaceOffsetOne();
+        for (int i = 0; i < 2_100; i++) {
+            group.send(heartbeat("invented-" + i, 1));
+        }
+
+        assertThat(group.errorOf(heartbeat(1))).isEqualTo(GroupError.UNKNOWN_MEMBER);
+        group.failOver();
+        group.call(heartbeat(0));
+        group.failOver();
+
+        assertOnlySecondAcknowledgementCounts(group.kafkaSession());
+    }
+
+    @Test
+    void memberWhoseReturnIsDelayedByAFullCoordinatorIsUnverified() {
+        acquireOffsetOne();
+        group.advance(600_000);
+        replaceOffsetOne();
+        group.coordinator.failOver(new GroupMemoryBudget(1));
+        assertThat(group.errorOf(heartbeat(1))).isEqualTo(GroupError.UNKNOWN_MEMBER);
+        for (int i = 0; i < 10; i++) {
+            group.advance(60_000);
+            assertThat(group.errorOf(heartbeat(0))).isEqualTo(GroupError.COORDINATOR_FULL);
+        }
+
+        group.failOver();
+        group.call(heartbeat(0));
+
+        assertOnlySecondAcknowledgementCounts(group.kafkaSession());
+    }
+
+    @Test
+    void memberThatLeavesAndJoinsAgainStaysUnverified() {
+        acquireOffsetOne();
+        replaceOffsetOne();
+
+        group.call(heartbeat(-1));
+        group.failOver();
+        group.call(heartbeat(0));
+
+        assertOnlySecondAcknowledgementCounts(kafka);
+    }
+
+    @Test
+    void memberThatJoinsLaterIsTrustedEvenAfterItHasLeft() {
+        acquireOffsetOne();
+        replaceOffsetOne();
+        group.call(heartbeat(-1));
+        group.advance(300_000);
+        group.failOver();
+        group.call(heartbeat(0));
+        group.failOver();
+
+        assertThat(kafka.acquire(10)).containsExactly(new AcquiredRange(1, 5, 1));
+        group.call(heartbeat(-1));
+        kafka.acknowledge(ACCEPT, 1, 5);
+    }
+
+    @Test
+    void verificationDoesNotCoverTheNextLoss() {
+        acquireOffsetOne();
+        replaceOffsetOne();
+        assertOnlySecondAcknowledgementCounts(kafka);
+
+        replaceOffsetOne();
+
+        assertOnlySecondAcknowledgementCounts(kafka);
+    }
+
+    @Test
+    void quorumRecoveryAddsNoMemoryAndWritesOnlyHeaders() {
+        for (int i = 1; i < 10; i++) {
+            group.apply(ShareGroupFixture.newPartition(i));
+            group.call(heartbeat("m" + i, 0));
+        }
+        kafka.acquire(1);
+        long usedBytes = group.coordinator.shard.usedBytes();
+        int written = group.coordinator.log.size();
+
+        group.recoverQuorum();
+
+        assertThat(group.coordinator.shard.usedBytes()).isEqualTo(usedBytes);
+        assertThat(group.coordinator.log).hasSize(written + 10);
+    }
+
+    @Test
+    void memberIsVerifiedOnceInEachPartition() {
+        recoverQuorumWithTwoPartitions();
+
+        assertThat(acceptAllAndCountRefusals()).isEqualTo(2);
+    }
+
+    @Test
+    void memberWithoutMemoryForProofsIsVerifiedAgainAndAdvances() {
+        var memory = new GroupMemoryBudget(1 << 20);
+        group.coordinator.failOver(memory);
+        recoverQuorumWithTwoPartitions();
+        memory.add(group.scans.get(PARTITION).owner(), 2 << 20);
+
+        assertThat(acceptAllAndCountRefusals()).isGreaterThan(2);
+    }
+
+    @Test
     void cleanElectionsRepeatNothing() {
         acquireOffsetOne();
         for (int i = 0; i < 20; i++) {
@@ -215,6 +321,28 @@ class ShareTruncationTest {
         assertThat(read.commonEndOffset(4, 10, _ -> sameEpoch, _ -> false)).isEqualTo(90);
     }
 
+    private void recoverQuorumWithTwoPartitions() {
+        group.apply(ShareGroupFixture.newPartition(1));
+        kafka.acquire(1);
+        group.recoverQuorum();
+        group.append(10, 1);
+    }
+
+    private int acceptAllAndCountRefusals() {
+        int refusals = 0;
+        for (int i = 0; i < 50; i++) {
+            for (var acquired : kafka.poll(demand(1, false), false).acquired()) {
+                long offset = acquired.ranges().getFirst().firstOffset();
+                var accept = Acknowledgement.of(acquired.partition(), offset, offset, ACCEPT);
+                refusals += kafka.poll(ShareDemand.NONE, false, accept).refused().size();
+            }
+        }
+        assertThat(group.snapshot().partitions())
+                .extracting(each -> each.totals().accepted())
+                .containsExactly(10L, 10L);
+        return refusals;
+    }
+
     private void acquireOffsetOne() {
         group.append(1, 1);
         kafka.acquire(1);
@@ -233,7 +361,6 @@ class ShareTruncationTest {
         assertThat(session.acquire(10)).containsExactly(new AcquiredRange(1, 1, 1));
         session.acknowledge(ACCEPT, 1, 1);
 
-        group.failOver();
         assertThat(session.acquire(10)).containsExactly(new AcquiredRange(2, 5, 1));
         session.acknowledge(ACCEPT, 2, 5);
     }

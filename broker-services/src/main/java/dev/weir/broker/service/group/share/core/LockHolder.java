@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.service.group.share.core;
 
+import org.jspecify.annotations.Nullable;
+
 import java.util.List;
 import java.util.NavigableSet;
 import java.util.TreeSet;
@@ -12,6 +14,9 @@ import java.util.TreeSet;
 final class LockHolder {
 
     final ShareSessionId id;
+
+    /// Null for a gRPC session, and until a poll or a stored lock has named the member.
+    MemberHistories.@Nullable History history;
 
     private final NavigableSet<RecordLock> locks = new TreeSet<>(RecordLock.BY_SEQUENCE);
     private int isolatedLocks;

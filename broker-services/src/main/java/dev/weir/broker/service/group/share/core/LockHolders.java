@@ -43,9 +43,21 @@ final class LockHolders {
         return session.holder;
     }
 
+    /// Like [#use(ShareSessionId)], for a session whose member id is known.
+    LockHolder use(ShareSessionId id, String memberId) {
+        var holder = use(id);
+        if (id.isKafka() && holder.history == null) {
+            holder.history = context.histories.retain(memberId, MemberHistories.UNKNOWN);
+        }
+        return holder;
+    }
+
     private void expire(LockHolder holder) {
         if (holder.locks().isEmpty()) {
             sessions.remove(holder.id);
+            if (holder.history != null) {
+                holder.history.release();
+            }
             context.host.chargeState(-ShareSizes.SESSION_BYTES);
         } else {
             use(holder.id);

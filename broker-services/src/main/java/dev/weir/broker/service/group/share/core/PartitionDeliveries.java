@@ -46,7 +46,10 @@ final class PartitionDeliveries {
     private long lowestGapOffset = Long.MAX_VALUE;
 
     PartitionDeliveries(
-            ShareContext context, ShareRecord.Header header, UnfinishedRecords records) {
+            ShareContext context,
+            ShareRecord.Header header,
+            UnfinishedRecords records,
+            PositionValidation validation) {
         this.context = context;
         this.id = header.partition();
         this.records = records;
@@ -58,9 +61,7 @@ final class PartitionDeliveries {
         removed = header.totals().removed();
         lastRemovalMs = header.lastRemovalMs();
         delayTimer = context.timers.create(this::endDelays);
-        unverified =
-                new UnverifiedMembers(
-                        context, header.unverifiedMembers(), () -> context.dirtyPartitions.add(id));
+        unverified = new UnverifiedMembers(context.histories, validation, header.lastLoss());
     }
 
     Totals totals() {
@@ -73,9 +74,7 @@ final class PartitionDeliveries {
 
     /// Brings the charge for the records' memory up to date.
     void updateCharge() {
-        long bytes =
-                records.heapBytesWith(0)
-                        + (long) ShareSizes.UNVERIFIED_MEMBER_BYTES * unverified.hashes().size();
+        long bytes = records.heapBytesWith(0);
         context.host.chargeRecords(bytes - chargedBytes);
         chargedBytes = bytes;
     }
@@ -96,7 +95,7 @@ final class PartitionDeliveries {
                             new RecordLock(
                                     context,
                                     this,
-                                    holders.use(status.session()),
+                                    holders.use(status.session(), status.memberId()),
                                     status,
                                     isIsolated);
             for (int i = 0; i < run.count() && run.firstOffset() + i < nextOffset; i++) {
@@ -125,10 +124,6 @@ final class PartitionDeliveries {
     /// Locks the lowest available records that the allowance covers, or a single isolated one.
     List<UnfinishedRecord> acquire(
             LockHolder holder, Status.Acquired status, PollAllowance allowance) {
-        if (!holder.id.isKafka()) {
-            // The node of a gRPC stream knows which delivery an acknowledgement refers to.
-            unverified.remove(status.memberId());
-        }
         boolean isIsolated = hasIsolatedRecordFor(holder);
         var repeated = unverified.recordToRepeat(holder);
         if (repeated != null) {
@@ -146,8 +141,7 @@ final class PartitionDeliveries {
         var selected =
                 isIsolated
                         ? allowance.takeOnly(records.isolated.first())
-                        : allowance.take(
-                                ordinaryRecordsFor(status.memberId()), records.freeLocks());
+                        : allowance.take(ordinaryRecordsFor(holder), records.freeLocks());
         if (!selected.isEmpty()) {
             var lock = new RecordLock(context, this, holder, status, isIsolated);
             for (var record : selected) {
@@ -160,21 +154,21 @@ final class PartitionDeliveries {
     }
 
     /// Offers only one record to an unverified member, because it will be processed twice.
-    private Collection<UnfinishedRecord> ordinaryRecordsFor(String memberId) {
-        return unverified.contains(memberId) ? List.of(records.ordinary.first()) : records.ordinary;
+    private Collection<UnfinishedRecord> ordinaryRecordsFor(LockHolder holder) {
+        return unverified.contains(holder) ? List.of(records.ordinary.first()) : records.ordinary;
     }
 
     /// Returns whether an acknowledgement that [#permits] has approved is certainly meant for the
     /// current records at its offsets; see [UnverifiedMembers]. If not, they are delivered again,
     /// without counting a delivery.
-    boolean tryVerify(LockHolder holder, String memberId, Acknowledgement acknowledgement) {
+    boolean tryVerify(LockHolder holder, Acknowledgement acknowledgement) {
         if (acknowledgement.deliveryCount() != 0
                 || acknowledgement.type() == Acknowledgement.Type.RENEW
-                || !unverified.contains(memberId)) {
+                || !unverified.contains(holder)) {
             return true;
         }
         var range = records.between(acknowledgement.firstOffset(), acknowledgement.lastOffset());
-        if (unverified.tryVerify(holder, memberId, range)) {
+        if (unverified.tryVerify(holder, range)) {
             return true;
         }
         var repeated = unverified.recordToRepeat(holder);

@@ -41,7 +41,7 @@ final class PollProcessor {
         if (!mayAcquire && !mayEndLocks(poll)) {
             host.reject(callId, ShareGroupError.DISK_RESERVE_LOW);
         } else if (holders.admits(poll.session())) {
-            var holder = holders.use(poll.session());
+            var holder = holders.use(poll.session(), poll.memberId());
             host.respond(
                     callId,
                     holder.tryAdvance(poll) ? execute(holder, poll, mayAcquire) : refuseAll(poll));
@@ -70,7 +70,7 @@ final class PollProcessor {
     private ShareResult.Polled execute(
             LockHolder holder, ShareEvent.Poll poll, boolean mayAcquire) {
         holder.undoLocksAfter(poll.receivedSequence());
-        var refused = acknowledge(holder, poll.memberId(), poll.acknowledgements());
+        var refused = acknowledge(holder, poll.acknowledgements());
         if (poll.isLast()) {
             holder.releaseAll();
         } else if (!poll.abandoned().isEmpty()) {
@@ -92,14 +92,13 @@ final class PollProcessor {
     }
 
     /// Returns the indexes of the refused acknowledgements.
-    private List<Integer> acknowledge(
-            LockHolder holder, String memberId, List<Acknowledgement> acknowledgements) {
+    private List<Integer> acknowledge(LockHolder holder, List<Acknowledgement> acknowledgements) {
         // Kafka's protocol has only one error code for each partition.
         var refusedPartitions = new HashSet<TopicIdPartition>();
         if (holder.id.isKafka()) {
             for (var each : acknowledgements) {
                 var deliveries = findPermitted(holder, each);
-                if (deliveries == null || !deliveries.tryVerify(holder, memberId, each)) {
+                if (deliveries == null || !deliveries.tryVerify(holder, each)) {
                     refusedPartitions.add(each.partition());
                 }
             }

@@ -5,10 +5,8 @@ import dev.weir.common.TopicIdPartition;
 
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
-import java.util.function.Supplier;
 
 /// The state that all parts of one share group use: its settings, its timers and its coordinator.
 ///
@@ -21,9 +19,7 @@ final class ShareContext {
     final String group;
     final ShareGroupHost host;
     final ShareTimers timers = new ShareTimers();
-
-    /// Supplies the ids of the members, and of the former members that still hold locks.
-    final Supplier<Set<String>> consumerIds;
+    final MemberHistories histories;
 
     /// The partitions that the next [ShareGroup#drain] has to visit.
     final SortedSet<TopicIdPartition> dirtyPartitions = new TreeSet<>();
@@ -32,10 +28,10 @@ final class ShareContext {
 
     private long diskLimitedUntilMs = Long.MIN_VALUE;
 
-    ShareContext(String group, ShareGroupHost host, Supplier<Set<String>> consumerIds) {
+    ShareContext(String group, ShareGroupHost host) {
         this.group = group;
         this.host = host;
-        this.consumerIds = consumerIds;
+        histories = new MemberHistories(host);
     }
 
     long nowMs() {

@@ -39,19 +39,13 @@ public final class ShareGroup {
     /// Creates the state machine of a group that does not [exist][#exists] yet.
     public ShareGroup(String name, ShareGroupHost host) {
         this.host = host;
-        context = new ShareContext(name, host, this::consumerIds);
+        context = new ShareContext(name, host);
         members = new ShareMembers(context);
         topics = new SubscribedTopics(context);
         holders = new LockHolders(context);
         waiters = new ShareWaiters(context, topics, holders);
         polls = new PollProcessor(context, topics, holders, waiters);
         onConfigsChanged();
-    }
-
-    private Set<String> consumerIds() {
-        var ids = new TreeSet<>(members.ids());
-        ids.addAll(holders.acquiredByMember().keySet());
-        return ids;
     }
 
     /// Returns whether the group has been created or loaded, and not deleted.
@@ -64,8 +58,7 @@ public final class ShareGroup {
     public void load(StoredShareGroup stored) {
         exists = true;
         host.chargeState(ShareSizes.GROUP_BYTES);
-        stored.all(ShareRecord.GroupEpoch.class)
-                .forEach(each -> members.restoreEpoch(each.epoch()));
+        stored.all(ShareRecord.GroupEpoch.class).forEach(members::restoreGroup);
         stored.all(ShareRecord.Member.class).forEach(members::restore);
         stored.all(ShareRecord.ResendOffset.class).forEach(this::putResendOffset);
         stored.all(ShareRecord.Topic.class).forEach(topics::restoreTopic);
@@ -157,10 +150,6 @@ public final class ShareGroup {
             return;
         }
         var error = members.validate(heartbeat);
-        if (error.equals(Optional.of(ShareGroupError.UNKNOWN_MEMBER))) {
-            host.reject(callId, onUnknownMember(heartbeat.memberId()));
-            return;
-        }
         var growthBytes = members.growthBytes(heartbeat);
         if (error.isEmpty() && growthBytes.isPresent()) {
             error =
@@ -168,19 +157,12 @@ public final class ShareGroup {
                             heartbeat.topics().orElse(Collections.emptySortedSet()),
                             growthBytes.getAsLong());
         }
+        if (exists && error.isPresent()) {
+            members.onRefused(error.get());
+        }
         error.ifPresentOrElse(
                 found -> host.reject(callId, found),
                 () -> host.respond(callId, members.onHeartbeat(heartbeat)));
-    }
-
-    /// Returns the error for a member that the group has removed. `UNKNOWN_MEMBER` makes it join
-    /// again like a new one, so it must first be stored as [unverified][UnverifiedMembers].
-    private ShareGroupError onUnknownMember(String memberId) {
-        var error = context.checkBudgets(ShareSizes.UNVERIFIED_MEMBER_BYTES);
-        if (error.isEmpty()) {
-            topics.onMemberReturned(memberId);
-        }
-        return error.orElse(ShareGroupError.UNKNOWN_MEMBER);
     }
 
     /// Creates the group and its entries for these topics, if they fit together with `otherBytes`.
@@ -196,7 +178,7 @@ public final class ShareGroup {
         if (!exists) {
             exists = true;
             host.chargeState(ShareSizes.GROUP_BYTES);
-            host.write(new ShareRecord.GroupEpoch(0));
+            host.write(new ShareRecord.GroupEpoch(0, false));
             host.keepOrder();
         }
         if (topics.subscribe(names)) {

@@ -9,49 +9,83 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
-import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
 /// The members of a share group and their epochs. Every member may read all partitions of its
 /// topics, so there is no rebalance: an epoch only tells a member that its assignment has changed.
 ///
+/// A member that was removed joins again like a new one, but may still hold lost records. A list of
+/// such members could be filled with invented ids. While the group *expects a return*, it instead
+/// gives every joining member an [unknown history][MemberHistories#UNKNOWN].
+///
 /// Not thread-safe.
 final class ShareMembers {
+
+    /// How long the group expects a removed member to join again.
+    private static final int RETURN_TIMEOUT_MS = 300_000;
 
     /// @param assignment the last one returned; null if an earlier coordinator returned it
     private record Member(
             ShareRecord.Member stored,
             @Nullable List<ShareResult.AssignedTopic> assignment,
-            ShareTimers.Timer session) {}
+            ShareTimers.Timer session,
+            MemberHistories.History history) {}
 
     private final ShareContext context;
     private final SortedMap<String, Member> members = new TreeMap<>();
+    private final ShareTimers.Timer returnTimeout;
     private int groupEpoch;
 
     ShareMembers(ShareContext context) {
         this.context = context;
+        returnTimeout = context.timers.create(this::writeGroup);
     }
 
     boolean isEmpty() {
         return members.isEmpty();
     }
 
-    Set<String> ids() {
-        return members.keySet();
-    }
-
     int groupEpoch() {
         return groupEpoch;
     }
 
-    void restoreEpoch(int epoch) {
-        groupEpoch = Math.max(groupEpoch, epoch);
+    void restoreGroup(ShareRecord.GroupEpoch stored) {
+        groupEpoch = Math.max(groupEpoch, stored.epoch());
+        if (stored.expectsReturn()) {
+            returnTimeout.set(context.nowMs() + RETURN_TIMEOUT_MS);
+        }
     }
 
     void restore(ShareRecord.Member stored) {
-        restoreEpoch(stored.epoch());
-        put(stored, null);
+        groupEpoch = Math.max(groupEpoch, stored.epoch());
+        context.histories.restoreLossCount(stored.lossesAtJoin());
+        put(stored, null, context.histories.retain(stored.memberId(), stored.lossesAtJoin()));
+    }
+
+    private void writeGroup() {
+        context.host.write(new ShareRecord.GroupEpoch(groupEpoch, expectsReturn()));
+    }
+
+    private boolean expectsReturn() {
+        return returnTimeout.dueMs() != ShareTimers.NEVER;
+    }
+
+    private void expectReturn() {
+        boolean isStored = expectsReturn();
+        returnTimeout.set(context.nowMs() + RETURN_TIMEOUT_MS);
+        if (!isStored) {
+            writeGroup();
+            context.host.keepOrder();
+        }
+    }
+
+    /// Handles the refusal of a heartbeat. `UNKNOWN_MEMBER` makes its sender join again, and other
+    /// errors, such as that of a full group, can delay its return.
+    void onRefused(ShareGroupError error) {
+        if (error == ShareGroupError.UNKNOWN_MEMBER || expectsReturn()) {
+            expectReturn();
+        }
     }
 
     /// Returns an error if the sender of a heartbeat may not join or stay.
@@ -74,7 +108,10 @@ final class ShareMembers {
     OptionalLong growthBytes(ShareEvent.Heartbeat heartbeat) {
         var member = members.get(heartbeat.memberId());
         var before = member == null ? null : member.stored;
-        var after = updated(heartbeat, before == null ? 0 : before.epoch());
+        var after =
+                before == null
+                        ? updated(heartbeat, 0, 0)
+                        : updated(heartbeat, before.epoch(), before.lossesAtJoin());
         return after.equals(before)
                 ? OptionalLong.empty()
                 : OptionalLong.of(ShareSizes.onHeap(after) - ShareSizes.onHeap(before));
@@ -83,7 +120,12 @@ final class ShareMembers {
     /// Applies a valid heartbeat that joins or stays.
     ShareResult.Membership onHeartbeat(ShareEvent.Heartbeat heartbeat) {
         var before = members.get(heartbeat.memberId());
-        var stored = updated(heartbeat, before == null ? 0 : before.stored.epoch());
+        var history = before == null ? retainAtJoin(heartbeat.memberId()) : before.history;
+        var stored =
+                updated(
+                        heartbeat,
+                        before == null ? 0 : before.stored.epoch(),
+                        history.lossesAtJoin);
         var assignment =
                 stored.topics().stream()
                         .flatMap(name -> context.host.image().topics().topic(name).stream())
@@ -91,15 +133,20 @@ final class ShareMembers {
                         .toList();
         if (before == null || !assignment.equals(before.assignment)) {
             groupEpoch++;
-            context.host.write(new ShareRecord.GroupEpoch(groupEpoch));
-            stored = updated(heartbeat, groupEpoch);
+            writeGroup();
+            stored = updated(heartbeat, groupEpoch, history.lossesAtJoin);
         }
         if (before == null || !stored.equals(before.stored)) {
             context.host.write(stored);
         }
-        put(stored, assignment);
+        put(stored, assignment, history);
         return new ShareResult.Membership(
                 stored.epoch(), context.config.heartbeatIntervalMs(), assignment);
+    }
+
+    private MemberHistories.History retainAtJoin(String memberId) {
+        long losses = expectsReturn() ? MemberHistories.UNKNOWN : context.histories.lossCount();
+        return context.histories.retain(memberId, losses);
     }
 
     private static ShareResult.AssignedTopic toAssignment(TopicImage topic) {
@@ -107,7 +154,8 @@ final class ShareMembers {
                 topic.name(), topic.topicId(), topic.partitions().size());
     }
 
-    private ShareRecord.Member updated(ShareEvent.Heartbeat heartbeat, int epoch) {
+    private ShareRecord.Member updated(
+            ShareEvent.Heartbeat heartbeat, int epoch, long lossesAtJoin) {
         var before = members.get(heartbeat.memberId());
         List<String> topics = before == null ? List.of() : before.stored.topics();
         return new ShareRecord.Member(
@@ -118,17 +166,20 @@ final class ShareMembers {
                 before != null && heartbeat.rack().isEmpty()
                         ? before.stored.rack()
                         : heartbeat.rack(),
-                heartbeat.topics().isPresent() ? List.copyOf(heartbeat.topics().get()) : topics);
+                heartbeat.topics().isPresent() ? List.copyOf(heartbeat.topics().get()) : topics,
+                lossesAtJoin);
     }
 
     private void put(
-            ShareRecord.Member stored, @Nullable List<ShareResult.AssignedTopic> assignment) {
+            ShareRecord.Member stored,
+            @Nullable List<ShareResult.AssignedTopic> assignment,
+            MemberHistories.History history) {
         var memberId = stored.memberId();
         var before = members.get(memberId);
         var session =
                 before == null ? context.timers.create(() -> remove(memberId)) : before.session;
         session.set(context.nowMs() + context.config.sessionTimeoutMs());
-        members.put(memberId, new Member(stored, assignment, session));
+        members.put(memberId, new Member(stored, assignment, session, history));
         context.host.chargeState(
                 ShareSizes.onHeap(stored)
                         - (before == null ? 0 : ShareSizes.onHeap(before.stored)));
@@ -138,6 +189,10 @@ final class ShareMembers {
     void remove(String memberId) {
         var member = members.remove(memberId);
         if (member != null) {
+            if (member.history.precedesLastLoss()) {
+                expectReturn();
+            }
+            member.history.release();
             member.session.cancel();
             context.writeTombstone(member.stored.key());
             context.host.chargeState(-ShareSizes.onHeap(member.stored));

@@ -4,7 +4,6 @@ package dev.weir.broker.service.group.share.core;
 import dev.weir.broker.service.group.share.core.ShareGroupSnapshot.Limit;
 import dev.weir.broker.service.group.share.core.ShareRecord.Status;
 import dev.weir.broker.service.group.share.core.ShareResult.RecordState;
-import dev.weir.common.RecoveredLeaderEpochs;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.record.PartitionState;
 import dev.weir.replica.core.OffsetQuery;
@@ -21,7 +20,8 @@ import java.util.function.Supplier;
 /// until a limit is reached. It also requests the copies to the dead-letter topic.
 ///
 /// After an unclean election, an offset can belong to another record. Nothing is therefore acquired
-/// or copied until a scan has validated the position with the current leader.
+/// or copied until a scan has validated the position with the current leader; see
+/// [PositionValidation].
 ///
 /// Not thread-safe.
 final class SharePartition {
@@ -47,6 +47,7 @@ final class SharePartition {
 
     private final ShareContext context;
     private final Supplier<ShareRecord.Topic> topic;
+    private final PositionValidation validation;
     private final UnfinishedRecords records;
     private final PartitionPages pages;
     private final TaskAttempts scans;
@@ -55,15 +56,6 @@ final class SharePartition {
 
     private ShareRecord.Header storedHeader;
     private long nextOffset;
-    private int validatedEpoch;
-    private LogVersion log;
-    private int currentLeaderEpoch;
-
-    /// An unclean election or a quorum recovery may have replaced records of the leader epochs
-    /// below this one. It is 0 if there was neither.
-    private int firstIntactEpoch;
-
-    private boolean hasLeader;
     private long wantedUntilMs = Long.MIN_VALUE;
     private int wantedRecords;
     private long lastScanMs;
@@ -77,8 +69,7 @@ final class SharePartition {
         stateEpoch = header.stateEpoch();
         storedHeader = header;
         nextOffset = header.nextOffset();
-        validatedEpoch = header.leaderEpoch();
-        log = header.log();
+        validation = new PositionValidation(header);
         lastScanMs = context.nowMs();
         pages = new PartitionPages(context, id, stateEpoch);
         records =
@@ -86,7 +77,7 @@ final class SharePartition {
                         context,
                         header.isOrdered() && context.config.isOrdered,
                         pages::onRecordChanged);
-        deliveries = new PartitionDeliveries(context, header, records);
+        deliveries = new PartitionDeliveries(context, header, records, validation);
         scans = new TaskAttempts(context, 100, 5_000, this::markDirty);
         copies = new TaskAttempts(context, 1_000, 10_000, this::markDirty);
         revisit = context.timers.create(this::markDirty);
@@ -107,22 +98,8 @@ final class SharePartition {
         revisit.setAtLatest(context.nowMs() + delayMs);
     }
 
-    /// Handles the heartbeat of a member that the group has removed, or whose record it has lost.
-    void onMemberReturned(String memberId) {
-        if (firstIntactEpoch > 0) {
-            deliveries.unverified.addReturning(memberId);
-            deliveries.updateCharge();
-        }
-    }
-
     void updateLeader(PartitionState state) {
-        firstIntactEpoch =
-                Math.max(
-                        state.uncleanEpoch(),
-                        RecoveredLeaderEpochs.firstSinceRecovery(state.leaderEpoch()));
-        if (state.leaderEpoch() != currentLeaderEpoch || state.leader().isPresent() != hasLeader) {
-            currentLeaderEpoch = state.leaderEpoch();
-            hasLeader = state.leader().isPresent();
+        if (validation.updateLeader(state)) {
             scans.abandon();
             markDirty();
         }
@@ -149,19 +126,17 @@ final class SharePartition {
         return context.nowMs() < wantedUntilMs;
     }
 
-    private boolean isReadable() {
-        return hasLeader && validatedEpoch >= currentLeaderEpoch;
-    }
-
     /// Returns how many records all sessions together could acquire now.
     int acquirableCount() {
-        return isReadable() ? Math.min(records.availableCount(), records.freeLocks()) : 0;
+        return validation.isReadable()
+                ? Math.min(records.availableCount(), records.freeLocks())
+                : 0;
     }
 
     /// Returns whether a poll of this session would acquire a record.
     boolean hasRecordFor(LockHolder holder) {
         if (deliveries.unverified.recordToRepeat(holder) != null) {
-            return isReadable();
+            return validation.isReadable();
         }
         return acquirableCount() > 0
                 && !holder.hasEnded()
@@ -169,7 +144,7 @@ final class SharePartition {
     }
 
     int validatedEpoch() {
-        return validatedEpoch;
+        return validation.validatedEpoch();
     }
 
     void onScanned(ShareTask.Scan task, ScanOutcome outcome) {
@@ -177,14 +152,15 @@ final class SharePartition {
             return;
         }
         markDirty();
-        int minEpoch = Math.max(currentLeaderEpoch, validatedEpoch);
         var outdated = "a former leader of the partition responded";
         switch (outcome) {
             case ScanOutcome.Failed(var cause) -> scans.fail(cause);
-            case ScanOutcome.Truncated(_, var version) when version.leaderEpoch() < minEpoch ->
+            case ScanOutcome.Truncated(_, var version)
+                    when validation.isFormerLeader(version.leaderEpoch()) ->
                     scans.fail(outdated);
             case ScanOutcome.Truncated(long offset, var version) -> truncate(offset, version);
-            case ScanOutcome.Summary summary when summary.leaderEpoch() < minEpoch ->
+            case ScanOutcome.Summary summary
+                    when validation.isFormerLeader(summary.leaderEpoch()) ->
                     scans.fail(outdated);
             case ScanOutcome.Summary summary -> onSummary(summary);
         }
@@ -202,8 +178,8 @@ final class SharePartition {
         nextOffset = Math.max(nextOffset, admit(summary, storable));
         // If the coordinator's log has lost records too, members may have read beyond this
         // position.
-        if (validatedEpoch >= 0 && validatedEpoch < firstIntactEpoch) {
-            deliveries.unverified.addAll();
+        if (validation.mayHaveLostRecordsSinceValidation()) {
+            deliveries.unverified.onLoss();
         }
         deliveries.updateCharge();
         onValidated(summary.log());
@@ -242,8 +218,8 @@ final class SharePartition {
 
     private void truncate(long offset, LogVersion version) {
         // A reset to an offset beyond the end of the log ends here too, but has lost no records.
-        if (validatedEpoch >= 0) {
-            deliveries.unverified.addAll();
+        if (validation.wasValidated()) {
+            deliveries.unverified.onLoss();
         }
         nextOffset = Math.min(nextOffset, offset);
         deliveries.removeFrom(nextOffset);
@@ -256,8 +232,7 @@ final class SharePartition {
     }
 
     private void onValidated(LogVersion version) {
-        log = version;
-        validatedEpoch = version.leaderEpoch();
+        validation.onValidated(version);
         lastScanMs = context.nowMs();
         scans.clear();
     }
@@ -279,7 +254,6 @@ final class SharePartition {
     /// stored pages: the header's tombstone, or a header with a higher state epoch.
     void discard() {
         deliveries.removeFrom(0);
-        deliveries.unverified.clear();
         deliveries.updateCharge();
         pages.write(records);
         context.host.keepOrder();
@@ -291,6 +265,7 @@ final class SharePartition {
     /// Writes the changes since the last call.
     void persist() {
         deliveries.discardWithoutDeadLetterTopic();
+        deliveries.unverified.removeEndedRepetitions();
         records.maybeStartOrdering();
         deliveries.updateCharge();
         // A header that was stored without its pages would skip the newly admitted records.
@@ -304,9 +279,9 @@ final class SharePartition {
                         id,
                         stateEpoch,
                         nextOffset,
-                        validatedEpoch,
-                        log,
-                        deliveries.unverified.hashes(),
+                        validation.validatedEpoch(),
+                        validation.log(),
+                        deliveries.unverified.lastLoss(),
                         records.isOrdered(),
                         deliveries.totals(),
                         deliveries.lastRemovalMs());
@@ -326,7 +301,7 @@ final class SharePartition {
         }
         if (records.archiving.isEmpty()) {
             copies.clear();
-        } else if (copies.isReady() && isReadable()) {
+        } else if (copies.isReady() && validation.isReadable()) {
             var letters =
                     records.archiving.stream()
                             .limit(MAX_DEAD_LETTERS_PER_TASK)
@@ -334,7 +309,11 @@ final class SharePartition {
                             .toList();
             copies.start(
                     new ShareTask.CopyDeadLetters(
-                            context.group, context.host.nextTaskId(), id, validatedEpoch, letters),
+                            context.group,
+                            context.host.nextTaskId(),
+                            id,
+                            validation.validatedEpoch(),
+                            letters),
                     COPY_TIMEOUT_MS);
         }
     }
@@ -344,13 +323,8 @@ final class SharePartition {
         return new ShareTask.DeadLetter(record.offset, record.deliveryCount, reason);
     }
 
-    /// Returns whether the position must be compared with the leader's log now. After a possible
-    /// loss of records, that cannot wait for a demand: the lag and backups also use the position.
     private boolean needsValidation() {
-        if (isWanted() || !records.archiving.isEmpty()) {
-            return validatedEpoch < currentLeaderEpoch;
-        }
-        return hasLeader && log.leaderEpoch() >= 0 && log.leaderEpoch() < firstIntactEpoch;
+        return validation.isDue(isWanted() || !records.archiving.isEmpty());
     }
 
     private void maybeScan(int target) {
@@ -408,8 +382,8 @@ final class SharePartition {
                         id,
                         start,
                         Math.max(0, nextOffset),
-                        validatedEpoch,
-                        log,
+                        validation.validatedEpoch(),
+                        validation.log(),
                         maxRecords,
                         maxWaitMs,
                         context.config.isolation(topic.get().hasKafkaDefaults()),

@@ -43,7 +43,9 @@ public sealed interface ShareRecord {
     record Removed(Key key) implements ShareRecord {}
 
     /// The highest epoch that a member has received. Every group has this record.
-    record GroupEpoch(int epoch) implements ShareRecord {
+    ///
+    /// @param expectsReturn whether a removed member may be about to join again
+    record GroupEpoch(int epoch, boolean expectsReturn) implements ShareRecord {
         @Override
         public Key key() {
             return new Key.OfGroup();
@@ -51,13 +53,16 @@ public sealed interface ShareRecord {
     }
 
     /// A member, with the sorted names of the topics that it subscribes to.
+    ///
+    /// @param lossesAtJoin see [MemberHistories]
     record Member(
             String memberId,
             int epoch,
             String clientId,
             String host,
             String rack,
-            List<String> topics)
+            List<String> topics,
+            long lossesAtJoin)
             implements ShareRecord {
         @Override
         public Key key() {
@@ -104,7 +109,7 @@ public sealed interface ShareRecord {
     /// @param stateEpoch rises with each reset
     /// @param leaderEpoch the last leader epoch in which `nextOffset` was validated, or -1
     /// @param log the log that the offsets refer to
-    /// @param unverifiedMembers see [UnverifiedMembers#hashes]
+    /// @param lastLoss see [UnverifiedMembers#lastLoss]
     /// @param isOrdered whether all unfinished records are delivered in order per key
     record Header(
             TopicIdPartition partition,
@@ -112,7 +117,7 @@ public sealed interface ShareRecord {
             long nextOffset,
             int leaderEpoch,
             LogVersion log,
-            List<Long> unverifiedMembers,
+            long lastLoss,
             boolean isOrdered,
             Totals totals,
             long lastRemovalMs)
@@ -127,7 +132,7 @@ public sealed interface ShareRecord {
                     offset,
                     -1,
                     LogVersion.inEpoch(chosenInEpoch),
-                    List.of(),
+                    0,
                     false,
                     new Totals(0, 0, 0, 0, 0),
                     0);

@@ -17,7 +17,6 @@ public final class ShareSizes {
     static final int KEY_BYTES = 40;
 
     static final int LOCK_BYTES = 240;
-    static final int UNVERIFIED_MEMBER_BYTES = 24;
 
     /// The records that a partition can hold without asking for memory, so that it always advances.
     static final int RESERVED_RECORDS = 4;
@@ -72,10 +71,7 @@ public final class ShareSizes {
                             .mapToLong(range -> ofStoredRun(range.run()) + ofReason(range.status()))
                             .sum();
             case ShareRecord.Header header ->
-                    48
-                            + (long) Long.BYTES
-                                    * (header.log().epochs().entries().size()
-                                            + header.unverifiedMembers().size());
+                    48 + (long) Long.BYTES * header.log().epochs().entries().size();
             default -> 32;
         };
     }
@@ -86,6 +82,10 @@ public final class ShareSizes {
 
     static long ofTopic(String name) {
         return 280 + ofText(name);
+    }
+
+    static long ofProofs(int bits) {
+        return bits == 0 ? 0 : 64 + bits / Byte.SIZE;
     }
 
     static long ofWaiter(ShareDemand demand) {
@@ -99,7 +99,7 @@ public final class ShareSizes {
                 : 0;
     }
 
-    private static long ofText(String text) {
+    static long ofText(String text) {
         return 2L * text.length();
     }
 }

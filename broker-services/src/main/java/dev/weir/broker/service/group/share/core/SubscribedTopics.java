@@ -251,12 +251,6 @@ final class SubscribedTopics {
         return topic.partitions.size() < current.partitions().size();
     }
 
-    void onMemberReturned(String memberId) {
-        for (var topic : byName.values()) {
-            topic.partitions.values().forEach(partition -> partition.onMemberReturned(memberId));
-        }
-    }
-
     void onConfigChanged(ShareGroupConfig previous) {
         for (var topic : byName.values()) {
             topic.partitions.values().forEach(partition -> partition.onConfigChanged(previous));

@@ -5,13 +5,10 @@ import dev.weir.broker.service.group.share.core.ShareRecord.Status;
 
 import org.jspecify.annotations.Nullable;
 
-import java.util.Collection;
-import java.util.Collections;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
+import java.util.Objects;
+import java.util.TreeMap;
 
 /// The members of a share group that may still acknowledge records that one partition has lost.
 ///
@@ -24,16 +21,12 @@ import java.util.stream.Stream;
 /// record is refused, and it receives that record again. A consumer acknowledges the records of one
 /// poll before it processes the next, and prefetches at most one response. Its second
 /// acknowledgement of the offset thus proves that none for a lost record can follow, and verifies
-/// the member.
+/// the member. [MemberHistories] holds the state of each member.
 ///
 /// Not thread-safe.
 final class UnverifiedMembers {
 
-    /// How long a member that is not in the group has to join again.
-    private static final int RETENTION_MS = 60_000;
-
-    private static final long FNV_OFFSET_BASIS = 0xcbf29ce484222325L;
-    private static final long FNV_PRIME = 0x100000001b3L;
+    private static final int NO_PROOFS = -1;
 
     /// A record whose acknowledgement was refused, and the lock under which its session holds it.
     private record Repetition(UnfinishedRecord record, Status lock, boolean isDelivered) {
@@ -43,91 +36,56 @@ final class UnverifiedMembers {
         }
     }
 
-    private final ShareContext context;
-    private final Runnable onChanged;
-    private final ShareTimers.Timer expiry;
+    private final MemberHistories histories;
+    private final PositionValidation validation;
 
     /// Not stored: a new coordinator refuses one more acknowledgement instead.
-    private final Map<ShareSessionId, Repetition> repetitions = new HashMap<>();
+    private final Map<ShareSessionId, Repetition> repetitions = new TreeMap<>();
 
-    private List<Long> hashes;
+    private long lastLoss;
 
-    /// @param stored an earlier result of [#hashes]
-    /// @param onChanged called when the hashes have to be stored
-    UnverifiedMembers(ShareContext context, List<Long> stored, Runnable onChanged) {
-        this.context = context;
-        this.onChanged = onChanged;
-        hashes = stored;
-        expiry = context.timers.create(this::removeAbsent);
-        scheduleExpiry();
+    /// Identifies the proofs for this partition since its last loss.
+    private int proofIndex = NO_PROOFS;
+
+    /// @param stored an earlier result of [#lastLoss]
+    UnverifiedMembers(MemberHistories histories, PositionValidation validation, long stored) {
+        this.histories = histories;
+        this.validation = validation;
+        lastLoss = stored;
+        histories.restoreLossCount(stored);
     }
 
-    /// Groups store these values (FNV-1a), so the function must never change.
-    private static long hash(String memberId) {
-        return memberId.chars()
-                .asLongStream()
-                .reduce(FNV_OFFSET_BASIS, (hash, next) -> (hash ^ next) * FNV_PRIME);
+    /// Returns the number of the partition's last loss of records, or 0 if the group has seen none.
+    long lastLoss() {
+        return lastLoss;
     }
 
-    /// Returns the hashes of the member ids, in ascending order.
-    List<Long> hashes() {
-        return hashes;
+    /// Returns whether a session's member is unverified. That of a gRPC session never is, because
+    /// its node knows which delivery an acknowledgement refers to.
+    boolean contains(LockHolder holder) {
+        var history = holder.history;
+        return history != null
+                && (lastLoss > 0 || validation.mayEverHaveLostRecords())
+                && history.lossesAtJoin < lastLoss
+                && (proofIndex == NO_PROOFS || !history.hasProof(proofIndex));
     }
 
-    boolean contains(String memberId) {
-        return !hashes.isEmpty() && Collections.binarySearch(hashes, hash(memberId)) >= 0;
-    }
-
-    /// Makes all current members unverified, including those that were about to be verified.
-    void addAll() {
+    /// Makes all members so far unverified, including those that were about to be verified.
+    void onLoss() {
         repetitions.clear();
-        add(context.consumerIds.get());
+        lastLoss = histories.nextLoss();
+        proofIndex = NO_PROOFS;
     }
 
-    /// Adds a member that the group had removed, and that may have missed [#addAll].
-    void addReturning(String memberId) {
-        if (hashes.size() < 2 * ShareLimits.MAX_MEMBERS) {
-            add(List.of(memberId));
-        }
-    }
-
-    private void add(Collection<String> memberIds) {
-        set(Stream.concat(hashes.stream(), memberIds.stream().map(UnverifiedMembers::hash)));
-    }
-
-    void remove(String memberId) {
-        if (contains(memberId)) {
-            long removed = hash(memberId);
-            set(hashes.stream().filter(each -> each != removed));
-        }
-    }
-
-    void clear() {
-        set(Stream.empty());
-    }
-
-    private void removeAbsent() {
-        var present =
-                context.consumerIds.get().stream()
-                        .map(UnverifiedMembers::hash)
-                        .collect(Collectors.toSet());
-        set(hashes.stream().filter(present::contains));
-    }
-
-    private void set(Stream<Long> next) {
-        hashes = next.sorted().distinct().toList();
-        scheduleExpiry();
-        onChanged.run();
-    }
-
-    private void scheduleExpiry() {
-        expiry.set(hashes.isEmpty() ? ShareTimers.NEVER : context.nowMs() + RETENTION_MS);
+    /// Drops the repetitions whose locks have ended, so that the budget for locks bounds the rest.
+    void removeEndedRepetitions() {
+        repetitions.values().removeIf(each -> !each.isLocked());
     }
 
     /// Handles an unverified member's acknowledgement of records that its session holds, and
     /// returns whether it verifies the member. Otherwise the session has a record to repeat.
-    boolean tryVerify(LockHolder holder, String memberId, List<UnfinishedRecord> acknowledged) {
-        repetitions.values().removeIf(each -> !each.isLocked());
+    boolean tryVerify(LockHolder holder, List<UnfinishedRecord> acknowledged) {
+        removeEndedRepetitions();
         var first = acknowledged.getFirst();
         var repetition =
                 repetitions.computeIfAbsent(
@@ -136,13 +94,16 @@ final class UnverifiedMembers {
             return false;
         }
         repetitions.remove(holder.id);
-        remove(memberId);
+        if (proofIndex == NO_PROOFS) {
+            proofIndex = histories.nextProofIndex();
+        }
+        Objects.requireNonNull(holder.history).addProof(proofIndex);
         return true;
     }
 
     /// Returns the record that a session holds and has yet to receive again, if any.
     @Nullable UnfinishedRecord recordToRepeat(LockHolder holder) {
-        var repetition = repetitions.isEmpty() ? null : repetitions.get(holder.id);
+        var repetition = repetitions.get(holder.id);
         return repetition != null && !repetition.isDelivered && repetition.isLocked()
                 ? repetition.record
                 : null;
