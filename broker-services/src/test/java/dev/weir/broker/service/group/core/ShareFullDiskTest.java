@@ -42,6 +42,9 @@ class ShareFullDiskTest {
     void heartbeatsOfUnknownMembersWriteOnlyOneRecord() {
         session.acquire(1);
         group.electUncleanly(0, 0);
+        // The group stops expecting the return of members an hour after the last has expired.
+        group.advance(3_600_000);
+        group.advance(3_600_000);
         int earlierRecords = group.coordinator.log.size();
 
         var errors = new ArrayList<GroupError>();

@@ -96,10 +96,23 @@ class ShareTruncationTest {
     }
 
     @Test
+    void removedMemberThatJoinsLikeANewOneIsUnverified() {
+        acquireOffsetOne();
+        group.advance(600_000);
+        replaceOffsetOne();
+        group.failOver();
+
+        group.call(heartbeat(0));
+
+        assertOnlySecondAcknowledgementCounts(group.kafkaSession());
+    }
+
+    @Test
     void inventedMemberIdsDoNotHideAReturningMember() {
         acquireOffsetOne();
         group.advance(600_000);
         replaceOffsetOne();
+        group.advance(3_600_000);
         for (int i = 0; i < 2_100; i++) {
             group.send(heartbeat("invented-" + i, 1));
         }
@@ -117,10 +130,11 @@ class ShareTruncationTest {
         acquireOffsetOne();
         group.advance(600_000);
         replaceOffsetOne();
+        group.advance(3_600_000);
         group.coordinator.failOver(new GroupMemoryBudget(1));
         assertThat(group.errorOf(heartbeat(1))).isEqualTo(GroupError.UNKNOWN_MEMBER);
         for (int i = 0; i < 10; i++) {
-            group.advance(60_000);
+            group.advance(600_000);
             assertThat(group.errorOf(heartbeat(0))).isEqualTo(GroupError.COORDINATOR_FULL);
         }
 
@@ -147,7 +161,7 @@ class ShareTruncationTest {
         acquireOffsetOne();
         replaceOffsetOne();
         group.call(heartbeat(-1));
-        group.advance(300_000);
+        group.advance(3_600_000);
         group.failOver();
         group.call(heartbeat(0));
         group.failOver();
@@ -181,7 +195,9 @@ class ShareTruncationTest {
         group.recoverQuorum();
 
         assertThat(group.coordinator.shard.usedBytes()).isEqualTo(usedBytes);
-        assertThat(group.coordinator.log).hasSize(written + 10);
+        assertThat(group.coordinator.log)
+                .as("ten headers and the group epoch")
+                .hasSize(written + 11);
     }
 
     @Test

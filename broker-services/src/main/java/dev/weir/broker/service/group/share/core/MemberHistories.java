@@ -74,6 +74,7 @@ final class MemberHistories {
 
     private final ShareGroupHost host;
     private final Map<String, History> byMemberId = new TreeMap<>();
+    private Runnable lossListener = () -> {};
     private long lossCount;
     private int proofIndexCount;
 
@@ -93,6 +94,11 @@ final class MemberHistories {
         return history;
     }
 
+    /// Sets the action that runs before each loss is counted.
+    void setLossListener(Runnable listener) {
+        lossListener = listener;
+    }
+
     long lossCount() {
         return lossCount;
     }
@@ -104,6 +110,7 @@ final class MemberHistories {
 
     /// Counts a loss, and returns its number.
     long nextLoss() {
+        lossListener.run();
         return ++lossCount;
     }
 

@@ -22,8 +22,8 @@ import java.util.TreeMap;
 /// Not thread-safe.
 final class ShareMembers {
 
-    /// How long the group expects a removed member to join again.
-    private static final int RETURN_TIMEOUT_MS = 300_000;
+    /// How long the group expects a removed member to join again, far longer than a lock lasts.
+    private static final int RETURN_TIMEOUT_MS = 3_600_000;
 
     /// @param assignment the last one returned; null if an earlier coordinator returned it
     private record Member(
@@ -40,6 +40,8 @@ final class ShareMembers {
     ShareMembers(ShareContext context) {
         this.context = context;
         returnTimeout = context.timers.create(this::writeGroup);
+        // A member that was removed earlier can join again without first being refused.
+        context.histories.setLossListener(this::expectReturn);
     }
 
     boolean isEmpty() {
