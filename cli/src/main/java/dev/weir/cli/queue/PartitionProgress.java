@@ -66,7 +66,7 @@ record PartitionProgress(ShareGroupPartition state) {
             causes.add("the delivery of new records is paused " + limit());
         }
         if (removed() > 0) {
-            causes.add(removed() + " unfinished record(s) were deleted: check the retention");
+            causes.add(removed() + " unfinished record(s) were deleted by retention or truncation");
         }
         if (state.getTotalDiscarded() > 0) {
             causes.add(

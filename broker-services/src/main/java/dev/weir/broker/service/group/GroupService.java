@@ -100,7 +100,7 @@ public final class GroupService {
     /// @return fails with `NOT_COORDINATOR` while there is no coordinator
     public CompletableFuture<Integer> findCoordinator(String group, RequestContext caller) {
         return router.authorize(caller, Operation.DESCRIBE, group)
-                .thenCompose(_ -> router.routes().findCoordinator(group))
+                .thenCompose(_ -> router.findCoordinator(group))
                 .thenApply(
                         leader ->
                                 leader.orElseThrow(

@@ -211,7 +211,11 @@ public record ShareGroupFindings(
         long records = sum(this::removedRecords);
         var cause = "up to " + DisplayText.records(records) + " left the log unfinished";
         return counted(FindingCode.GROUP_RECORDS_REMOVED, records, cause)
-                .map(finding -> finding.withAdvice("add workers, or raise the topic's retention"));
+                .map(
+                        finding ->
+                                finding.withAdvice(
+                                        "add workers, or raise the topic's retention, unless an"
+                                                + " unclean election lost the records"));
     }
 
     /// Includes the records that the group will find missing when it next reads.
