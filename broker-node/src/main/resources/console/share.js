@@ -34,10 +34,14 @@ const COUNTS = [
   { field: "dead", label: "Dead", hint: "Given up since the last reset" },
 ];
 
-// The age of the oldest unfinished record. It is exactly 0 only if there is none.
+const MAX_CLOCK_SKEW_MS = 5000;
+
+// The age of the oldest unfinished record, by the browser's clock. It is exactly 0 only if there is none, and unknown
+// if the record's timestamp is in the future.
 function oldestAgeMs(backlog, nowMs) {
-  if (backlog?.oldestTimestampMs !== undefined) return measured(Math.max(1, nowMs - backlog.oldestTimestampMs));
-  return bounded(0, !!backlog && !backlog.lag);
+  if (backlog?.oldestTimestampMs === undefined) return bounded(0, !!backlog && !backlog.lag);
+  const ageMs = nowMs - backlog.oldestTimestampMs;
+  return ageMs < -MAX_CLOCK_SKEW_MS ? bounded(0, false) : measured(Math.max(1, ageMs));
 }
 const ageText = ageMs => measurementText(ageMs, ms => (ms ? duration(ms) : "–"));
 
