@@ -172,6 +172,20 @@ class ShareTruncationTest {
     }
 
     @Test
+    void resetDoesNotVerifyAFormerMember() {
+        acquireOffsetOne();
+        replaceOffsetOne();
+        group.call(heartbeat(-1));
+
+        group.call(new ShareEvent.ResetOffsets(new TreeMap<>(Map.of(PARTITION, 1L))));
+        group.call(heartbeat(0));
+        group.call(new ShareEvent.Await(kafka.id, demand(10, false), 0));
+
+        assertThat(kafka.acquire(10)).containsExactly(new AcquiredRange(1, 1, 1));
+        assertThat(kafka.tryAcknowledge(ACCEPT, 1, 1)).isFalse();
+    }
+
+    @Test
     void verificationDoesNotCoverTheNextLoss() {
         acquireOffsetOne();
         replaceOffsetOne();

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.service.group.share.core;
 
-import java.math.BigInteger;
+import java.util.BitSet;
 import java.util.Map;
 import java.util.TreeMap;
 
@@ -24,13 +24,12 @@ final class MemberHistories {
     /// The history of one member id. The membership and the Kafka sessions share it, because a
     /// consumer can acknowledge records after it has left. Their charges cover its fixed size.
     final class History {
-        final long lossesAtJoin;
-
         private final String memberId;
+        private long lossesAtJoin;
         private int references;
 
-        /// One bit for each proof index. Unlike a `BitSet`, it has no spare capacity to charge.
-        private BigInteger proofs = BigInteger.ZERO;
+        /// One bit for each proof index.
+        private BitSet proofs = new BitSet(0);
 
         /// Kept even if the budget is used up, so that each verification lets the member advance.
         private int latestProof = -1;
@@ -40,19 +39,26 @@ final class MemberHistories {
             this.lossesAtJoin = lossesAtJoin;
         }
 
+        long lossesAtJoin() {
+            return lossesAtJoin;
+        }
+
         /// Returns whether the member is known to have joined before the group's last loss.
         boolean precedesLastLoss() {
             return lossesAtJoin != UNKNOWN && lossesAtJoin < lossCount;
         }
 
         boolean hasProof(int index) {
-            return index == latestProof || proofs.testBit(index);
+            return index == latestProof || proofs.get(index);
         }
 
         void addProof(int index) {
             latestProof = index;
-            var next = proofs.setBit(index);
-            long growthBytes = ShareSizes.ofProofs(next.bitLength()) - proofBytes();
+            // Copied, because a set that grows has spare capacity, which is not charged.
+            var next = new BitSet(Math.max(proofs.length(), index + 1));
+            next.or(proofs);
+            next.set(index);
+            long growthBytes = ShareSizes.ofProofs(next.length()) - proofBytes();
             if (growthBytes == 0 || host.admitsPartition(growthBytes)) {
                 proofs = next;
                 host.chargeState(growthBytes);
@@ -68,7 +74,7 @@ final class MemberHistories {
         }
 
         private long proofBytes() {
-            return ShareSizes.ofProofs(proofs.bitLength());
+            return ShareSizes.ofProofs(proofs.length());
         }
     }
 
@@ -97,6 +103,12 @@ final class MemberHistories {
     /// Sets the action that runs before each loss is counted.
     void setLossListener(Runnable listener) {
         lossListener = listener;
+    }
+
+    /// Makes all histories unknown. Called before a partition's last loss is discarded, because the
+    /// sessions of former members can outlive it.
+    void invalidateAll() {
+        byMemberId.values().forEach(history -> history.lossesAtJoin = UNKNOWN);
     }
 
     long lossCount() {

@@ -202,6 +202,7 @@ public final class ShareGroup {
         }
         var error = subscribe(names, growthBytes);
         if (error.isEmpty()) {
+            context.histories.invalidateAll();
             offsets.forEach(topics::reset);
             waiters.onPartitionsAdded();
         }
@@ -212,6 +213,7 @@ public final class ShareGroup {
         if (!members.isEmpty()) {
             return Optional.of(ShareGroupError.GROUP_NOT_EMPTY);
         }
+        context.histories.invalidateAll();
         topicIds.forEach(topics::delete);
         removeResendOffsets(id -> topicIds.contains(id.topicId()));
         return Optional.empty();

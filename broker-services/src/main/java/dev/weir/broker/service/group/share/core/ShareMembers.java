@@ -22,8 +22,8 @@ import java.util.TreeMap;
 /// Not thread-safe.
 final class ShareMembers {
 
-    /// How long the group expects a removed member to join again, far longer than a lock lasts.
-    private static final int RETURN_TIMEOUT_MS = 3_600_000;
+    /// The least time for which the group expects a removed member to join again.
+    private static final int MIN_RETURN_TIMEOUT_MS = 3_600_000;
 
     /// @param assignment the last one returned; null if an earlier coordinator returned it
     private record Member(
@@ -55,7 +55,7 @@ final class ShareMembers {
     void restoreGroup(ShareRecord.GroupEpoch stored) {
         groupEpoch = Math.max(groupEpoch, stored.epoch());
         if (stored.expectsReturn()) {
-            returnTimeout.set(context.nowMs() + RETURN_TIMEOUT_MS);
+            restartReturnTimeout();
         }
     }
 
@@ -73,9 +73,15 @@ final class ShareMembers {
         return returnTimeout.dueMs() != ShareTimers.NEVER;
     }
 
+    /// The timeout exceeds the time that a consumer may take for a record.
+    private void restartReturnTimeout() {
+        long timeoutMs = Math.max(MIN_RETURN_TIMEOUT_MS, 2L * context.config.lockDurationMs);
+        returnTimeout.set(context.nowMs() + timeoutMs);
+    }
+
     private void expectReturn() {
         boolean isStored = expectsReturn();
-        returnTimeout.set(context.nowMs() + RETURN_TIMEOUT_MS);
+        restartReturnTimeout();
         if (!isStored) {
             writeGroup();
             context.host.keepOrder();
@@ -127,7 +133,7 @@ final class ShareMembers {
                 updated(
                         heartbeat,
                         before == null ? 0 : before.stored.epoch(),
-                        history.lossesAtJoin);
+                        history.lossesAtJoin());
         var assignment =
                 stored.topics().stream()
                         .flatMap(name -> context.host.image().topics().topic(name).stream())
@@ -136,7 +142,7 @@ final class ShareMembers {
         if (before == null || !assignment.equals(before.assignment)) {
             groupEpoch++;
             writeGroup();
-            stored = updated(heartbeat, groupEpoch, history.lossesAtJoin);
+            stored = updated(heartbeat, groupEpoch, history.lossesAtJoin());
         }
         if (before == null || !stored.equals(before.stored)) {
             context.host.write(stored);

@@ -66,7 +66,7 @@ final class UnverifiedMembers {
         var history = holder.history;
         return history != null
                 && (lastLoss > 0 || validation.mayEverHaveLostRecords())
-                && history.lossesAtJoin < lastLoss
+                && history.lossesAtJoin() < lastLoss
                 && (proofIndex == NO_PROOFS || !history.hasProof(proofIndex));
     }
 
