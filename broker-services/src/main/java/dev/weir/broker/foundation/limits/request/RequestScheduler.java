@@ -39,12 +39,18 @@ import java.util.function.Supplier;
 /// 4. If an owner's requests repeatedly take longer than [#LONG_REQUEST_NS], that owner alone is
 ///    paused for a multiple of the time that they took. This protects nodes with very little CPU,
 ///    where a request can take seconds to handle and just as long to replicate.
+/// 5. A request that has waited keeps its turn for [#MIN_TURN_CPU_NS] of CPU time, even if the
+///    slice ends. On a busy machine, most slices end because the operating system has suspended the
+///    thread. The request would otherwise return to the end of the queue, any number of times.
 ///
 /// Each event loop has one instance, which only its thread uses. The static methods use the
 /// instance of the calling thread, and limit nothing if that thread is not an event loop.
 public final class RequestScheduler {
     /// The time for which client requests may use an event loop without interruption.
     static final long SLICE_NS = 5_000_000;
+
+    /// The CPU time for which a turn lasts at least. It suffices to read and start a small request.
+    static final long MIN_TURN_CPU_NS = 1_000_000;
 
     /// The age of the node's queued partition events above which less client work is admitted.
     static final long MAX_QUEUE_AGE_MS = 100;
@@ -86,6 +92,9 @@ public final class RequestScheduler {
 
     /// When the work in progress began; valid while `isTiming`.
     private long startNs;
+
+    /// The thread's CPU time at `startNs`.
+    private long startCpuNs;
 
     private boolean isTiming;
     private boolean isResuming;
@@ -152,7 +161,7 @@ public final class RequestScheduler {
             pausedRequests.add(resume);
             return false;
         }
-        if (hasTime() && (isResuming || waiting.isEmpty())) {
+        if (isResuming ? canContinueTurn() : (hasTime() && waiting.isEmpty())) {
             return true;
         }
         waiting.add(owner.get(), resume);
@@ -166,12 +175,12 @@ public final class RequestScheduler {
         }
         isTiming = true;
         startNs = clock.monotonicNs();
-        long startCpuNs = cpuTimeNs.getAsLong();
+        startCpuNs = cpuTimeNs.getAsLong();
         try {
             work.run();
         } finally {
             isTiming = false;
-            charge(owner, startCpuNs);
+            charge(owner);
             if (!isResuming) {
                 scheduleSlice();
             }
@@ -181,7 +190,7 @@ public final class RequestScheduler {
     /// Accounts for the work that has just ended. The slice counts elapsed time, for which other
     /// connections have waited. The owner is judged by CPU time, because a pause of the whole
     /// process can interrupt anybody's request.
-    private void charge(Supplier<ResourceOwner> owner, long startCpuNs) {
+    private void charge(Supplier<ResourceOwner> owner) {
         long endNs = clock.monotonicNs();
         long durationNs = endNs - startNs;
         usedNs += durationNs;
@@ -226,6 +235,10 @@ public final class RequestScheduler {
 
     private boolean hasTime() {
         return usedNs + (isTiming ? clock.monotonicNs() - startNs : 0) < SLICE_NS;
+    }
+
+    private boolean canContinueTurn() {
+        return hasTime() || cpuTimeNs.getAsLong() - startCpuNs < MIN_TURN_CPU_NS;
     }
 
     private long pauseNs() {

@@ -150,6 +150,26 @@ class RequestSchedulerTest {
     }
 
     @Test
+    void requestKeepsItsTurnIfTheThreadIsSuspendedBeforeItStarts() {
+        send("alice", 5);
+        // A connection asks again when its turn comes, and before each further request.
+        scheduler.admitOrQueue(
+                () -> ResourceOwner.user("bob"),
+                () -> {
+                    nowNs += 10 * RequestScheduler.SLICE_NS;
+                    pausedNs += 10 * RequestScheduler.SLICE_NS;
+                    send("bob", 1);
+                    send("bob", 1);
+                });
+
+        timers.remove().run();
+        assertThat(served).containsExactly("alice", "bob");
+
+        timers.remove().run();
+        assertThat(served).containsExactly("alice", "bob", "bob");
+    }
+
+    @Test
     void slicesAreFollowedByBoundedPausesWhileQueuesAge() {
         queueAgeMs = RequestScheduler.MAX_QUEUE_AGE_MS + 1;
         send("alice", 6);
