@@ -191,19 +191,19 @@ class DeadLettersTest {
 
     @Test
     void recreatedDeadLetterTopicIsResentFromItsStart() {
-        create("anew", Map.of(ENABLE, "true"));
+        create("recreated", Map.of(ENABLE, "true"));
         client.admin()
                 .shareGroups()
-                .resetShareOffsets("anew", Map.of(new TopicPartition("anew", 0), 0L));
-        append("anew-dead", "old", origin("anew", "anew"));
-        resend("anew");
-        cluster.deleteTopic("anew-dead");
-        cluster.createTopic("anew-dead", 1);
+                .resetShareOffsets("recreated", Map.of(new TopicPartition("recreated", 0), 0L));
+        append("recreated-dead", "old", origin("recreated", "recreated"));
+        resend("recreated");
+        cluster.deleteTopic("recreated-dead");
+        cluster.createTopic("recreated-dead", 1);
         try (var other = WeirClient.connect(cluster.bootstrap())) {
-            append(other, "anew-dead", null, "new", origin("anew", "anew"));
+            append(other, "recreated-dead", null, "new", origin("recreated", "recreated"));
         }
 
-        assertThat(resend("anew").getResent()).isOne();
+        assertThat(resend("recreated").getResent()).isOne();
     }
 
     @Test
