@@ -3,7 +3,7 @@ import { html, useEffect, useMemo, useRef, useState } from "./preact.js";
 import { isDenied, poll, useCall, useLive } from "./api.js";
 import { ErrorBanner, link, Pagination, SearchInput, setParams, SkeletonRows, Status, Time } from "./components.js";
 import { AclCells, aclText, DeleteAcl, NewAcl, toRow } from "./acls.js";
-import { count, rate, second, timeOrDate } from "./format.js";
+import { count, nodeTime, rate, second, timeOrDate } from "./format.js";
 import { ActionButton } from "./permissions.js";
 import { DeleteQuota, EditQuota, entityText } from "./quotas.js";
 import { DeleteUser, EditUser } from "./users.js";
@@ -33,7 +33,7 @@ function useList(method, field) {
         items.push(...(page[field] || []));
         pageToken = page.nextPageToken;
       } while (pageToken);
-      setState({ items, atMs: Date.now() });
+      setState({ items, atMs: nodeTime() });
     };
     load().catch(error => {
       if (controller.signal.aborted) return;

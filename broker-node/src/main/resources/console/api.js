@@ -1,5 +1,6 @@
 // The client for the node's JSON API and its server-sent event stream.
 import { useEffect, useRef, useState } from "./preact.js";
+import { nodeTime, observeNodeTime } from "./format.js";
 
 export class ApiError extends Error {
   constructor(error) {
@@ -72,6 +73,7 @@ export function poll(method, request = {}, signal) {
 
 // Posts JSON to a console path and returns the JSON response. Throws ApiError.
 export async function post(path, request, signal, headers) {
+  const sentMs = Date.now();
   let response, text;
   try {
     response = await fetch(path, {
@@ -80,6 +82,8 @@ export async function post(path, request, signal, headers) {
       body: JSON.stringify(request),
       signal,
     });
+    const nodeMs = Number(response.headers.get("Weir-Time-Ms"));
+    if (nodeMs) observeNodeTime(nodeMs, sentMs);
     text = await response.text();
   } catch (e) {
     if (e.name === "AbortError") throw e;
@@ -255,7 +259,7 @@ export function useCall(method, request = {}, intervalMs = 5000) {
       if (controller.signal.aborted) return;
       if (isDenied(error)) return setState({ key, error });
       if (error) setState(previous => (previous.key === key ? { ...previous, error } : { key, error }));
-      else setState({ key, data, atMs: Date.now() });
+      else setState({ key, data, atMs: nodeTime() });
       if (isOutdated) run.current();
       else if (intervalMs || TRANSIENT_CODES.includes(error?.code))
         timer = setTimeout(() => document.hidden || load(), intervalMs || RETRY_INTERVAL_MS);

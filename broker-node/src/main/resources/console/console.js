@@ -2,7 +2,7 @@
 import { html, render, useEffect, useState } from "./preact.js";
 import { checkSession, isDenied, live, session, signOut, useCall, useLive } from "./api.js";
 import { currentRoute, HasController, isAboutShareGroups, link, StaleNotice, Time } from "./components.js";
-import { exactTime, plural, zone } from "./format.js";
+import { exactTime, nodeTime, plural, zone } from "./format.js";
 import { GoToDialog, ShortcutsDialog } from "./find.js";
 import { Overview } from "./overview.js";
 import { PagePermissions } from "./permissions.js";
@@ -200,7 +200,7 @@ function Footer({ node, onOpen, onZone }) {
           <span class="wide-only">${node === undefined ? "" : `, from node ${node}`}</span>`
         : live.isWaiting
           ? html`<span data-status="idle">Polling every 5 s</span>: other windows use the live connections`
-          : html`<span data-status="unknown">Not live</span> since <${Time} ms=${live.sinceMs} as=${exactTime}/>`
+          : html`<span data-status="unknown">Not live</span> since <${Time} ms=${nodeTime(live.sinceMs)} as=${exactTime}/>`
     }</div>
     <div class="row"><button title="Switch between light and dark" onClick=${toggleTheme}>Theme</button>${" "}
       <button title=${zone.isLocal ? "Showing local time. Switch to UTC" : "Showing UTC. Switch to local time"}

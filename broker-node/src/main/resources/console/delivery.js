@@ -2,7 +2,7 @@
 import { html, useState } from "./preact.js";
 import { call } from "./api.js";
 import { Dialog, KEEP_OPEN, Time } from "./components.js";
-import { commandLine, commandOption, OFFSET_FORMAT_HINT, parseOffset, second } from "./format.js";
+import { commandLine, commandOption, nodeTime, OFFSET_FORMAT_HINT, parseOffset, second } from "./format.js";
 import { sentence } from "./group.js";
 
 const STATUS_BY_CODE = {
@@ -46,7 +46,7 @@ export function ExplainRecord({ name, topics, initial, onClose }) {
   const run = async () => {
     const request = { topic: { name: topic }, partition, offset, group: name };
     const { findings, error } = await call("ExplainService/ExplainRecord", request).catch(error => ({ error }));
-    setResult({ command, findings, error, atMs: Date.now() });
+    setResult({ command, findings, error, atMs: nodeTime() });
     return KEEP_OPEN;
   };
   const field = (key, label, attributes) => html`<label>${label}

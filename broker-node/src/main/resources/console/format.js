@@ -17,6 +17,16 @@ export function size(bytes) {
 }
 export const rate = bytes => (Number(bytes || 0) ? size(bytes) + "/s" : "–");
 
+// Converts a time of the browser's clock, which may be wrong, to the node's clock.
+let clockOffsetMs = 0;
+export const nodeTime = (browserMs = Date.now()) => browserMs + clockOffsetMs;
+
+// Applies a time that the node has read between `sentMs` and now. The offset changes as little as possible, so that a
+// slow response does not distort it.
+export function observeNodeTime(nodeMs, sentMs) {
+  clockOffsetMs = Math.min(Math.max(clockOffsetMs, nodeMs - Date.now()), nodeMs - sentMs);
+}
+
 const S = 1000,
   MIN = 60 * S,
   H = 60 * MIN,
@@ -29,7 +39,7 @@ export function duration(ms) {
   if (t < 2 * H) return `${Math.floor(t / MIN)} min`;
   return t < 2 * DAY ? `${Math.floor(t / H)} h` : `${Math.round(t / DAY)} days`;
 }
-export function ago(ms, now = Date.now()) {
+export function ago(ms, now = nodeTime()) {
   if (ms === undefined) return "never";
   const t = now - Number(ms);
   return t < MIN ? "now" : duration(t).replace(/ min .*/, " min") + " ago";
@@ -82,8 +92,8 @@ const MONTHS = "Jan Feb Mar Apr May Jun Jul Aug Sep Oct Nov Dec".split(" ");
 export function timeOrDate(ms, time = minute) {
   const p = dateParts(ms);
   if (!p) return String(ms);
-  if (day(ms) === day(Date.now())) return time(ms);
-  const year = p.y === dateParts(Date.now()).y ? "" : ` ${p.y}`;
+  if (day(ms) === day(nodeTime())) return time(ms);
+  const year = p.y === dateParts(nodeTime()).y ? "" : ` ${p.y}`;
   return `${p.d} ${MONTHS[p.m - 1]}${year}` + (time === minute ? "" : " " + time(ms));
 }
 
@@ -91,7 +101,7 @@ const TIME_FORMAT_HINT = "Enter a time as 2026-12-20 14:00, 14:00, or epoch mill
 const DATE_TIME = /^(\d{4}-\d\d-\d\d)(?:[ T](\d\d:\d\d)(?::(\d\d)(?:\.(\d{1,9}))?)?(Z|[+-](?:0\d|1[0-7]):[0-5]\d)?)?$/;
 
 function readDateTime(text) {
-  const match = DATE_TIME.exec(/^\d\d:[\d:.]+$/.test(text) ? `${day(Date.now())} ${text}` : text);
+  const match = DATE_TIME.exec(/^\d\d:[\d:.]+$/.test(text) ? `${day(nodeTime())} ${text}` : text);
   if (!match) return { problem: TIME_FORMAT_HINT };
   const [, date, time = "00:00", seconds = "00", fraction = "", offset] = match;
   const fields = `${date}T${time}:${seconds}.${fraction.padEnd(3, "0").slice(0, 3)}`;
@@ -114,7 +124,7 @@ const readEpochMs = ms =>
 // Applies the rules of the CLI's TimestampParser, except that a time without a UTC offset is in the page's time zone.
 function readTime(text) {
   const result = /^\d+$/.test(text) ? readEpochMs(Number(text)) : readDateTime(text);
-  return result.ms > Date.now() + MIN ? { problem: "This time is in the future." } : result;
+  return result.ms > nodeTime() + MIN ? { problem: "This time is in the future." } : result;
 }
 
 // Parses "2026-12-20 14:00", "14:00" (today) or epoch milliseconds. Returns epoch milliseconds, or undefined if the

@@ -9,6 +9,7 @@ import {
   count,
   day,
   minute,
+  nodeTime,
   OFFSET_FORMAT_HINT,
   parseOffset,
   parseTime,
@@ -36,7 +37,7 @@ function parse(mode, text, partitionCount) {
   const ms = parseTime(text);
   if (ms === undefined) return { problem: timeProblem(text) };
   // parseTime tolerates clock skew, but here any future time would select every record.
-  if (ms > Date.now()) return { problem: "This time is in the future. To delete everything, choose “all records”." };
+  if (ms > nodeTime()) return { problem: "This time is in the future. To delete everything, choose “all records”." };
   return { position: { timestampMs: String(ms) } };
 }
 
@@ -58,7 +59,7 @@ const Preview = ({ rows }) => html`<${Scroller} label="Records to delete"><table
 
 export function DeleteRecords({ name, partitions, partition, filter, onDeleted, onClose }) {
   const [mode, setMode] = useState("time");
-  const [text, setText] = useState(`${day(Date.now() - DAY_MS)} ${minute(Date.now() - DAY_MS)}`);
+  const [text, setText] = useState(`${day(nodeTime() - DAY_MS)} ${minute(nodeTime() - DAY_MS)}`);
   const [onlyPartition, setOnlyPartition] = useState(partition);
   const [result, setResult] = useState();
   const all = Array.from({ length: partitions }, (_, i) => i);

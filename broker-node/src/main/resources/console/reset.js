@@ -10,6 +10,7 @@ import {
   day,
   isoTime,
   minute,
+  nodeTime,
   OFFSET_FORMAT_HINT,
   parseOffset,
   parseTime,
@@ -72,7 +73,7 @@ function position(to, text) {
 // With `isShare`, the committed offsets in `partitions` are start offsets, and `members` is the group's member count.
 export function Reset({ name, isShare, members, topics, partitions, areCommitsKnown, onClose }) {
   const type = isShare ? SHARE_GROUP : CONSUMER_GROUP;
-  const hourAgo = Date.now() - 3600e3,
+  const hourAgo = nodeTime() - 3600e3,
     [chosen, setTopic] = useState(""),
     topic = chosen || topics[0] || "",
     [to, setTo] = useState("time"),

@@ -36,7 +36,7 @@ const COUNTS = [
 
 const MAX_CLOCK_SKEW_MS = 5000;
 
-// The age of the oldest unfinished record, by the browser's clock. It is exactly 0 only if there is none, and unknown
+// The age of the oldest unfinished record, by the node's clock. It is exactly 0 only if there is none, and unknown
 // if the record's timestamp is in the future.
 function oldestAgeMs(backlog, nowMs) {
   if (backlog?.oldestTimestampMs === undefined) return bounded(0, !!backlog && !backlog.lag);

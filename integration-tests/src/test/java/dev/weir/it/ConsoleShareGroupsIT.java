@@ -198,6 +198,20 @@ class ConsoleShareGroupsIT {
         tour.open("share-group?name=absent", "Share group absent does not exist");
     }
 
+    @Test
+    void agesDoNotDependOnTheClockOfTheBrowser() {
+        var group = createGroup("clock", 1);
+        produce("clock", "job", 1);
+        page.browser().run("window.realNow = Date.now; Date.now = () => realNow() + 86400000");
+        try {
+            tour.open("share-group?name=" + group, "Oldest 3 h");
+        } finally {
+            page.browser().run("Date.now = realNow");
+            admin.deleteGroup(group);
+            admin.deleteTopic("clock");
+        }
+    }
+
     /// Creates a topic, and a share group that has started in its first partition.
     private static String createGroup(String topic, int partitions) {
         console.createTopic(topic, partitions);

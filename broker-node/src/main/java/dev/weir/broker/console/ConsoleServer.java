@@ -14,6 +14,7 @@ import dev.weir.broker.foundation.security.RequestContext;
 import dev.weir.broker.service.catalog.MetadataReadService;
 import dev.weir.client.WeirClient;
 import dev.weir.common.config.Secret;
+import dev.weir.time.Clock;
 
 import io.grpc.Channel;
 import io.grpc.ClientInterceptors;
@@ -126,6 +127,8 @@ public final class ConsoleServer implements AutoCloseable {
     void handle(HttpExchange exchange) throws IOException {
         try (exchange) {
             addSecurityHeaders(exchange.getResponseHeaders());
+            // The page computes ages with this time, because the browser's clock may be wrong.
+            exchange.getResponseHeaders().set("Weir-Time-Ms", Long.toString(Clock.SYSTEM.wallMs()));
             route(exchange);
         } catch (IOException disconnected) {
             // The client closed the connection before the response was sent.
