@@ -23,11 +23,14 @@ import java.util.TreeSet;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
 
 /// Keeps the client of a [ReceiveStream] in its share group by sending heartbeats for it, and
 /// learns the current ids of its topics from the responses.
 ///
-/// Not thread-safe, and never blocks. The stream calls [#poll] whenever it wakes up.
+/// The heartbeats do not use the stream's thread, which can wait for a partition's leader for
+/// longer than the session timeout. Thread-safe.
 final class ReceiveMembership {
 
     private static final long RETRY_MS = 200;
@@ -42,24 +45,35 @@ final class ReceiveMembership {
     private final ShareService service;
     private final ReceiveOptions options;
     private final RequestContext caller;
+    private final LongSupplier clockMs;
     private final Runnable wake;
+    private final Consumer<ApiError> fail;
 
     private @Nullable CompletableFuture<ShareResult.Membership> inFlight;
-    private SortedSet<UUID> topicIds = Collections.emptySortedSet();
+    private volatile SortedSet<UUID> topicIds = Collections.emptySortedSet();
     private CompletableFuture<Boolean> timer = new CompletableFuture<>();
     private int epoch;
     private int topicAttempts;
-    private boolean hasStarted;
+    private volatile boolean hasStarted;
+    private boolean hasStopped;
     private long nextHeartbeatMs = Long.MIN_VALUE;
     private OptionalLong failingSinceMs = OptionalLong.empty();
 
-    /// @param wake called on any thread when a response has arrived or a heartbeat is due
+    /// @param wake called on any thread when a response has arrived
+    /// @param fail called on any thread if the stream must end
     ReceiveMembership(
-            ShareService service, ReceiveOptions options, RequestContext caller, Runnable wake) {
+            ShareService service,
+            ReceiveOptions options,
+            RequestContext caller,
+            LongSupplier clockMs,
+            Runnable wake,
+            Consumer<ApiError> fail) {
         this.service = service;
         this.options = options;
         this.caller = caller;
+        this.clockMs = clockMs;
         this.wake = wake;
+        this.fail = fail;
     }
 
     String memberId() {
@@ -76,10 +90,32 @@ final class ReceiveMembership {
         return topicIds;
     }
 
+    /// Joins the group, and sends heartbeats until [#leave].
+    void start() {
+        advance();
+    }
+
+    /// Leaves the calling thread, which belongs to a timer or a coordinator and must not block.
+    private void advanceAsync() {
+        var _ = Thread.ofVirtual().name("weir-receive-heartbeat").start(this::advance);
+    }
+
+    private synchronized void advance() {
+        if (hasStopped) {
+            return;
+        }
+        try {
+            poll(clockMs.getAsLong());
+        } catch (RuntimeException | Error e) {
+            hasStopped = true;
+            fail.accept(Failures.toError("the share group heartbeat", e));
+        }
+    }
+
     /// Handles the response to a heartbeat, and sends the next one if it is due.
     ///
     /// @throws ApiException if the stream must end
-    void poll(long nowMs) {
+    private void poll(long nowMs) {
         var sent = inFlight;
         if (sent != null && sent.isDone()) {
             inFlight = null;
@@ -90,34 +126,37 @@ final class ReceiveMembership {
             } else {
                 onResponse(sent.resultNow(), nowMs);
             }
-            setTimer(nowMs);
+            wake.run();
         }
         if (inFlight == null && nowMs >= nextHeartbeatMs) {
             // The topics are always included, so that access to them is checked again.
             inFlight = send(epoch, Optional.of(new TreeSet<>(options.topics())));
-            var _ = inFlight.whenComplete((_, _) -> wake.run());
+            var _ = inFlight.whenComplete((_, _) -> advanceAsync());
+        } else if (inFlight == null) {
+            setTimer(nowMs);
         }
     }
 
-    /// Uses one timer per heartbeat. A timed wait of the stream would start one per delivery.
     private void setTimer(long nowMs) {
         timer.cancel(false);
         timer = new CompletableFuture<>();
         var _ =
                 timer.completeOnTimeout(true, nextHeartbeatMs - nowMs, TimeUnit.MILLISECONDS)
-                        .thenRun(wake);
+                        .thenRun(this::advanceAsync);
     }
 
     /// Stops reading topics that a fetch has not found, until a heartbeat assigns them again.
-    void suspend(Set<UUID> unknown, long nowMs) {
-        topicIds = new TreeSet<>(topicIds);
-        topicIds.removeAll(unknown);
+    synchronized void suspend(Set<UUID> unknown, long nowMs) {
+        var remaining = new TreeSet<>(topicIds);
+        remaining.removeAll(unknown);
+        topicIds = remaining;
         nextHeartbeatMs = Math.min(nextHeartbeatMs, nowMs + RETRY_MS);
         setTimer(nowMs);
     }
 
     /// Leaves the group, after the heartbeat in flight. If that fails, the member expires.
-    CompletableFuture<?> leave() {
+    synchronized CompletableFuture<?> leave() {
+        hasStopped = true;
         timer.cancel(false);
         if (inFlight != null) {
             return inFlight.handle((_, _) -> true).thenCompose(_ -> send(-1, Optional.empty()));

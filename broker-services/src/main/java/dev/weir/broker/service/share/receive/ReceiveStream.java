@@ -92,16 +92,17 @@ public final class ReceiveStream implements OpenStreamRegistry.Stream {
     private final MemberLiveness liveness;
     private final DeliveryWindow window;
     private final ResponseAllowance allowance;
+    private final ReceiveMembership membership;
     private final Semaphore signal = new Semaphore(0);
     private final AtomicReference<@Nullable EndReason> end = new AtomicReference<>();
     private volatile boolean isDraining;
     private volatile boolean isCancelled;
 
     // Confined to the stream's thread.
-    private final ReceiveMembership membership;
     private List<Acknowledgement> omitted = List.of();
     private @Nullable Fetch inFlight;
     private int lockDurationMs;
+    private boolean hasStarted;
     private boolean isDrained;
 
     ReceiveStream(
@@ -124,7 +125,9 @@ public final class ReceiveStream implements OpenStreamRegistry.Stream {
         this.window = new DeliveryWindow(options.maxUnacknowledged());
         this.allowance =
                 new ResponseAllowance(service.resources, caller, this::wake, this::resetIfUnread);
-        this.membership = new ReceiveMembership(service.members, options, caller, this::wake);
+        this.membership =
+                new ReceiveMembership(
+                        service.members, options, caller, this::nowMs, this::wake, this::fail);
     }
 
     /// Queues an acknowledgement, unless the stream is ending. Call [#onRequestEnd] after the last
@@ -207,7 +210,7 @@ public final class ReceiveStream implements OpenStreamRegistry.Stream {
     }
 
     private boolean wantsRecords() {
-        return !isDraining && !isEnding();
+        return hasStarted && !isDraining && !isEnding();
     }
 
     /// Runs the stream until it ends. Called on the stream's own thread.
@@ -248,11 +251,14 @@ public final class ReceiveStream implements OpenStreamRegistry.Stream {
     }
 
     private EndReason serve(ShareSession session) throws InterruptedException {
+        if (!isEnding()) {
+            membership.start();
+        }
         while (true) {
             // Read first, so that the acknowledgements that preceded the end are seen below.
             var endReason = end.get();
             if (endReason == null) {
-                pollMembership();
+                reportStart();
             }
             completeFetchIfDone();
             while (window.hasOutcomes() && (endReason != null || responder.isReady())) {
@@ -279,14 +285,9 @@ public final class ReceiveStream implements OpenStreamRegistry.Stream {
         }
     }
 
-    private void pollMembership() {
-        boolean hadStarted = membership.hasStarted();
-        try {
-            membership.poll(nowMs());
-        } catch (ApiException e) {
-            fail(e.error());
-        }
-        if (!hadStarted && membership.hasStarted() && !isCancelled) {
+    private void reportStart() {
+        if (!hasStarted && membership.hasStarted() && !isCancelled) {
+            hasStarted = true;
             responder.sendStarted(
                     membership.memberId(), MemberLiveness.heartbeatIntervalMs(caller));
         }

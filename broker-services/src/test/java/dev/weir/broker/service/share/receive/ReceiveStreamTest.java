@@ -43,6 +43,7 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.LongConsumer;
 import java.util.stream.LongStream;
 
@@ -198,6 +199,21 @@ class ReceiveStreamTest {
         assertThat(session.isClosed).isFalse();
     }
 
+    @Test
+    void heartbeatsContinueWhileAFetchBlocksTheStream() throws Exception {
+        session.blocks = true;
+        session.heartbeatIntervalMs = 5;
+        start(1);
+        next(session.fetches).deliver(1, 1, 0);
+        next(transport.updates);
+        acknowledge(ACCEPT, 1);
+        assertThat(next(session.fetches).request.maxWaitMs()).isZero();
+
+        int earlier = session.heartbeats.get();
+
+        await("further heartbeats").until(() -> session.heartbeats.get() >= earlier + 3);
+    }
+
     private void start(int maxUnacknowledged) {
         var service =
                 new ReceiveService(
@@ -264,6 +280,9 @@ class ReceiveStreamTest {
 
     private static final class ScriptedSession implements ShareService, ShareSession {
         final BlockingQueue<Fetch> fetches = new LinkedBlockingQueue<>();
+        final AtomicInteger heartbeats = new AtomicInteger();
+        volatile int heartbeatIntervalMs = 600_000;
+        volatile boolean blocks;
         volatile Fetch current;
         volatile boolean isClosed;
 
@@ -275,9 +294,10 @@ class ReceiveStreamTest {
         @Override
         public CompletableFuture<ShareResult.Membership> heartbeat(
                 String group, ShareEvent.Heartbeat heartbeat, RequestContext caller) {
+            heartbeats.incrementAndGet();
             var topic = new ShareResult.AssignedTopic("t", PARTITION.topicId(), 1);
             return CompletableFuture.completedFuture(
-                    new ShareResult.Membership(1, 600_000, List.of(topic)));
+                    new ShareResult.Membership(1, heartbeatIntervalMs, List.of(topic)));
         }
 
         @Override
@@ -296,6 +316,13 @@ class ReceiveStreamTest {
             current = new Fetch(request, new CompletableFuture<>());
             fetches.add(current);
             return current.response;
+        }
+
+        @Override
+        public CompletableFuture<Response> fetchBlocking(
+                Request request, RequestContext caller, FetchMemoryLimiter.Lease memory) {
+            var response = fetch(request, caller, memory);
+            return blocks ? CompletableFuture.completedFuture(response.join()) : response;
         }
 
         @Override
