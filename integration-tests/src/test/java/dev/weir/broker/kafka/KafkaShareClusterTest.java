@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka;
 
+import static dev.weir.broker.TestTransactionalProducer.CALLER;
 import static dev.weir.broker.kafka.KafkaShareFixture.next;
 import static dev.weir.broker.kafka.KafkaShareFixture.receive;
 import static dev.weir.broker.kafka.RawShareMember.ACCEPT;
@@ -9,22 +10,29 @@ import static dev.weir.broker.kafka.RawShareMember.partition;
 import static dev.weir.testkit.Await.await;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.weir.api.v1.AdminServiceGrpc;
 import dev.weir.api.v1.CreateTopicRequest;
 import dev.weir.api.v1.ReassignPartitionsRequest;
 import dev.weir.api.v1.ReassignmentServiceGrpc;
 import dev.weir.broker.TestCluster;
+import dev.weir.broker.TestShareMember;
 import dev.weir.broker.kafka.protocol.KafkaApi;
+import dev.weir.broker.service.share.model.ShareAdminService;
+import dev.weir.client.WeirClient;
 import dev.weir.testkit.FreePorts;
 
 import org.apache.kafka.clients.admin.GroupListing;
+import org.apache.kafka.clients.admin.RecordsToDelete;
 import org.apache.kafka.clients.consumer.AcknowledgeType;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.message.MetadataRequestData;
 import org.apache.kafka.common.message.MetadataRequestData.MetadataRequestTopic;
 import org.apache.kafka.common.message.MetadataResponseData;
 import org.apache.kafka.common.protocol.Errors;
+import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -36,6 +44,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 
 /// Tests Kafka's share protocol when a partition's leader changes. Node 3 is a gateway.
 @Tag("long")
@@ -131,6 +140,48 @@ class KafkaShareClusterTest {
             }
         }
         assertThat(queues.offsets("balanced").startOffset()).isEqualTo(4);
+    }
+
+    @Test
+    void resetChangesNothingWithoutALeaderAndClientsRetryIt() throws Exception {
+        createAtNode1("offline");
+        var partition = new TopicPartition("offline", 0);
+        queues.admin.deleteRecords(Map.of(partition, RecordsToDelete.beforeOffset(1))).all().get();
+        queues.admin.alterShareGroupOffsets("offline", Map.of(partition, 2L)).all().get();
+        var service = TestShareMember.servicesOf(cluster.node(3)).admin();
+        var zero = List.of(new ShareAdminService.StartOffset("offline", 0, 0));
+        ThrowingCallable reset = () -> service.resetOffsets("offline", zero, CALLER).join();
+        var grpcZero = Map.of(new dev.weir.client.TopicPartition("offline", 0), 0L);
+
+        try (var client = WeirClient.connect(cluster.bootstrap())) {
+            var groups = client.admin().shareGroups();
+            cluster.stop(1);
+            var kafkaReset = queues.admin.alterShareGroupOffsets("offline", Map.of(partition, 0L));
+            var grpcReset =
+                    CompletableFuture.runAsync(
+                            () -> groups.resetShareOffsets("offline", grpcZero),
+                            Thread::startVirtualThread);
+            try {
+                // Two failures outlast the first attempts of the clients.
+                for (int i = 0; i < 2; i++) {
+                    await().untilAsserted(
+                                    () ->
+                                            assertThatThrownBy(reset)
+                                                    .hasMessageContaining(
+                                                            "no leader of offline-0"));
+                }
+                assertThat(
+                                groups.describeWithoutBacklog("offline")
+                                        .getPartitions(0)
+                                        .getStartOffset())
+                        .isEqualTo(2);
+            } finally {
+                cluster.start(1);
+            }
+            kafkaReset.all().get();
+            grpcReset.get();
+        }
+        assertThat(queues.offsets("offline").startOffset()).isOne();
     }
 
     private static void createAtNode1(String name) throws Exception {

@@ -12,6 +12,7 @@ import dev.weir.broker.service.fetch.model.ReadQuery;
 import dev.weir.broker.service.fetch.model.ReadTarget;
 import dev.weir.broker.service.group.share.core.ResendPosition;
 import dev.weir.broker.service.group.share.core.ShareGroupSnapshot.PartitionState;
+import dev.weir.broker.service.share.model.ShareApiErrors;
 import dev.weir.broker.service.share.model.ShareGroupDetails.Backlog;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.image.ClusterImage;
@@ -26,6 +27,7 @@ import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -40,6 +42,7 @@ public record ShareBacklogReader(
         int nodeId, FetchService fetch, ShareLogReader logs, RequestResources resources) {
 
     private static final long TIMEOUT_MS = 2_000;
+    private static final long RETRY_MS = 100;
     private static final int MAX_PARALLEL_LOOKUPS = 256;
     private static final int MAX_PARALLEL_READS = 16;
 
@@ -102,37 +105,67 @@ public record ShareBacklogReader(
     }
 
     /// Raises the offsets of a reset to the log start offsets, so that the group does not report
-    /// records as lost that were deleted before the reset. An offset stays unchanged unless the
-    /// partition's current leader responds, because a former one may have had another log.
+    /// records as lost that were deleted before the reset. Only a partition's current leader is
+    /// believed, because a former one may have had another log. The result fails with a retriable
+    /// error if none of the remaining leaders responds for two seconds.
     CompletableFuture<SortedMap<TopicIdPartition, Long>> raiseToLogStart(
             SortedMap<TopicIdPartition, Long> offsets,
             Supplier<ClusterImage> image,
             RequestContext caller) {
-        var earliest = new OffsetQuery.Earliest();
         return CompletableFuture.supplyAsync(
                 () -> {
-                    var starts =
-                            queryAll(
-                                    List.copyOf(offsets.keySet()),
-                                    id -> id,
-                                    MAX_PARALLEL_LOOKUPS,
-                                    caller,
-                                    (id, node) ->
-                                            BlockingSteps.result(
-                                                    fetch.listOffsets(node, target(id), earliest),
-                                                    node.deadlineMs()));
                     var raised = new TreeMap<>(offsets);
-                    starts.forEach(
-                            (id, start) -> {
-                                var state = image.get().topics().partition(id);
-                                if (state.isPresent()
-                                        && start.leaderEpoch() >= state.get().leaderEpoch()) {
-                                    raised.merge(id, start.logStartOffset(), Math::max);
-                                }
-                            });
-                    return raised;
+                    var remaining = new TreeSet<>(offsets.keySet());
+                    long lastProgressMs = BlockingSteps.nowMs();
+                    while (true) {
+                        var starts = logStartOffsets(List.copyOf(remaining), image, caller);
+                        starts.forEach((id, start) -> raised.merge(id, start, Math::max));
+                        var topics = image.get().topics();
+                        // The coordinator rejects the partitions that were deleted meanwhile.
+                        remaining.removeIf(
+                                id -> starts.containsKey(id) || topics.partition(id).isEmpty());
+                        if (remaining.isEmpty()) {
+                            return raised;
+                        }
+                        if (!starts.isEmpty()) {
+                            lastProgressMs = BlockingSteps.nowMs();
+                        } else if (BlockingSteps.nowMs() - lastProgressMs >= TIMEOUT_MS) {
+                            var id = remaining.first();
+                            var topic = topics.topic(id.topicId()).orElseThrow().name();
+                            throw new ApiException(
+                                    ShareApiErrors.logStartUnknown(topic, id.partition()));
+                        }
+                        BlockingSteps.sleep(RETRY_MS);
+                    }
                 },
                 BlockingSteps::start);
+    }
+
+    /// Returns the log start offsets of the partitions whose current leaders respond.
+    private Map<TopicIdPartition, Long> logStartOffsets(
+            List<TopicIdPartition> partitions,
+            Supplier<ClusterImage> image,
+            RequestContext caller) {
+        var earliest = new OffsetQuery.Earliest();
+        var responses =
+                queryAll(
+                        partitions,
+                        id -> id,
+                        MAX_PARALLEL_LOOKUPS,
+                        caller,
+                        (id, node) ->
+                                BlockingSteps.result(
+                                        fetch.listOffsets(node, target(id), earliest),
+                                        node.deadlineMs()));
+        var starts = new TreeMap<TopicIdPartition, Long>();
+        responses.forEach(
+                (id, response) -> {
+                    var state = image.get().topics().partition(id);
+                    if (state.isPresent() && response.leaderEpoch() >= state.get().leaderEpoch()) {
+                        starts.put(id, response.logStartOffset());
+                    }
+                });
+        return starts;
     }
 
     private boolean isValid(

@@ -292,16 +292,12 @@ class ShareServiceTest {
         create("below", 1, Map.of());
         append("below", 0, "a", "b", "c");
         client.admin().deleteRecords(Map.of(new TopicPartition("below", 0), StartPosition.at(2)));
-        var zero = List.of(new ShareAdminService.StartOffset("below", 0, 0));
 
-        // The lookup of the log start offset can time out.
-        await().untilAsserted(
-                        () -> {
-                            assertThat(admin(1).resetOffsets("below", zero, CALLER).join())
-                                    .isEmpty();
-                            assertThat(state("below").startOffset()).isEqualTo(2);
-                        });
+        client.admin()
+                .shareGroups()
+                .resetShareOffsets("below", Map.of(new TopicPartition("below", 0), 0L));
 
+        assertThat(state("below").startOffset()).isEqualTo(2);
         try (var member = join(1, "below")) {
             assertThat(member.receive(1)).extracting(Received::value).containsExactly("c");
             assertThat(state("below").totals().removed()).isZero();

@@ -42,6 +42,18 @@ public final class ShareApiErrors {
                                 + " or missing replicas");
     }
 
+    /// Returns the retriable error for a reset that could not look up a log start offset.
+    public static ApiError logStartUnknown(String topic, int partition) {
+        return ApiError.of(
+                ErrorReason.NODE_OVERLOADED,
+                "no offsets were reset, because no leader of "
+                        + topic
+                        + "-"
+                        + partition
+                        + " reported its log start offset in time; retry, or leave out this"
+                        + " partition");
+    }
+
     /// Returns the error for an acknowledgement that may have been applied.
     public static ApiError unconfirmed(String group) {
         return ApiError.of(
