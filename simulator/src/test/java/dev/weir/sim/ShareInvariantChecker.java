@@ -12,6 +12,7 @@ import dev.weir.common.TopicIdPartition;
 import org.jspecify.annotations.Nullable;
 
 import java.util.ArrayList;
+import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -32,7 +33,7 @@ import java.util.Set;
 ///   valid, even after a failover. The exception is a Kafka acknowledgement after an unclean
 ///   election, whose records may be delivered again.
 /// - `REPLACED`: a member's acknowledgement never finishes or releases another record than the one
-///   that it has read.
+///   that it has read, unless a member that has read the current record has decided the same.
 /// - `ORDER`: with order per key, a record is acquired only after the earlier ones of its key are
 ///   finished.
 /// - `COUNT`: the delivery count includes every delivery, excludes responses that are known to be
@@ -46,6 +47,10 @@ final class ShareInvariantChecker {
     private static final class Progress {
         final SimSharePartition.Item item;
         final List<ShareHistory.Request> requests = new ArrayList<>();
+
+        /// The refused decisions of members that have read this record.
+        final Set<Acknowledgement.Type> refusedDecisions =
+                EnumSet.noneOf(Acknowledgement.Type.class);
 
         /// The poll that last acquired the record; null once that lock has certainly ended.
         ShareEvent.@Nullable Poll holder;
@@ -199,6 +204,9 @@ final class ShareInvariantChecker {
                     && (result == null || result.refused().contains(i))) {
                 for (var record : meant) {
                     record.mayBeRepeated = true;
+                    if (hasRead(record, acknowledgement)) {
+                        record.refusedDecisions.add(acknowledgement.type());
+                    }
                     onUndelivered(record, false);
                 }
             }
@@ -247,16 +255,22 @@ final class ShareInvariantChecker {
     }
 
     private void checkIdentity(Progress record, Acknowledgement acknowledgement) {
+        require(
+                acknowledgement.type() == Acknowledgement.Type.RENEW
+                        || hasRead(record, acknowledgement)
+                        || record.refusedDecisions.contains(acknowledgement.type()),
+                "REPLACED",
+                record,
+                "got the acknowledgement of the record that it has replaced");
+    }
+
+    private boolean hasRead(Progress record, Acknowledgement acknowledgement) {
         var readEpoch = history.readEpochOf(acknowledgement);
-        if (readEpoch != null && acknowledgement.type() != Acknowledgement.Type.RENEW) {
-            var read =
-                    simulation.partition(record.item.partition).find(record.item.offset, readEpoch);
-            require(
-                    record.item.equals(read),
-                    "REPLACED",
-                    record,
-                    "got the acknowledgement of the record that it has replaced");
-        }
+        return readEpoch == null
+                || record.item.equals(
+                        simulation
+                                .partition(record.item.partition)
+                                .find(record.item.offset, readEpoch));
     }
 
     private static boolean isMeant(Progress record, Acknowledgement acknowledgement) {
@@ -347,13 +361,19 @@ final class ShareInvariantChecker {
                 }
                 var record = progressOf(item);
                 record.requests.add(request);
-                if (record.mayBeRepeated
-                        && record.holder != null
-                        && record.holder.session().equals(poll.session())) {
+                boolean isRepetition =
+                        record.mayBeRepeated
+                                && record.holder != null
+                                && record.holder.session().equals(poll.session());
+                if (isRepetition) {
                     record.lockedUntilMs = 0;
                 }
                 checkAcquirable(record, range.deliveryCount());
                 lock(record, poll, range.deliveryCount());
+                if (isRepetition) {
+                    // A repetition uses no attempt unless it is acknowledged.
+                    record.minCount--;
+                }
             }
         }
     }

@@ -128,22 +128,24 @@ final class ShareMutations {
                                     "trusts all members after a truncation",
                                     "REPLACED",
                                     "UnverifiedMembers",
-                                    "lastLoss = histories.nextLoss();",
+                                    "abandoned = abandoned.afterLoss(); lastLoss ="
+                                            + " histories.nextLoss();",
                                     "")
                             .withLikelySeed(155),
                     inShare(
-                                    "verifies a member by its first acknowledgement",
+                                    "applies an unverified member's first acknowledgement",
                                     "REPLACED",
                                     "UnverifiedMembers",
-                                    "!repetition.isDelivered ||",
-                                    "")
-                            .withLikelySeed(66),
+                                    "acknowledged.stream().allMatch(record -> isConfirmed(holder,"
+                                            + " record, type))",
+                                    "true")
+                            .withLikelySeed(30),
                     inShare(
                                     "forgets unverified members in a failover",
                                     "REPLACED",
                                     "UnverifiedMembers",
-                                    "lastLoss = stored;",
-                                    "lastLoss = 0;")
+                                    "abandoned = header.abandoned(); lastLoss = header.lastLoss();",
+                                    "abandoned = AbandonedDeliveries.NONE;")
                             .withLikelySeed(122),
                     inShare(
                             "never verifies a member",

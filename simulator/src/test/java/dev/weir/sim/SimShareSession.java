@@ -334,7 +334,7 @@ final class SimShareSession {
                             .mapToLong(Decision::dueMs)
                             .reduce(dueMs, Math::max);
         }
-        if (isFromWorker && memberEpoch > 0) {
+        if (isFromWorker) {
             simulation.history().addReadEpoch(acknowledgement, leaderEpoch);
         }
         decisions.add(new Decision(dueMs, sequence, leaderEpoch, acknowledgement));

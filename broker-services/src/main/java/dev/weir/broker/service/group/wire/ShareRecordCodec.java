@@ -9,6 +9,7 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import dev.weir.api.internal.v1.GroupPartitionKey;
 import dev.weir.api.internal.v1.ShareStateKey;
 import dev.weir.api.internal.v1.ShareStateValue;
+import dev.weir.broker.service.group.share.core.AbandonedDeliveries;
 import dev.weir.broker.service.group.share.core.ResendPosition;
 import dev.weir.broker.service.group.share.core.ScanOutcome;
 import dev.weir.broker.service.group.share.core.ShareGroupSnapshot.Totals;
@@ -85,6 +86,12 @@ final class ShareRecordCodec {
                                     .setLeaderEpoch(header.leaderEpoch())
                                     .setLog(LogVersionCodec.encode(header.log()))
                                     .setLastLoss(header.lastLoss())
+                                    .setAbandonedEndOffset(header.abandoned().endOffset())
+                                    .setAmbiguousEndOffset(header.abandoned().ambiguousEndOffset())
+                                    .setRecentAbandonedPerOffset(
+                                            header.abandoned().recentPerOffset())
+                                    .setEarlierAbandonedPerOffset(
+                                            header.abandoned().earlierPerOffset())
                                     .setOrdered(header.isOrdered())
                                     .setAccepted(header.totals().accepted())
                                     .setRedelivered(header.totals().redelivered())
@@ -110,7 +117,8 @@ final class ShareRecordCodec {
                             .setRecordSize(run.recordBytes())
                             .setEndsBatch(run.endsBatch())
                             .addAllKeyHashes(run.keyHashes())
-                            .setDeliveries(range.deliveryCount());
+                            .setDeliveries(range.deliveryCount())
+                            .setRefusals(range.refusals());
             switch (range.status()) {
                 case Status.Waiting _ -> {}
                 case Status.Acquired lock ->
@@ -216,6 +224,11 @@ final class ShareRecordCodec {
                 header.getLeaderEpoch(),
                 LogVersionCodec.decode(header.hasLog(), header.getLog(), header.getLeaderEpoch()),
                 header.getLastLoss(),
+                new AbandonedDeliveries(
+                        header.getAbandonedEndOffset(),
+                        header.getAmbiguousEndOffset(),
+                        header.getRecentAbandonedPerOffset(),
+                        header.getEarlierAbandonedPerOffset()),
                 header.getOrdered(),
                 totals,
                 header.getLastRemovalMs());
@@ -248,7 +261,8 @@ final class ShareRecordCodec {
                                 new Status.Delayed(range.getDelayEndMs(), range.getDelayMs());
                         case ARCHIVE_REASON -> new Status.Archiving(range.getArchiveReason());
                     };
-            ranges.add(new ShareRecord.Range(run, range.getDeliveries(), status));
+            ranges.add(
+                    new ShareRecord.Range(run, range.getDeliveries(), range.getRefusals(), status));
             endOffset = run.firstOffset() + run.count();
         }
         return ranges;

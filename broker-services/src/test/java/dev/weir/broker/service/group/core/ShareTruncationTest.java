@@ -6,6 +6,7 @@ import static dev.weir.broker.service.group.core.ShareGroupFixture.PARTITION;
 import static dev.weir.broker.service.group.core.ShareGroupFixture.demand;
 import static dev.weir.broker.service.group.core.ShareGroupFixture.heartbeat;
 import static dev.weir.broker.service.group.share.core.Acknowledgement.Type.ACCEPT;
+import static dev.weir.broker.service.group.share.core.Acknowledgement.Type.RELEASE;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -22,6 +23,9 @@ import dev.weir.metadata.record.PartitionCreated;
 import dev.weir.metadata.record.TopicCreated;
 
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 import java.util.List;
 import java.util.Map;
@@ -157,18 +161,103 @@ class ShareTruncationTest {
     }
 
     @Test
-    void memberThatJoinsLaterIsTrustedEvenAfterItHasLeft() {
+    void memberThatJoinsLaterIsTrustedAboveTheAmbiguousOffsets() {
         acquireOffsetOne();
         replaceOffsetOne();
-        group.call(heartbeat(-1));
-        group.advance(3_600_000);
-        group.failOver();
-        group.call(heartbeat(0));
-        group.failOver();
+        grpc.acquire(1);
+        grpc.acknowledge(ACCEPT, 1, 1);
+        joinAsNewMember();
 
-        assertThat(kafka.acquire(10)).containsExactly(new AcquiredRange(1, 5, 1));
+        assertThat(kafka.acquire(10)).containsExactly(new AcquiredRange(2, 5, 1));
         group.call(heartbeat(-1));
-        kafka.acknowledge(ACCEPT, 1, 5);
+        kafka.acknowledge(ACCEPT, 2, 5);
+    }
+
+    @Test
+    void removedMemberThatJoinsADayLaterIsUnverified() {
+        acquireOffsetOne();
+        replaceOffsetOne();
+
+        joinAsNewMember();
+
+        assertOnlySecondAcknowledgementCounts(group.kafkaSession());
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void resetKeepsOffsetsAmbiguous(boolean precedesLoss) {
+        acquireOffsetOne();
+        group.call(heartbeat(-1));
+        if (!precedesLoss) {
+            replaceOffsetOne();
+        }
+        group.call(new ShareEvent.ResetOffsets(new TreeMap<>(Map.of(PARTITION, 1L))));
+        if (precedesLoss) {
+            replaceOffsetOne();
+        }
+
+        joinAsNewMember();
+
+        assertOnlySecondAcknowledgementCounts(group.kafkaSession());
+    }
+
+    @Test
+    void twoBufferedDeliveriesOfALostRecordDoNotVerifyTheirMember() {
+        acquireOffsetOne();
+        group.advance(LOCK_MS);
+        assertThat(kafka.acquire(1)).containsExactly(new AcquiredRange(1, 1, 2));
+        replaceOffsetOne();
+
+        kafka.acquire(1);
+        assertThat(kafka.tryAcknowledge(ACCEPT, 1, 1)).isFalse();
+
+        assertOnlySecondAcknowledgementCounts(kafka);
+    }
+
+    @Test
+    void refusedReleaseDoesNotConfirmALateAccept() {
+        acquireOffsetOne();
+        replaceOffsetOne();
+        joinAsNewMember();
+        var other = group.kafkaSession();
+        other.acquire(1);
+        assertThat(other.tryAcknowledge(RELEASE, 1, 1)).isFalse();
+        other.close();
+
+        assertOnlySecondAcknowledgementCounts(group.kafkaSession());
+    }
+
+    @Test
+    void refusalsSurviveAFailover() {
+        acquireOffsetOne();
+        replaceOffsetOne();
+        joinAsNewMember();
+        pollOnce("none");
+
+        joinAsNewMember();
+        pollOnce("none");
+
+        assertThat(group.state().totals().accepted()).isOne();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"none, true, 4", "dropped, true, 4", "none, false, 12", "released, false, 12"})
+    void consumersThatPollOnceAdvanceWithoutUsingAttempts(
+            String prefetch, boolean joinsLater, int maxRuns) {
+        acquireOffsetOne();
+        group.append(4, 1);
+        kafka.acquire(4);
+        replaceOffsetOne();
+        if (joinsLater) {
+            joinAsNewMember();
+        }
+
+        for (int i = 0; i < maxRuns; i++) {
+            pollOnce(prefetch);
+        }
+
+        assertThat(group.state().totals().accepted()).isEqualTo(5);
+        assertThat(group.state().totals().redelivered()).isZero();
     }
 
     @Test
@@ -349,6 +438,33 @@ class ShareTruncationTest {
         assertThat(read.commonEndOffset(recovered, 10, _ -> sameEpoch, _ -> false)).isEqualTo(10);
         assertThat(read.commonEndOffset(recovered, 10, _ -> sameEpoch, _ -> true)).isEqualTo(90);
         assertThat(read.commonEndOffset(4, 10, _ -> sameEpoch, _ -> false)).isEqualTo(90);
+    }
+
+    /// Joins after the group has forgotten the member, and has stopped expecting its return.
+    private void joinAsNewMember() {
+        group.call(heartbeat(-1));
+        group.advance(86_400_000);
+        group.failOver();
+        group.call(heartbeat(0));
+        group.failOver();
+    }
+
+    /// Accepts the records of one poll in a new session, and closes it.
+    ///
+    /// @param prefetch the fate of a repetition: `none`, `dropped` or `released`
+    private void pollOnce(String prefetch) {
+        var session = group.kafkaSession();
+        for (var range : session.acquire(10)) {
+            long first = range.firstOffset();
+            if (!session.tryAcknowledge(ACCEPT, first, range.lastOffset())
+                    && !prefetch.equals("none")) {
+                session.acquire(10);
+                if (prefetch.equals("released")) {
+                    session.tryAcknowledge(RELEASE, first, first);
+                }
+            }
+        }
+        session.close();
     }
 
     private void recoverQuorumWithTwoPartitions() {

@@ -45,6 +45,11 @@ public record Acknowledgement(
         return new Acknowledgement(partition, firstOffset, lastOffset, type, 0, DEFAULT_DELAY, "");
     }
 
+    /// Returns whether this is a consumer's decision that does not name its delivery.
+    boolean decidesByOffset() {
+        return deliveryCount == 0 && type != Type.RENEW && type != Type.UNDELIVERED;
+    }
+
     /// Returns a copy with a reason, which is truncated to [ShareLimits#MAX_REASON_LENGTH].
     public Acknowledgement withReason(String text) {
         int length = Math.min(text.length(), ShareLimits.MAX_REASON_LENGTH);

@@ -6,7 +6,6 @@ import dev.weir.broker.service.group.share.core.ShareRecord.Status;
 import dev.weir.broker.service.group.share.core.ShareResult.RecordState;
 import dev.weir.common.TopicIdPartition;
 
-import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Objects;
@@ -61,7 +60,7 @@ final class PartitionDeliveries {
         removed = header.totals().removed();
         lastRemovalMs = header.lastRemovalMs();
         delayTimer = context.timers.create(this::endDelays);
-        unverified = new UnverifiedMembers(context.histories, validation, header.lastLoss());
+        unverified = new UnverifiedMembers(context, validation, header);
     }
 
     Totals totals() {
@@ -101,6 +100,7 @@ final class PartitionDeliveries {
             for (int i = 0; i < run.count() && run.firstOffset() + i < nextOffset; i++) {
                 var record = UnfinishedRecord.of(run, i);
                 record.deliveryCount = range.deliveryCount();
+                record.refusals = range.refusals();
                 records.add(record);
                 switch (range.status()) {
                     case Status.Waiting _ -> {}
@@ -141,7 +141,8 @@ final class PartitionDeliveries {
         var selected =
                 isIsolated
                         ? allowance.takeOnly(records.isolated.first())
-                        : allowance.take(ordinaryRecordsFor(holder), records.freeLocks());
+                        : allowance.take(
+                                unverified.offer(holder, records.ordinary), records.freeLocks());
         if (!selected.isEmpty()) {
             var lock = new RecordLock(context, this, holder, status, isIsolated);
             for (var record : selected) {
@@ -153,29 +154,27 @@ final class PartitionDeliveries {
         return selected;
     }
 
-    /// Offers only one record to an unverified member, because it will be processed twice.
-    private Collection<UnfinishedRecord> ordinaryRecordsFor(LockHolder holder) {
-        return unverified.contains(holder) ? List.of(records.ordinary.first()) : records.ordinary;
-    }
-
-    /// Returns whether an acknowledgement that [#permits] has approved is certainly meant for the
-    /// current records at its offsets; see [UnverifiedMembers]. If not, they are delivered again,
-    /// without counting a delivery.
+    /// Returns whether an acknowledgement that [#permits] has approved can be applied to the
+    /// current records at its offsets; see [UnverifiedMembers]. If not, [#takeBack] must follow.
     boolean tryVerify(LockHolder holder, Acknowledgement acknowledgement) {
-        if (acknowledgement.deliveryCount() != 0
-                || acknowledgement.type() == Acknowledgement.Type.RENEW
-                || !unverified.contains(holder)) {
+        if (!acknowledgement.decidesByOffset()
+                || !unverified.contains(holder, acknowledgement.firstOffset())) {
             return true;
         }
         var range = records.between(acknowledgement.firstOffset(), acknowledgement.lastOffset());
-        if (unverified.tryVerify(holder, range)) {
-            return true;
-        }
+        return unverified.tryVerify(holder, range, acknowledgement.type());
+    }
+
+    /// Has the records of a refused acknowledgement delivered again, without counting a delivery.
+    void takeBack(LockHolder holder, Acknowledgement acknowledgement) {
         var repeated = unverified.recordToRepeat(holder);
-        range.stream()
-                .filter(record -> !record.equals(repeated))
-                .forEach(record -> undoDelivery(record, 0));
-        return false;
+        for (var record :
+                records.between(acknowledgement.firstOffset(), acknowledgement.lastOffset())) {
+            if (!record.equals(repeated)) {
+                record.refusals = RefusalCounts.increment(record.refusals, acknowledgement.type());
+                undoDelivery(record, 0);
+            }
+        }
     }
 
     /// Returns whether the session holds the named delivery of every record in the range, and the
@@ -249,10 +248,27 @@ final class PartitionDeliveries {
         updateCharge();
     }
 
+    /// Ends a delivery whose lock has ended without an acknowledgement. A repetition uses no
+    /// attempt, because the consumer has acknowledged the record before.
+    void abandon(UnfinishedRecord record, LockHolder holder) {
+        unverified.onAbandoned(record);
+        if (unverified.tryEndRepetition(holder, record)) {
+            undoDelivery(record, 0);
+        } else {
+            release(record, holder, Acknowledgement.DEFAULT_DELAY);
+        }
+    }
+
+    /// Counts all current deliveries as abandoned, and returns the bounds that a reset must keep.
+    AbandonedDeliveries abandonForReset() {
+        records.byOffset.values().forEach(unverified::onAbandoned);
+        return unverified.abandonedAfterReset();
+    }
+
     /// Ends a failed delivery, whether by a release, a lock timeout or the end of the session.
     ///
     /// @param delayMs may be [Acknowledgement#DEFAULT_DELAY]
-    void release(UnfinishedRecord record, LockHolder holder, int delayMs) {
+    private void release(UnfinishedRecord record, LockHolder holder, int delayMs) {
         readFailures.onDelivered(record);
         int limit = context.config.deliveryLimit;
         if (record.deliveryCount >= limit) {
@@ -348,6 +364,7 @@ final class PartitionDeliveries {
 
     private void remove(List<UnfinishedRecord> deleted) {
         if (!deleted.isEmpty()) {
+            deleted.forEach(unverified::onAbandoned);
             deleted.forEach(records::finish);
             removed += deleted.size();
             lastRemovalMs = context.wallMs();

@@ -10,6 +10,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.stream.IntStream;
 
 /// Executes the polls of a share group. A poll applies a session's acknowledgements and then
@@ -94,15 +95,8 @@ final class PollProcessor {
     /// Returns the indexes of the refused acknowledgements.
     private List<Integer> acknowledge(LockHolder holder, List<Acknowledgement> acknowledgements) {
         // Kafka's protocol has only one error code for each partition.
-        var refusedPartitions = new HashSet<TopicIdPartition>();
-        if (holder.id.isKafka()) {
-            for (var each : acknowledgements) {
-                var deliveries = findPermitted(holder, each);
-                if (deliveries == null || !deliveries.tryVerify(holder, each)) {
-                    refusedPartitions.add(each.partition());
-                }
-            }
-        }
+        Set<TopicIdPartition> refusedPartitions =
+                holder.id.isKafka() ? refusePartitions(holder, acknowledgements) : Set.of();
         var refused = new ArrayList<Integer>();
         for (int i = 0; i < acknowledgements.size(); i++) {
             var each = acknowledgements.get(i);
@@ -113,6 +107,32 @@ final class PollProcessor {
                 deliveries.acknowledge(holder, each);
             }
         }
+        return refused;
+    }
+
+    /// Returns the partitions in which an acknowledgement fails. If the cause is an unverified
+    /// member, all acknowledged records of the partition are taken back, so that their locks do not
+    /// expire.
+    private Set<TopicIdPartition> refusePartitions(
+            LockHolder holder, List<Acknowledgement> acknowledgements) {
+        var refused = new HashSet<TopicIdPartition>();
+        var unverified = new HashSet<TopicIdPartition>();
+        for (var each : acknowledgements) {
+            var deliveries = findPermitted(holder, each);
+            if (deliveries == null) {
+                refused.add(each.partition());
+            } else if (!deliveries.tryVerify(holder, each)) {
+                unverified.add(each.partition());
+            }
+        }
+        for (var each : acknowledgements) {
+            var deliveries =
+                    unverified.contains(each.partition()) ? findPermitted(holder, each) : null;
+            if (deliveries != null && each.decidesByOffset()) {
+                deliveries.takeBack(holder, each);
+            }
+        }
+        refused.addAll(unverified);
         return refused;
     }
 

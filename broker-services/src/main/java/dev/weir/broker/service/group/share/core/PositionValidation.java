@@ -77,11 +77,11 @@ final class PositionValidation {
     boolean isDue(boolean hasReader) {
         return hasReader
                 ? validatedEpoch < currentEpoch
-                : hasLeader && precedesLoss(log.leaderEpoch());
+                : hasLeader && mayHaveLostRecordsSinceValidation();
     }
 
     boolean mayHaveLostRecordsSinceValidation() {
-        return precedesLoss(validatedEpoch);
+        return precedesLoss(log.leaderEpoch());
     }
 
     boolean mayEverHaveLostRecords() {

@@ -72,7 +72,7 @@ final class RecordLock {
     /// Ends the lock, and counts the deliveries of its records as failed.
     void release() {
         for (var record : List.copyOf(records)) {
-            partition.release(record, holder, Acknowledgement.DEFAULT_DELAY);
+            partition.abandon(record, holder);
         }
     }
 

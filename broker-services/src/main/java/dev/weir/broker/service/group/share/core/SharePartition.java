@@ -217,12 +217,14 @@ final class SharePartition {
     }
 
     private void truncate(long offset, LogVersion version) {
-        // A reset to an offset beyond the end of the log ends here too, but has lost no records.
-        if (validation.wasValidated()) {
-            deliveries.unverified.onLoss();
-        }
         nextOffset = Math.min(nextOffset, offset);
         deliveries.removeFrom(nextOffset);
+        // A reset to an offset beyond the end of the log ends here too, but has lost no records.
+        if (validation.wasValidated()
+                || validation.mayHaveLostRecordsSinceValidation()
+                || offset < deliveries.unverified.abandoned().endOffset()) {
+            deliveries.unverified.onLoss();
+        }
         copies.abandon();
         onValidated(version);
         // Without the lower next offset, records that are missing from the pages count as finished.
@@ -268,9 +270,22 @@ final class SharePartition {
         deliveries.unverified.removeEndedRepetitions();
         records.maybeStartOrdering();
         deliveries.updateCharge();
+        writeAbandoned();
         // A header that was stored without its pages would skip the newly admitted records.
         pages.write(records);
         writeHeader();
+    }
+
+    /// Stores the abandoned deliveries before the pages drop the locks that are their only
+    /// evidence.
+    private void writeAbandoned() {
+        var abandoned = deliveries.unverified.abandoned();
+        if (storedHeader.nextOffset() != NO_POSITION
+                && !abandoned.equals(storedHeader.abandoned())) {
+            storedHeader = storedHeader.withAbandoned(abandoned);
+            context.host.write(storedHeader);
+            context.host.keepOrder();
+        }
     }
 
     private void writeHeader() {
@@ -282,6 +297,7 @@ final class SharePartition {
                         validation.validatedEpoch(),
                         validation.log(),
                         deliveries.unverified.lastLoss(),
+                        deliveries.unverified.abandoned(),
                         records.isOrdered(),
                         deliveries.totals(),
                         deliveries.lastRemovalMs());

@@ -118,6 +118,7 @@ public sealed interface ShareRecord {
             int leaderEpoch,
             LogVersion log,
             long lastLoss,
+            AbandonedDeliveries abandoned,
             boolean isOrdered,
             Totals totals,
             long lastRemovalMs)
@@ -133,9 +134,24 @@ public sealed interface ShareRecord {
                     -1,
                     LogVersion.inEpoch(chosenInEpoch),
                     0,
+                    AbandonedDeliveries.NONE,
                     false,
                     new Totals(0, 0, 0, 0, 0),
                     0);
+        }
+
+        Header withAbandoned(AbandonedDeliveries changed) {
+            return new Header(
+                    partition,
+                    stateEpoch,
+                    nextOffset,
+                    leaderEpoch,
+                    log,
+                    lastLoss,
+                    changed,
+                    isOrdered,
+                    totals,
+                    lastRemovalMs);
         }
 
         @Override
@@ -162,7 +178,9 @@ public sealed interface ShareRecord {
     }
 
     /// Consecutive records that are in the same state.
-    record Range(ScanOutcome.Run run, int deliveryCount, Status status) {}
+    ///
+    /// @param refusals see [RefusalCounts]
+    record Range(ScanOutcome.Run run, int deliveryCount, int refusals, Status status) {}
 
     /// The stored state of an unfinished record.
     sealed interface Status {

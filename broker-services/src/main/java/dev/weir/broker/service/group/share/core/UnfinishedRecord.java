@@ -30,6 +30,9 @@ final class UnfinishedRecord {
     RecordState state = RecordState.NOT_ADMITTED;
     Status status = WAITING;
 
+    /// See [RefusalCounts].
+    int refusals;
+
     /// The consecutive failures that [ReadFailures] has counted.
     byte failedReads;
 
