@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.service.group.share.core;
 
-import dev.weir.broker.service.group.share.core.Acknowledgement.Type;
 import dev.weir.broker.service.group.share.core.ShareRecord.Status;
 
 import org.jspecify.annotations.Nullable;
@@ -41,7 +40,11 @@ final class UnverifiedMembers {
     ///
     /// @param refusals how often the session has acknowledged the record with `type`
     private record Repetition(
-            UnfinishedRecord record, Status lock, Type type, int refusals, boolean isDelivered) {
+            UnfinishedRecord record,
+            Status lock,
+            Acknowledgement.Type type,
+            int refusals,
+            boolean isDelivered) {
 
         boolean isLocked() {
             return record.lock != null && record.status.equals(lock);
@@ -120,7 +123,8 @@ final class UnverifiedMembers {
     /// Returns whether one more acknowledgement of this type proves that a consumer has decided so
     /// about the current record. Only the delivery limit bounds deliveries that the coordinator has
     /// lost.
-    private boolean isConfirmed(LockHolder holder, UnfinishedRecord record, Type type) {
+    private boolean isConfirmed(
+            LockHolder holder, UnfinishedRecord record, Acknowledgement.Type type) {
         int unknown =
                 mayPrecedeLoss(Objects.requireNonNull(holder.history))
                         ? context.config.deliveryLimit
@@ -172,7 +176,8 @@ final class UnverifiedMembers {
 
     /// Handles an unverified member's acknowledgement of records that its session holds, and
     /// returns whether it can be applied. Otherwise the session may have a record to repeat.
-    boolean tryVerify(LockHolder holder, List<UnfinishedRecord> acknowledged, Type type) {
+    boolean tryVerify(
+            LockHolder holder, List<UnfinishedRecord> acknowledged, Acknowledgement.Type type) {
         removeEndedRepetitions();
         var repetition = repetitions.get(holder.id);
         if (repetition != null
