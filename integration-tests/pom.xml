@@ -208,6 +208,10 @@
         </dependency>
         <dependency>
           <groupId>dev.weir</groupId>
+          <artifactId>schema-formats</artifactId>
+        </dependency>
+        <dependency>
+          <groupId>dev.weir</groupId>
           <artifactId>cli</artifactId>
         </dependency>
         <dependency>

@@ -33,7 +33,7 @@ class BinaryIT {
     private static final int CONCURRENT_STARTS = 3;
     private static final int TRUNCATED_SIZE_BYTES = 30_000_000;
     private static final double MIN_CACHED_CLASS_RATIO = 0.75;
-    private static final int MAX_SIZE_BYTES = 125_000_000;
+    private static final int MAX_SIZE_BYTES = 150_000_000;
 
     @TempDir static Path shared;
     private static WeirBinary weir;

@@ -1,0 +1,9 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.schema;
+
+/// The language of a schema. The names are the values of `schemaType` in Confluent's REST API.
+public enum SchemaType {
+    AVRO,
+    PROTOBUF,
+    JSON
+}

@@ -1,0 +1,51 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.schema;
+
+/// Limits the time and the temporary memory of operations on a client's schema or data.
+///
+/// A few bytes of input can describe much work, such as an array of a billion empty records. An
+/// operation therefore spends steps before it does the work. A step stands for at most about 50 ns
+/// of CPU time and 8 bytes of memory that stay in use until the operation ends. Unlike a timeout,
+/// the count gives the same result on every node and under any load.
+///
+/// Several operations can share a budget, such as the validations of one batch. Not thread-safe.
+public final class WorkBudget {
+
+    /// Enough to parse a realistic schema of the largest size, or to compare two of them.
+    public static final long SCHEMA_STEPS = 10_000_000;
+
+    private final long limitSteps;
+    private long spentSteps;
+
+    public WorkBudget(long limitSteps) {
+        this.limitSteps = limitSteps;
+    }
+
+    /// Returns a budget that is enough to validate or convert realistic data of the given size.
+    public static WorkBudget forData(long sizeBytes) {
+        return new WorkBudget(20_000 + 32 * sizeBytes);
+    }
+
+    /// Spends a number of steps that is not negative.
+    ///
+    /// @throws ExceededException if fewer steps are left
+    public void spend(long steps) {
+        if (steps > limitSteps - spentSteps) {
+            spentSteps = limitSteps;
+            throw new ExceededException(limitSteps);
+        }
+        spentSteps += steps;
+    }
+
+    public long spentSteps() {
+        return spentSteps;
+    }
+
+    /// Ends an operation without a result. Unchecked, so that it can pass through a library.
+    public static final class ExceededException extends RuntimeException {
+
+        private ExceededException(long limitSteps) {
+            super("the work exceeds the limit of " + limitSteps + " steps", null, false, false);
+        }
+    }
+}
