@@ -53,7 +53,7 @@ class BrokerArchitectureTest {
             resideInAnyPackage(
                     "dev.weir.broker.grpc..",
                     "dev.weir.broker.kafka..",
-                    "dev.weir.broker.console..");
+                    "dev.weir.broker.http..", "dev.weir.broker.rest..", "dev.weir.broker.console..");
 
     /// The codecs of the services, and the transports between nodes.
     private static final String[] WIRE_PACKAGES = {
@@ -71,7 +71,6 @@ class BrokerArchitectureTest {
                 .should()
                 .onlyDependOnClassesThat()
                 .resideInAnyPackage(
-                        "com.google.re2j",
                         "dev.weir.broker..core",
                         "dev.weir.common..",
                         "dev.weir.log.epoch",
@@ -80,6 +79,7 @@ class BrokerArchitectureTest {
                         "dev.weir.metadata.controller.core",
                         "dev.weir.metadata.image",
                         "dev.weir.metadata.record",
+                        "dev.weir.regex",
                         "dev.weir.replica.core",
                         "java.lang..",
                         "java.nio",

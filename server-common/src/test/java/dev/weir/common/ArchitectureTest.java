@@ -34,6 +34,24 @@ class ArchitectureTest {
     }
 
     @Test
+    void regexPackageDependsOnlyOnRe2j() {
+        classes()
+                .should()
+                .onlyDependOnClassesThat()
+                .resideInAnyPackage(
+                        "com.google.re2j",
+                        "dev.weir.regex",
+                        "java.lang..",
+                        "java.util",
+                        "org.jspecify.annotations")
+                .because("pure cores may use this package")
+                .check(
+                        new ClassFileImporter()
+                                .withImportOption(new ImportOption.DoNotIncludeTests())
+                                .importPackages("dev.weir.regex"));
+    }
+
+    @Test
     void mailboxPackageIsSelfContained() {
         classes()
                 .that()

@@ -3,8 +3,6 @@ package dev.weir.broker.kafka.group;
 
 import dev.weir.broker.foundation.error.ErrorReason;
 import dev.weir.broker.foundation.error.Failures;
-import dev.weir.broker.foundation.limits.core.BoundedRegex;
-import dev.weir.broker.foundation.limits.core.PatternCompileResult;
 import dev.weir.broker.kafka.KafkaApiHandler;
 import dev.weir.broker.kafka.KafkaCall;
 import dev.weir.broker.kafka.KafkaUuids;
@@ -15,6 +13,8 @@ import dev.weir.broker.service.group.core.GroupEvent;
 import dev.weir.broker.service.group.core.MemberClientInfo;
 import dev.weir.broker.service.group.core.SubscriptionUpdate;
 import dev.weir.common.TopicIdPartition;
+import dev.weir.regex.BoundedRegex;
+import dev.weir.regex.PatternCompileResult;
 
 import org.apache.kafka.common.message.ConsumerGroupHeartbeatRequestData;
 import org.apache.kafka.common.message.ConsumerGroupHeartbeatResponseData;

@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka.transaction;
 
-import dev.weir.broker.foundation.limits.core.BoundedRegex;
-import dev.weir.broker.foundation.limits.core.PatternCompileResult;
 import dev.weir.broker.kafka.KafkaApiHandler;
 import dev.weir.broker.kafka.KafkaCall;
 import dev.weir.broker.service.transaction.TransactionService;
 import dev.weir.broker.service.transaction.model.TransactionDetails;
 import dev.weir.broker.service.transaction.model.TransactionFilter;
 import dev.weir.broker.service.transaction.model.TransactionListMemory;
+import dev.weir.regex.BoundedRegex;
+import dev.weir.regex.PatternCompileResult;
 
 import org.apache.kafka.common.message.ListTransactionsRequestData;
 import org.apache.kafka.common.message.ListTransactionsResponseData;

@@ -3,7 +3,6 @@ package dev.weir.broker.service.consume;
 
 import dev.weir.broker.foundation.error.ApiError;
 import dev.weir.broker.foundation.error.ApiException;
-import dev.weir.broker.foundation.limits.core.BoundedRegex;
 import dev.weir.broker.service.group.MemberLiveness;
 import dev.weir.broker.service.group.core.GroupSubscription;
 import dev.weir.broker.service.group.model.GroupApiErrors;
@@ -11,6 +10,7 @@ import dev.weir.client.Assignor;
 import dev.weir.client.ConsumerConfig;
 import dev.weir.client.ReaderConfig;
 import dev.weir.client.StartPosition;
+import dev.weir.regex.BoundedRegex;
 import dev.weir.replica.core.IsolationLevel;
 
 import java.time.Duration;

@@ -8,8 +8,8 @@ import dev.cel.common.ast.CelExpr;
 import dev.cel.common.types.CelType;
 import dev.cel.common.types.SimpleType;
 import dev.weir.broker.foundation.error.ApiException;
-import dev.weir.broker.foundation.limits.core.BoundedRegex;
-import dev.weir.broker.foundation.limits.core.PatternCompileResult;
+import dev.weir.regex.BoundedRegex;
+import dev.weir.regex.PatternCompileResult;
 
 import java.util.ArrayList;
 import java.util.HashMap;

@@ -3,11 +3,11 @@ package dev.weir.broker.service.fetch.filter;
 
 import com.google.re2j.Pattern;
 
-import dev.weir.broker.foundation.limits.core.BoundedRegex;
-import dev.weir.broker.foundation.limits.core.PatternCompileResult;
 import dev.weir.broker.service.fetch.filter.RecordMatcher.Evaluation;
 import dev.weir.broker.service.fetch.filter.RecordMatcher.Result;
 import dev.weir.record.Record;
+import dev.weir.regex.BoundedRegex;
+import dev.weir.regex.PatternCompileResult;
 
 import org.jspecify.annotations.Nullable;
 

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.service.group.core;
 
-import dev.weir.broker.foundation.limits.core.BoundedRegex;
 import dev.weir.common.validation.TopicNameValidator;
 import dev.weir.metadata.image.TopicImage;
 import dev.weir.metadata.image.TopicsImage;
+import dev.weir.regex.BoundedRegex;
 
 import java.util.ArrayList;
 import java.util.HashMap;

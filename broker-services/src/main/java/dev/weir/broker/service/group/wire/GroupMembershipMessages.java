@@ -15,8 +15,6 @@ import dev.weir.api.v1.TopicRef;
 import dev.weir.broker.foundation.error.ApiError;
 import dev.weir.broker.foundation.error.ApiException;
 import dev.weir.broker.foundation.error.TopicErrors;
-import dev.weir.broker.foundation.limits.core.BoundedRegex;
-import dev.weir.broker.foundation.limits.core.PatternCompileResult;
 import dev.weir.broker.foundation.net.ApiErrorMapper;
 import dev.weir.broker.foundation.net.TopicRefs;
 import dev.weir.broker.foundation.security.RequestedPartition;
@@ -30,6 +28,8 @@ import dev.weir.broker.service.group.model.MemberStream;
 import dev.weir.broker.service.group.model.OffsetToSet;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.codec.MetadataProtoConverter;
+import dev.weir.regex.BoundedRegex;
+import dev.weir.regex.PatternCompileResult;
 
 import java.util.ArrayList;
 import java.util.List;

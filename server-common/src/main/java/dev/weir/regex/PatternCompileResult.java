@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package dev.weir.broker.foundation.limits.core;
+package dev.weir.regex;
 
 /// The result of [BoundedRegex#compile]: the pattern, or the reason it was rejected.
 public sealed interface PatternCompileResult permits BoundedRegex, PatternCompileResult.Rejected {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package dev.weir.broker.foundation.limits.core;
+package dev.weir.regex;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
