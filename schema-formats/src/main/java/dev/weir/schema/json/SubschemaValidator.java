@@ -1,0 +1,90 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.schema.json;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.networknt.schema.ExecutionContext;
+import com.networknt.schema.Schema;
+import com.networknt.schema.SchemaContext;
+import com.networknt.schema.SchemaLocation;
+import com.networknt.schema.path.NodePath;
+
+import java.util.ArrayList;
+import java.util.List;
+
+/// The library's view of a [Subschema]. Its keyword validators call this class for each of their
+/// subschemas, so no part of a validation bypasses the limits of [Evaluation]. Thread-safe once
+/// [ValidatorCompiler] has added the checks.
+final class SubschemaValidator extends Schema {
+
+    /// A placeholder, because messages give the location in the data.
+    static final SchemaLocation LOCATION = SchemaLocation.DOCUMENT.append("schema");
+
+    /// Checks one keyword, and reports a violation to the evaluation.
+    interface Check {
+        void run(Evaluation evaluation, JsonNode value, NodePath location);
+    }
+
+    private record TypedCheck(int types, Check check) {}
+
+    private final int types;
+    private final boolean needsAnnotations;
+    private final List<TypedCheck> checks = new ArrayList<>(0);
+
+    SubschemaValidator(Subschema schema, SchemaContext context) {
+        super(
+                List.of(),
+                true,
+                false,
+                null,
+                null,
+                true,
+                JsonNodeFactory.instance.objectNode(),
+                context,
+                null,
+                LOCATION,
+                null);
+        this.types = schema.types;
+        this.needsAnnotations = Unevaluated.isUsedBy(schema);
+    }
+
+    /// Adds a check for values of the given [Types].
+    void add(int valueTypes, Check check) {
+        checks.add(new TypedCheck(valueTypes, check));
+    }
+
+    boolean needsAnnotations() {
+        return needsAnnotations;
+    }
+
+    @Override
+    public void validate(
+            ExecutionContext context, JsonNode value, JsonNode root, NodePath location) {
+        ((Evaluation) context).apply(this, value, location);
+    }
+
+    void checkKeywords(Evaluation evaluation, JsonNode value, NodePath location) {
+        if (value.isBigDecimal() || value.isBigInteger()) {
+            evaluation.budget.spend(JsonValues.steps(value.decimalValue()));
+        }
+        int type = Types.of(value);
+        if ((type & types) == 0) {
+            evaluation.fail(
+                    "type",
+                    location,
+                    () ->
+                            types == 0
+                                    ? "the schema allows no value here"
+                                    : "expected "
+                                            + Types.describe(types)
+                                            + ", found "
+                                            + Types.describe(type));
+        }
+        for (int i = 0; i < checks.size() && !evaluation.hasFailed(); i++) {
+            TypedCheck next = checks.get(i);
+            if ((type & next.types()) != 0) {
+                next.check().run(evaluation, value, location);
+            }
+        }
+    }
+}
