@@ -1,0 +1,6 @@
+// SPDX-License-Identifier: Apache-2.0
+/// Implements Avro schemas. `docs/reference/schema-avro.md` describes the behaviour.
+@NullMarked
+package dev.weir.schema.avro;
+
+import org.jspecify.annotations.NullMarked;
