@@ -10,10 +10,14 @@ import dev.weir.schema.ParsedSchema;
 import dev.weir.schema.SchemaSource;
 import dev.weir.schema.SchemaType;
 import dev.weir.schema.WorkBudget;
-import dev.weir.schema.avro.AvroType.Kind;
 import dev.weir.schema.text.BoundedJson;
 
+import org.apache.avro.AvroRuntimeException;
+import org.apache.avro.Schema;
+
 import java.nio.ByteBuffer;
+import java.util.Collection;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 
@@ -41,20 +45,56 @@ public final class AvroSchema implements ParsedSchema {
     /// @throws WorkBudget.ExceededException if the budget is used up
     public static ParsedSchema parse(SchemaSource source, WorkBudget budget)
             throws InvalidSchemaException {
-        TypeParser parser = new TypeParser(budget);
-        for (SchemaSource.Dependency dependency : source.dependencies()) {
-            try {
-                parser.parse(dependency.text());
-            } catch (InvalidSchemaException e) {
-                throw new InvalidSchemaException(
-                        "in the reference " + dependency.name() + ": " + e.getMessage());
+        return parse(source.text(), source.dependencies(), false, budget);
+    }
+
+    @SuppressWarnings("deprecation") // No other method prints a schema without its references.
+    private static AvroSchema parse(
+            String text,
+            List<SchemaSource.Dependency> dependencies,
+            boolean isCanonical,
+            WorkBudget budget)
+            throws InvalidSchemaException {
+        BoundedParseContext context = new BoundedParseContext(budget);
+        Schema.Parser parser = new Schema.Parser(context).setValidateDefaults(false);
+        long startSteps = budget.spentSteps();
+        String location = "";
+        try {
+            Set<String> parsedTexts = new HashSet<>();
+            for (SchemaSource.Dependency dependency : dependencies) {
+                location = "in the reference " + dependency.name() + ": ";
+                if (parsedTexts.add(dependency.text())) {
+                    // Unlike parse, this does not link all earlier references again.
+                    parser.parseInternal(SchemaText.prepare(dependency.text(), budget));
+                }
             }
+            location = "";
+            Collection<Schema> referenced = parser.getTypes().values();
+            String prepared = SchemaText.prepare(text, budget);
+            long typesBytes = Long.BYTES * (budget.spentSteps() - startSteps);
+            Schema schema = parser.parse(prepared);
+            String canonical = schema.toString(referenced, false);
+            if (context.hasForwardReference() && !isCanonical) {
+                // Printing has moved definitions, and the stored text must be within the limits
+                // too.
+                return parse(canonical, dependencies, true, budget);
+            }
+            return new AvroSchema(
+                    new AvroType(schema),
+                    canonical,
+                    Normalizer.normalize(canonical, budget),
+                    typesBytes);
+        } catch (WorkBudget.ExceededException e) {
+            throw e;
+        } catch (InvalidSchemaException | AvroRuntimeException e) {
+            throw new InvalidSchemaException(location + e.getMessage());
+        } catch (RuntimeException e) {
+            // The library does not check attributes such as "order" before it converts them.
+            throw new InvalidSchemaException(
+                    location + "an attribute is invalid: " + e.getMessage());
+        } catch (StackOverflowError e) {
+            throw new InvalidSchemaException(location + "recursive types are nested too deeply");
         }
-        Set<String> referencedNames = parser.definedNames();
-        TypeParser.Document document = parser.parse(source.text());
-        String canonical = SchemaPrinter.print(document, referencedNames, false, budget);
-        String normalized = SchemaPrinter.print(document, referencedNames, true, budget);
-        return new AvroSchema(document.root(), canonical, normalized, parser.retainedBytes());
     }
 
     @Override
@@ -79,17 +119,18 @@ public final class AvroSchema implements ParsedSchema {
 
     @Override
     public List<Incompatibility> checkCanRead(ParsedSchema writer, WorkBudget budget) {
-        return CompatibilityChecker.check(root, ((AvroSchema) writer).root, budget);
+        return CompatibilityChecker.check(
+                root.schema, ((AvroSchema) writer).root.schema, root.rootPath(), budget);
     }
 
     @Override
     public String recordName(ByteBuffer payload) {
-        return root.name.full();
+        return SchemaTypes.isNamed(root.schema) ? root.label() : "";
     }
 
     @Override
     public void validate(ByteBuffer payload, WorkBudget budget) throws InvalidDataException {
-        if (root.kind == Kind.BYTES) {
+        if (root.kind == Schema.Type.BYTES) {
             return;
         }
         try {

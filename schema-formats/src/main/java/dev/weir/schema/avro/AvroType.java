@@ -1,98 +1,67 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.schema.avro;
 
-import com.fasterxml.jackson.databind.JsonNode;
-
+import org.apache.avro.Schema;
 import org.jspecify.annotations.Nullable;
 
-import java.util.Arrays;
+import java.util.IdentityHashMap;
 import java.util.List;
-import java.util.Locale;
-import java.util.Map;
-import java.util.stream.Collectors;
+import java.util.Objects;
 
-/// One type of an Avro schema, with direct links to the types that it contains.
+/// A view of Apache Avro's `Schema` for reading and writing payloads without virtual calls or
+/// allocation. It does not change after construction.
 ///
-/// The links can form cycles and chains of any length, so a recursive walk must limit its depth.
-/// Only [TypeParser] assigns the fields. One class covers all kinds, so that validation needs no
-/// virtual calls, and so that a type can be referred to before its definition is known.
+/// The links can form cycles, so a recursive walk must limit its depth.
 final class AvroType {
 
-    enum Kind {
-        NULL,
-        BOOLEAN,
-        INT,
-        LONG,
-        FLOAT,
-        DOUBLE,
-        BYTES,
-        STRING,
-        RECORD,
-        ENUM,
-        FIXED,
-        ARRAY,
-        MAP,
-        UNION;
-
-        private static final Map<String, Kind> BY_KEYWORD =
-                Arrays.stream(values())
-                        .collect(Collectors.toMap(kind -> kind.keyword, kind -> kind));
-
-        final String keyword = name().toLowerCase(Locale.ROOT);
-
-        static @Nullable Kind of(String keyword) {
-            return BY_KEYWORD.get(keyword);
-        }
-
-        boolean isPrimitive() {
-            return compareTo(STRING) <= 0;
-        }
-
-        boolean isNamed() {
-            return this == RECORD || this == ENUM || this == FIXED;
-        }
-    }
-
-    /// A field of a record.
-    ///
-    /// @param defaultValue the default as the schema gives it, which may not match the type
-    record Field(
-            String name, AvroType type, @Nullable JsonNode defaultValue, List<String> aliases) {}
-
-    Kind kind;
-    AvroName name = AvroName.NONE;
-    List<AvroName> aliases = List.of();
+    final Schema schema;
+    final Schema.Type kind;
 
     /// The types of a record's fields, a union's branches, or the one item type of an array or map.
-    AvroType[] children = {};
+    final AvroType[] children;
 
-    List<Field> fields = List.of();
-    List<String> symbols = List.of();
-    @Nullable String defaultSymbol;
+    final List<Schema.Field> fields;
+    final List<String> symbols;
+    final int fixedBytes;
+    final @Nullable LogicalType logicalType;
+    final UnionJsonForm unionForm;
 
-    /// The position of each field, symbol or union branch by its name.
-    Map<String, Integer> indexes = Map.of();
+    AvroType(Schema root) {
+        this(root, new IdentityHashMap<>());
+    }
 
-    int fixedBytes;
-    @Nullable LogicalType logicalType;
-    UnionJsonForm unionForm = UnionJsonForm.EMPTY;
-
-    AvroType(Kind kind) {
-        this.kind = kind;
+    private AvroType(Schema schema, IdentityHashMap<Schema, AvroType> views) {
+        this.schema = schema;
+        kind = schema.getType();
+        fields = SchemaTypes.fields(schema);
+        symbols = kind == Schema.Type.ENUM ? schema.getEnumSymbols() : List.of();
+        fixedBytes = kind == Schema.Type.FIXED ? schema.getFixedSize() : 0;
+        logicalType = LogicalType.of(schema);
+        views.put(schema, this);
+        List<Schema> types = SchemaTypes.children(schema);
+        children = new AvroType[types.size()];
+        for (int i = 0; i < children.length; i++) {
+            AvroType known = views.get(types.get(i));
+            children[i] = known == null ? new AvroType(types.get(i), views) : known;
+        }
+        unionForm = schema.isUnion() ? new UnionJsonForm(List.of(children)) : UnionJsonForm.EMPTY;
     }
 
     /// Returns the name that identifies this type in a union: its full name, or its kind.
     String label() {
-        return kind.isNamed() ? name.full() : kind.keyword;
+        return schema.getFullName();
     }
 
     /// Returns the start of a field path in messages about a schema with this root type.
     String rootPath() {
-        return kind.isNamed() ? name.simple() : "value";
+        return SchemaTypes.isNamed(schema) ? schema.getName() : "value";
     }
 
-    /// Returns the position of a field, symbol or union branch, or -1 if there is none.
+    /// Returns the position of an enum's symbol or a union's branch, or -1 if there is none.
     int indexOf(String member) {
-        return indexes.getOrDefault(member, -1);
+        if (kind == Schema.Type.ENUM) {
+            return schema.hasEnumSymbol(member) ? schema.getEnumOrdinal(member) : -1;
+        }
+        return Objects.requireNonNullElse(schema.getIndexNamed(member), -1);
     }
 }

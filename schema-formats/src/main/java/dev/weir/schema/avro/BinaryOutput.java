@@ -2,7 +2,8 @@
 package dev.weir.schema.avro;
 
 import dev.weir.schema.WorkBudget;
-import dev.weir.schema.avro.AvroType.Kind;
+
+import org.apache.avro.Schema;
 
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
@@ -33,8 +34,8 @@ final class BinaryOutput {
     }
 
     /// Writes a `float` or a `double`.
-    void writeFloatingPoint(Kind kind, double value) throws ValueException {
-        boolean isFloat = kind == Kind.FLOAT;
+    void writeFloatingPoint(Schema.Type kind, double value) throws ValueException {
+        boolean isFloat = kind == Schema.Type.FLOAT;
         long bits = isFloat ? Float.floatToIntBits((float) value) : Double.doubleToLongBits(value);
         for (int shift = 0; shift < (isFloat ? Float.SIZE : Double.SIZE); shift += Byte.SIZE) {
             writeByte(bits >>> shift);

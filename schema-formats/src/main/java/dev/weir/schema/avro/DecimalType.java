@@ -7,8 +7,6 @@ import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 
 import dev.weir.schema.WorkBudget;
 
-import org.jspecify.annotations.Nullable;
-
 import java.math.BigDecimal;
 import java.math.BigInteger;
 import java.util.Arrays;
@@ -26,25 +24,6 @@ record DecimalType(int precision, int scale) implements LogicalType {
     private static final int MAX_BYTES = 256;
 
     private static final int MAX_SCALE = 600;
-
-    static @Nullable DecimalType of(AvroType type, JsonNode definition) {
-        JsonNode precision = definition.path("precision");
-        JsonNode scale = definition.path("scale");
-        double maxDigits =
-                switch (type.kind) {
-                    case BYTES -> Integer.MAX_VALUE;
-                    case FIXED -> Math.log10(2) * (8.0 * type.fixedBytes - 1);
-                    default -> 0;
-                };
-        boolean isValid =
-                precision.isInt()
-                        && precision.intValue() > 0
-                        && precision.intValue() <= maxDigits
-                        && (scale.isInt() || scale.isMissingNode())
-                        && scale.intValue() >= 0
-                        && scale.intValue() <= precision.intValue();
-        return isValid ? new DecimalType(precision.intValue(), scale.intValue()) : null;
-    }
 
     JsonNode toJson(byte[] bytes, WorkBudget budget) {
         if (bytes.length > 0 && bytes.length <= MAX_BYTES && scale <= MAX_SCALE) {

@@ -2,18 +2,17 @@
 package dev.weir.schema.avro;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.DoubleNode;
 
-import dev.weir.schema.InvalidSchemaException;
 import dev.weir.schema.SchemaLimits;
 import dev.weir.schema.WorkBudget;
-import dev.weir.schema.avro.AvroType.Field;
-import dev.weir.schema.avro.AvroType.Kind;
 
+import org.apache.avro.Schema;
+import org.apache.avro.Schema.Field;
+import org.apache.avro.util.internal.Accessor;
 import org.jspecify.annotations.Nullable;
 
-import java.math.BigDecimal;
 import java.nio.charset.StandardCharsets;
+import java.util.List;
 
 /// Interprets the defaults of fields.
 ///
@@ -23,23 +22,6 @@ import java.nio.charset.StandardCharsets;
 final class DefaultValues {
 
     private DefaultValues() {}
-
-    /// Converts the text default of a `float` or `double`, such as `"NaN"`, to a number.
-    static JsonNode parse(AvroType type, JsonNode value) throws InvalidSchemaException {
-        if (!value.isTextual() || (type.kind != Kind.FLOAT && type.kind != Kind.DOUBLE)) {
-            return value;
-        }
-        try {
-            return DoubleNode.valueOf(Double.parseDouble(value.textValue()));
-        } catch (NumberFormatException e) {
-            throw new InvalidSchemaException(
-                    "the default \""
-                            + value.textValue()
-                            + "\" of a "
-                            + type.label()
-                            + " field is not a number");
-        }
-    }
 
     /// Encodes a default. Returns false, and leaves partial output, if it is absent or invalid.
     static boolean write(
@@ -75,7 +57,12 @@ final class DefaultValues {
             AvroType record, JsonNode value, BinaryOutput out, int depth, WorkBudget budget)
             throws ValueException {
         for (Field field : record.fields) {
-            if (!write(field.type(), fieldValue(field, value, budget), out, depth, budget)) {
+            if (!write(
+                    record.children[field.pos()],
+                    fieldValue(field, value, budget),
+                    out,
+                    depth,
+                    budget)) {
                 return false;
             }
         }
@@ -88,7 +75,7 @@ final class DefaultValues {
         out.startItems(value.size());
         var keys = value.fieldNames();
         for (JsonNode item : value) {
-            if (type.kind == Kind.MAP) {
+            if (type.kind == Schema.Type.MAP) {
                 out.writeString(keys.next());
             }
             if (!write(type.children[0], item, out, depth, budget)) {
@@ -117,9 +104,6 @@ final class DefaultValues {
     private static boolean matches(AvroType type, JsonNode value, WorkBudget budget) {
         if (value.isTextual()) {
             budget.spend(value.textValue().length() / 8);
-        } else if (value.isBigDecimal()) {
-            BigDecimal number = value.decimalValue();
-            budget.spend((number.precision() + Math.abs(number.scale())) / 8);
         }
         return switch (type.kind) {
             case INT -> value.isInt();
@@ -129,7 +113,7 @@ final class DefaultValues {
             case ENUM -> value.isTextual() && type.indexOf(value.textValue()) >= 0;
             case RECORD, MAP -> value.isObject();
             case ARRAY -> value.isArray();
-            default -> isCandidate(type, value);
+            default -> isCandidate(type.schema, value);
         };
     }
 
@@ -139,17 +123,17 @@ final class DefaultValues {
 
     /// Returns whether a consumer with Apache Avro for Java gets a value from a default. That
     /// library tolerates some invalid defaults, but tries only one branch of a union.
-    static boolean isReadable(
-            AvroType type, @Nullable JsonNode value, int depth, WorkBudget budget) {
-        budget.spend(1 + type.children.length);
+    static boolean isReadable(Schema type, @Nullable JsonNode value, int depth, WorkBudget budget) {
+        List<Schema> children = SchemaTypes.children(type);
+        budget.spend(1 + children.size());
         if (value == null || depth > SchemaLimits.MAX_DEPTH) {
             return false;
         }
-        switch (type.kind) {
+        switch (type.getType()) {
             case RECORD -> {
-                for (Field field : type.fields) {
+                for (Field field : type.getFields()) {
                     if (!isReadable(
-                            field.type(), fieldValue(field, value, budget), depth + 1, budget)) {
+                            field.schema(), fieldValue(field, value, budget), depth + 1, budget)) {
                         return false;
                     }
                 }
@@ -157,14 +141,14 @@ final class DefaultValues {
             }
             case ARRAY, MAP -> {
                 for (JsonNode item : value) {
-                    if (!isReadable(type.children[0], item, depth + 1, budget)) {
+                    if (!isReadable(children.getFirst(), item, depth + 1, budget)) {
                         return false;
                     }
                 }
-                return value.isEmpty() || matches(type, value, budget);
+                return value.isEmpty() || value.isArray() == (type.getType() == Schema.Type.ARRAY);
             }
             case UNION -> {
-                for (AvroType branch : type.children) {
+                for (Schema branch : children) {
                     if (isCandidate(branch, value)) {
                         return isReadable(branch, value, depth, budget);
                     }
@@ -172,16 +156,17 @@ final class DefaultValues {
                 return false;
             }
             default -> {
-                return type.kind == Kind.ENUM
-                        ? matches(type, value, budget)
+                budget.spend(LibraryCost.steps(value.textValue()));
+                return type.getType() == Schema.Type.ENUM
+                        ? type.hasEnumSymbol(value.textValue())
                         : isCandidate(type, value);
             }
         }
     }
 
     /// Returns whether Apache Avro for Java tries to read a default as this type.
-    private static boolean isCandidate(AvroType type, JsonNode value) {
-        return switch (type.kind) {
+    private static boolean isCandidate(Schema type, JsonNode value) {
+        return switch (type.getType()) {
             case NULL -> value.isNull();
             case BOOLEAN -> value.isBoolean();
             case INT, LONG, FLOAT, DOUBLE -> value.isNumber();
@@ -190,9 +175,10 @@ final class DefaultValues {
         };
     }
 
-    private static @Nullable JsonNode fieldValue(Field field, JsonNode record, WorkBudget budget) {
+    /// Returns a field's part of a record's default, or else the field's own default.
+    static @Nullable JsonNode fieldValue(Field field, JsonNode record, WorkBudget budget) {
         budget.spend(field.name().length() / 16);
         JsonNode value = record.get(field.name());
-        return value == null ? field.defaultValue() : value;
+        return value == null ? Accessor.defaultValue(field) : value;
     }
 }

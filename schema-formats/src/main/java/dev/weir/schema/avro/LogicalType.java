@@ -4,6 +4,8 @@ package dev.weir.schema.avro;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.TextNode;
 
+import org.apache.avro.LogicalTypes;
+import org.apache.avro.Schema;
 import org.jspecify.annotations.Nullable;
 
 import java.nio.ByteBuffer;
@@ -16,13 +18,17 @@ sealed interface LogicalType permits DecimalType, TemporalType, LogicalType.Fixe
 
     /// Returns a definition's logical type. Returns null for one that is unknown or invalid, which
     /// the specification requires readers to ignore.
-    static @Nullable LogicalType of(AvroType type, JsonNode definition) {
-        String name = definition.path("logicalType").asText();
-        return switch (name) {
-            case "" -> null;
-            case "decimal" -> DecimalType.of(type, definition);
-            case "uuid" -> type.fixedBytes == FixedUuid.SIZE_BYTES ? new FixedUuid() : null;
-            default -> TemporalType.of(name, type.kind);
+    static @Nullable LogicalType of(Schema type) {
+        return switch (type.getLogicalType()) {
+            case null -> null;
+            case LogicalTypes.Decimal decimal ->
+                    new DecimalType(decimal.getPrecision(), decimal.getScale());
+            case LogicalTypes.Uuid _ ->
+                    type.getType() == Schema.Type.FIXED
+                                    && type.getFixedSize() == FixedUuid.SIZE_BYTES
+                            ? new FixedUuid()
+                            : null;
+            default -> TemporalType.of(type.getLogicalType().getName(), type.getType());
         };
     }
 

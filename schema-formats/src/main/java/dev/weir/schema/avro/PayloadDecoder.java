@@ -13,11 +13,11 @@ import com.fasterxml.jackson.databind.node.NullNode;
 import com.fasterxml.jackson.databind.node.TextNode;
 
 import dev.weir.schema.WorkBudget;
-import dev.weir.schema.avro.AvroType.Field;
-import dev.weir.schema.avro.AvroType.Kind;
 import dev.weir.schema.text.BoundedJson;
 import dev.weir.schema.text.BoundedJson.LimitedWriter;
 
+import org.apache.avro.Schema;
+import org.apache.avro.Schema.Field;
 import org.jspecify.annotations.Nullable;
 
 import java.io.IOException;
@@ -52,7 +52,7 @@ final class PayloadDecoder {
         LimitedWriter text = new LimitedWriter(maxChars);
         try (JsonGenerator out = BoundedJson.generator(text)) {
             PayloadDecoder decoder = new PayloadDecoder(in, text, out, budget);
-            if (root.kind == Kind.BYTES) {
+            if (root.kind == Schema.Type.BYTES) {
                 decoder.write(root, decoder.binary(root, in.remaining()));
             } else {
                 decoder.value(root);
@@ -98,13 +98,13 @@ final class PayloadDecoder {
             out.writeNumber(decimal.decimalValue().toPlainString());
         } else if (scalar != null) {
             BoundedJson.write(scalar, false, out);
-        } else if (type.kind == Kind.UNION) {
+        } else if (type.kind == Schema.Type.UNION) {
             union(type);
-        } else if (type.kind == Kind.ARRAY) {
+        } else if (type.kind == Schema.Type.ARRAY) {
             out.writeStartArray();
             blocks(type);
             out.writeEndArray();
-        } else if (type.kind == Kind.MAP) {
+        } else if (type.kind == Schema.Type.MAP) {
             out.writeStartObject();
             blocks(type);
             out.writeEndObject();
@@ -112,7 +112,7 @@ final class PayloadDecoder {
             out.writeStartObject();
             for (Field field : type.fields) {
                 out.writeFieldName(charged(field.name()));
-                value(field.type());
+                value(type.children[field.pos()]);
             }
             out.writeEndObject();
         }
@@ -140,7 +140,7 @@ final class PayloadDecoder {
                 BinaryInput.readLong(in); // The block's size.
             }
             for (long left = Math.abs(count); left > 0; left--) {
-                if (type.kind == Kind.MAP) {
+                if (type.kind == Schema.Type.MAP) {
                     out.writeFieldName(string());
                 }
                 value(type.children[0]);

@@ -6,8 +6,10 @@ import com.fasterxml.jackson.databind.node.JsonNodeType;
 
 import dev.weir.schema.SchemaLimits;
 import dev.weir.schema.WorkBudget;
-import dev.weir.schema.avro.AvroType.Field;
-import dev.weir.schema.avro.AvroType.Kind;
+
+import org.apache.avro.Schema;
+import org.apache.avro.Schema.Field;
+import org.apache.avro.util.internal.Accessor;
 
 import java.math.BigDecimal;
 import java.util.Arrays;
@@ -39,7 +41,7 @@ final class PayloadEncoder {
             throws ValueException {
         BinaryOutput out = new BinaryOutput(maxBytes, budget);
         PayloadEncoder encoder = new PayloadEncoder(out, budget);
-        if (root.kind == Kind.BYTES) {
+        if (root.kind == Schema.Type.BYTES) {
             out.writeFixed(encoder.binary(root, json));
         } else {
             encoder.value(root, json, 0);
@@ -88,7 +90,7 @@ final class PayloadEncoder {
     private void fields(AvroType record, JsonNode object, int depth) throws ValueException {
         expect(object.isObject(), "an object", object);
         for (Map.Entry<String, JsonNode> property : object.properties()) {
-            if (record.indexOf(property.getKey()) < 0) {
+            if (record.schema.getField(property.getKey()) == null) {
                 throw new ValueException("unknown field; the fields are " + memberNames(record))
                         .inField(property.getKey());
             }
@@ -97,9 +99,13 @@ final class PayloadEncoder {
             try {
                 JsonNode value = object.get(field.name());
                 if (value != null) {
-                    value(field.type(), value, depth);
+                    value(record.children[field.pos()], value, depth);
                 } else if (!DefaultValues.write(
-                        field.type(), field.defaultValue(), out, depth, budget)) {
+                        record.children[field.pos()],
+                        Accessor.defaultValue(field),
+                        out,
+                        depth,
+                        budget)) {
                     throw new ValueException(
                             "the field is required, because it has no valid default");
                 }
@@ -157,25 +163,25 @@ final class PayloadEncoder {
             budget.spend(TemporalType.CONVERSION_STEPS);
             return temporal.fromJson(value);
         }
-        String expected = type.kind == Kind.INT ? "a 32-bit integer" : "a 64-bit integer";
+        String expected = type.kind == Schema.Type.INT ? "a 32-bit integer" : "a 64-bit integer";
         expect(value.isNumber(), expected, value);
         try {
             BigDecimal number = value.decimalValue();
-            return type.kind == Kind.INT ? number.intValueExact() : number.longValueExact();
+            return type.kind == Schema.Type.INT ? number.intValueExact() : number.longValueExact();
         } catch (ArithmeticException e) {
             throw ValueException.expected(expected, value);
         }
     }
 
-    private double floatingPoint(Kind kind, JsonNode value) throws ValueException {
+    private double floatingPoint(Schema.Type kind, JsonNode value) throws ValueException {
         if (value.isTextual() && NOT_FINITE.contains(value.textValue())) {
             return Double.parseDouble(value.textValue());
         }
         expect(value.isNumber(), "a number", value);
         budget.spend(8);
-        double number = kind == Kind.FLOAT ? value.floatValue() : value.doubleValue();
+        double number = kind == Schema.Type.FLOAT ? value.floatValue() : value.doubleValue();
         if (!Double.isFinite(number)) {
-            throw ValueException.expected("a number in the range of a " + kind.keyword, value);
+            throw ValueException.expected("a number in the range of a " + kind.getName(), value);
         }
         return number;
     }
@@ -209,7 +215,7 @@ final class PayloadEncoder {
                     case ENUM -> type.symbols.stream();
                     default -> Arrays.stream(type.children).map(AvroType::label);
                 };
-        String end = type.indexes.size() > MAX_LISTED_NAMES ? ", ...]" : "]";
+        String end = type.children.length + type.symbols.size() > MAX_LISTED_NAMES ? ", ...]" : "]";
         return names.limit(MAX_LISTED_NAMES).collect(Collectors.joining(", ", "[", end));
     }
 

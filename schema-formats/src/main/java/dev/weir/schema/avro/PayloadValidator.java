@@ -3,7 +3,8 @@ package dev.weir.schema.avro;
 
 import dev.weir.schema.SchemaLimits;
 import dev.weir.schema.WorkBudget;
-import dev.weir.schema.avro.AvroType.Kind;
+
+import org.apache.avro.Schema;
 
 import java.nio.ByteBuffer;
 
@@ -82,7 +83,7 @@ final class PayloadValidator {
             for (long end = index + Math.abs(count); index < end; index++) {
                 budget.spend(1);
                 try {
-                    if (type.kind == Kind.MAP) {
+                    if (type.kind == Schema.Type.MAP) {
                         BinaryInput.skipString(in);
                     }
                     value(type.children[0], in, depth, budget);

@@ -5,8 +5,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.LongNode;
 import com.fasterxml.jackson.databind.node.TextNode;
 
-import dev.weir.schema.avro.AvroType.Kind;
-
+import org.apache.avro.Schema;
 import org.jspecify.annotations.Nullable;
 
 import java.math.BigDecimal;
@@ -24,15 +23,15 @@ import java.util.Locale;
 ///
 /// The fraction of a second always has all its digits, so that filters can compare the texts.
 enum TemporalType implements LogicalType {
-    DATE(Kind.INT, 1),
-    TIME_MILLIS(Kind.INT, 1_000),
-    TIME_MICROS(Kind.LONG, 1_000_000),
-    TIMESTAMP_MILLIS(Kind.LONG, 1_000),
-    TIMESTAMP_MICROS(Kind.LONG, 1_000_000),
-    TIMESTAMP_NANOS(Kind.LONG, 1_000_000_000),
-    LOCAL_TIMESTAMP_MILLIS(Kind.LONG, 1_000),
-    LOCAL_TIMESTAMP_MICROS(Kind.LONG, 1_000_000),
-    LOCAL_TIMESTAMP_NANOS(Kind.LONG, 1_000_000_000);
+    DATE(Schema.Type.INT, 1),
+    TIME_MILLIS(Schema.Type.INT, 1_000),
+    TIME_MICROS(Schema.Type.LONG, 1_000_000),
+    TIMESTAMP_MILLIS(Schema.Type.LONG, 1_000),
+    TIMESTAMP_MICROS(Schema.Type.LONG, 1_000_000),
+    TIMESTAMP_NANOS(Schema.Type.LONG, 1_000_000_000),
+    LOCAL_TIMESTAMP_MILLIS(Schema.Type.LONG, 1_000),
+    LOCAL_TIMESTAMP_MICROS(Schema.Type.LONG, 1_000_000),
+    LOCAL_TIMESTAMP_NANOS(Schema.Type.LONG, 1_000_000_000);
 
     /// The cost of one conversion in a [WorkBudget].
     static final int CONVERSION_STEPS = 12;
@@ -40,15 +39,15 @@ enum TemporalType implements LogicalType {
     private static final long SECONDS_PER_DAY = 86_400;
 
     private final String keyword = name().toLowerCase(Locale.ROOT).replace('_', '-');
-    private final Kind kind;
+    private final Schema.Type kind;
     private final long unitsPerSecond;
 
-    TemporalType(Kind kind, long unitsPerSecond) {
+    TemporalType(Schema.Type kind, long unitsPerSecond) {
         this.kind = kind;
         this.unitsPerSecond = unitsPerSecond;
     }
 
-    static @Nullable TemporalType of(String keyword, Kind kind) {
+    static @Nullable TemporalType of(String keyword, Schema.Type kind) {
         for (TemporalType type : values()) {
             if (type.kind == kind && type.keyword.equals(keyword)) {
                 return type;

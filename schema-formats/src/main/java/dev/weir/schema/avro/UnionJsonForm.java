@@ -3,7 +3,7 @@ package dev.weir.schema.avro;
 
 import com.fasterxml.jackson.databind.node.JsonNodeType;
 
-import dev.weir.schema.avro.AvroType.Kind;
+import org.apache.avro.Schema;
 
 import java.util.EnumMap;
 import java.util.List;
@@ -22,14 +22,14 @@ final class UnionJsonForm {
 
     UnionJsonForm(List<AvroType> branches) {
         boolean hasOneValueBranch =
-                branches.stream().filter(branch -> branch.kind != Kind.NULL).count() == 1;
+                branches.stream().filter(branch -> branch.kind != Schema.Type.NULL).count() == 1;
         boolean needsWrappers = false;
         for (int i = 0; i < branches.size(); i++) {
             AvroType branch = branches.get(i);
             boolean isShared = bareBranches.containsKey(usualJsonType(branch));
             bareBranches.put(usualJsonType(branch), isShared ? -1 : i);
             needsWrappers |= isShared || hasSecondJsonType(branch);
-            if (hasOneValueBranch && branch.kind != Kind.NULL) {
+            if (hasOneValueBranch && branch.kind != Schema.Type.NULL) {
                 bareBranches.put(JsonNodeType.STRING, i);
                 bareBranches.put(JsonNodeType.NUMBER, i);
             }
@@ -62,8 +62,8 @@ final class UnionJsonForm {
 
     /// Returns whether some values have another JSON type, as `"NaN"` has among numbers.
     private static boolean hasSecondJsonType(AvroType type) {
-        return type.kind == Kind.FLOAT
-                || type.kind == Kind.DOUBLE
+        return type.kind == Schema.Type.FLOAT
+                || type.kind == Schema.Type.DOUBLE
                 || type.logicalType instanceof DecimalType
                 || (type.logicalType instanceof TemporalType temporal && temporal.isTimeOfDay());
     }

@@ -22,6 +22,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import java.nio.ByteBuffer;
+import java.util.Arrays;
+import java.util.List;
 import java.util.function.IntFunction;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -60,11 +62,7 @@ class AvroLimitsTest {
 
     @Test
     void valuesOfSizeZeroUseUpBudget() throws Exception {
-        String type = record("R0");
-        for (int i = 0; i < 60; i++) {
-            type = record("R" + (i + 1), field("a", type, "{}"), field("b", "'R" + i + "'", "{}"));
-        }
-        var doubling = parse(type);
+        var doubling = parse(doubling("R"));
         var exceeded = WorkBudget.ExceededException.class;
         assertThat(doubling.checkCanRead(doubling, budget())).isEmpty();
         assertThatThrownBy(() -> toJson(doubling, hex(""))).isInstanceOf(exceeded);
@@ -93,11 +91,84 @@ class AvroLimitsTest {
 
     @Test
     @Tag("long")
-    void comparesLongChainOfNamedTypes() throws Exception {
+    void refusesLongChainOfNamedTypes() throws Exception {
         String chain = joined(11_000, i -> record("R" + (i + 1), field("f", "'R" + i + "'")));
-        var reader = parse("'R11000'", record("R0", field("a", "'int'")), "[" + chain + "]");
-        var writer = parse("'R11000'", record("R0"), "[" + chain + "]");
-        assertThat(reader.checkCanRead(writer, budget())).hasSize(1);
+        assertThatThrownBy(() -> parse("'R11000'", record("R0"), "[" + chain + "]"))
+                .hasMessageContaining("more than 100 levels");
+    }
+
+    private static String doubling(String name, String... innermostFields) {
+        String type = record(name + 0, innermostFields);
+        for (int i = 0; i < 60; i++) {
+            type =
+                    record(
+                            name + (i + 1),
+                            field("a", type, "{}"),
+                            field("b", "'" + name + i + "'", "{}"));
+        }
+        return type;
+    }
+
+    private static void assertExceedsBudget(String readerText, String writerText) throws Exception {
+        var reader = parse(readerText);
+        var writer = parse(writerText);
+        assertThatThrownBy(() -> reader.checkCanRead(writer, budget()))
+                .isInstanceOf(WorkBudget.ExceededException.class);
+    }
+
+    @Test
+    @Tag("long")
+    void boundsExponentialWorkOfLibrary() throws Exception {
+        assertThat(
+                        parse(doubling("R", field("x", "'int'")))
+                                .checkCanRead(parse(doubling("R")), budget()))
+                .hasSize(1);
+        assertExceedsBudget("[" + doubling("Other") + "," + doubling("R") + "]", doubling("R"));
+        assertExceedsBudget(record("R60", field("c", "'int','aliases':['d']", "1")), doubling("R"));
+    }
+
+    @Test
+    @Tag("long")
+    void boundsQuadraticWorkOfLibrary() throws Exception {
+        String records = joined(3000, i -> record("R" + i));
+        assertExceedsBudget("['null'," + records + "]", "[" + records + "]");
+        String symbols =
+                "{'type':'enum','name':'E','symbols':[" + joined(30_000, i -> "'S" + i + "'");
+        assertExceedsBudget(symbols + ",'X']}", symbols + "]}");
+        String wide = record("W", joined(3000, i -> field("f" + i, "'int'")));
+        String users = joined(3000, i -> record("R" + i, field("w", "'W'")));
+        assertThatThrownBy(() -> parse("[" + users + "]", wide))
+                .isInstanceOf(WorkBudget.ExceededException.class);
+        assertExceedsBudget(cycle(97), cycle(99));
+    }
+
+    private static String cycle(int length) {
+        String type = "'n0.R'";
+        for (int i = length - 1; i >= 0; i--) {
+            type = record("n" + i + ".R", field("f", "['null'," + type + "]"));
+        }
+        return type;
+    }
+
+    @Test
+    @Tag("long")
+    void changesOfLargeSchemasFitBudget() throws Exception {
+        String columns = joined(11_000, i -> field("f" + i, "['null','string']", "null"));
+        var table = parse(record("R", columns, field("a", "'int'")));
+        for (String last : List.of(field("a", "'long'"), field("b", "'int','aliases':['a']"))) {
+            assertThat(parse(record("R", columns, last)).checkCanRead(table, budget())).isEmpty();
+        }
+        String[] events = new String[100];
+        Arrays.setAll(
+                events,
+                i ->
+                        record(
+                                "shop.E" + i,
+                                field("id", "'long'"),
+                                joined(19, j -> field("f" + i + "_" + j, "'string'"))));
+        var before = parse("[" + joined(99, i -> "'shop.E" + i + "'") + "]", events);
+        var after = parse("[" + joined(100, i -> "'shop.E" + i + "'") + "]", events);
+        assertThat(after.checkCanRead(before, budget())).isEmpty();
     }
 
     @Test

@@ -44,11 +44,11 @@ class AvroSchemaTest {
         var schema =
                 parse(
                         "{'z':{'y':1,'x':2},'c':1.50,'name':'n.F',"
-                                + "'aliases':['B','n.A','.C'],'size':1,'type':'fixed'}");
+                                + "'aliases':['B','n.A','m.C'],'size':1,'type':'fixed'}");
         String expected =
                 json(
                         "{'type':'fixed','name':'F','namespace':'n','size':1,'c':1.5,'z':{'x':2,'y':1},"
-                            + "'aliases':['.C','A','B']}");
+                            + "'aliases':['A','B','m.C']}");
         assertThat(schema.normalizedText()).isEqualTo(expected);
         assertThat(parse(expected).canonicalText()).isEqualTo(expected);
         assertThat(schema.recordName(ByteBuffer.allocate(0))).isEqualTo("n.F");
@@ -74,7 +74,8 @@ class AvroSchemaTest {
                                 field(
                                         "a",
                                         "'long','logicalType':'date','doc':'d','order':'IGNORE'"),
-                                field("b", "'float'", "'NaN'")),
+                                field("b", "'float'", "'NaN'"),
+                                field("c", "'double'", "1.2345678E7")),
                         record("n.R", field("early", "'Later'"), field("late", record("Later"))),
                         record(
                                 "R",
@@ -95,9 +96,7 @@ class AvroSchemaTest {
 
     @Test
     void acceptsSchemasOfOlderRegistries() throws Exception {
-        assertThat(
-                        parse(record("my-db.1.R", field("a b", "['null',{'type':'R'}]")))
-                                .canonicalText())
+        assertThat(parse(record("my-db.1.R", field("é", "['null',{'type':'R'}]"))).canonicalText())
                 .contains(json("['null','R']"));
     }
 
@@ -108,7 +107,7 @@ class AvroSchemaTest {
         assertThat(schema.canonicalText()).isEqualTo(json("['n.A','n.B']"));
         assertThat(toJson(schema, hex("0204"))).isEqualTo(json("{'n.B':{'s':{'a':2}}}"));
         assertThatThrownBy(() -> parse("'n.A'", record("n.A", shared), record("n.Shared")))
-                .hasMessageContainingAll("ref1", "two different definitions");
+                .hasMessageContainingAll("ref1", "redefine: n.Shared");
     }
 
     @Test
@@ -129,6 +128,11 @@ class AvroSchemaTest {
                         "{'type':'enum','name':'E','symbols':[1]}",
                         record("int"),
                         record("1R"),
+                        record("a-b"),
+                        record("R", field("a b", "'int'")),
+                        enumType("E", "'a-b'"),
+                        record("R", field("a", "'int','order':1")),
+                        "{'type':'int','" + "p".repeat(257) + "':1}",
                         record("R", "1"),
                         record("R", INT_FIELD, INT_FIELD),
                         record("R", field("a", "'array'")),
@@ -176,8 +180,28 @@ class AvroSchemaTest {
         String renamed = field("b", "'int','aliases':['a']");
         assertFindings(record("R", renamed), record("R", INT_FIELD));
         assertFindings(
-                record("R", INT_FIELD, renamed), record("R", INT_FIELD), "R.b AMBIGUOUS_ALIAS");
+                record("R", INT_FIELD, renamed), record("R", INT_FIELD), "R.a AMBIGUOUS_ALIAS");
         assertFindings(record("x.R", renamed), record("y.R", INT_FIELD), "R NAME_MISMATCH");
+    }
+
+    @Test
+    void refusesInvalidDefaultsOnWhichResolverFails() throws Exception {
+        String invalid = field("x", "'int'", "null");
+        String existing = record("A", invalid) + "," + record("B");
+        assertFindings(
+                "[" + existing + ",'null']",
+                "[" + existing + "]",
+                "value READER_FIELD_INVALID_DEFAULT_VALUE");
+        String written = record("B", field("n", record("M")));
+        assertFindings(
+                "[" + record("A", field("n", record("N", invalid))) + "," + written + "]",
+                written,
+                "value READER_FIELD_INVALID_DEFAULT_VALUE");
+        assertFindings(
+                record("R", field("b", "'int','aliases':['a']")),
+                record("R", INT_FIELD, invalid),
+                "R WRITER_FIELD_INVALID_DEFAULT_VALUE");
+        assertFindings(record("R", invalid), record("R", INT_FIELD, invalid));
     }
 
     private static String decimal(int precision, int scale) {

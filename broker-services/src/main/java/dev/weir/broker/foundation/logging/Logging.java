@@ -52,6 +52,9 @@ public final class Logging {
                     Level.WARN,
                     "org.apache.ratis.grpc.server.GrpcLogAppender",
                     Level.ERROR,
+                    // Warns about the contents of clients' schemas.
+                    "org.apache.avro",
+                    Level.OFF,
                     "io.netty",
                     Level.WARN,
                     "io.grpc",
