@@ -23,6 +23,12 @@ public interface ParsedSchema {
     /// meaning, such as the order of JSON properties. It keeps defaults and logical types.
     String normalizedText();
 
+    /// Returns the full names of the Protobuf map entry types that the canonical text declares
+    /// before a nested message, whose index they therefore change. The normalized text has none.
+    default List<String> countedMapEntries() {
+        return List.of();
+    }
+
     /// Returns the text for `format=serialized`: a `FileDescriptorProto` in Base64 for Protobuf,
     /// and the canonical text for the other formats.
     default String serializedText() {
@@ -55,7 +61,7 @@ public interface ParsedSchema {
     /// Converts JSON, in the form that [#toJson] returns, to a payload that is valid.
     ///
     /// @param messageType the full name of a Protobuf message type, or empty for the file's first.
-    ///     Other formats ignore it
+    ///   Other formats ignore it
     /// @throws InvalidDataException also if the payload would be longer than `maxBytes`
     byte[] fromJson(String json, String messageType, int maxBytes, WorkBudget budget)
             throws InvalidDataException;

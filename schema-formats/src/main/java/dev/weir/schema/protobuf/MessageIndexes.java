@@ -14,6 +14,7 @@ import org.jspecify.annotations.Nullable;
 
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -21,13 +22,20 @@ import java.util.Map;
 /// Reads and writes the start of a payload, which gives the position of its message type in the
 /// file and in each enclosing message. Immutable.
 ///
-/// Serializers disagree if a map field precedes a nested message. Those that use a descriptor count
-/// the map's entry type. Confluent's Java serializer counts the messages in the text, so it skips
-/// the entry if it normalizes, or if it uses a registered text with `map<...>`. If the two counts
-/// select different types, this class chooses the one that the data fits, and prefers the first.
+/// Serializers disagree if a map field precedes a nested message: some count the map's entry type,
+/// and some do not. This class counts like Confluent's Java client, which includes the entry only
+/// if the registered text declares it. When reading, it uses the opposite count if the data fits
+/// that type better.
 final class MessageIndexes {
     private final List<Descriptor> topLevel;
-    private final Map<Descriptor, List<Descriptor>> nestedWithoutEntries = new HashMap<>();
+
+    /// The nested types that the text of each message declares.
+    private final Map<Descriptor, List<Descriptor>> declaredTypes = new HashMap<>();
+
+    /// The nested types of each message as the other serializers count them.
+    private final Map<Descriptor, List<Descriptor>> alternativeTypes = new HashMap<>();
+
+    private final List<String> countedMapEntries = new ArrayList<>();
     private final TypeIndex types;
 
     MessageIndexes(FileDescriptor file, TypeIndex types) {
@@ -47,12 +55,35 @@ final class MessageIndexes {
     }
 
     private void add(Descriptor type) {
-        var nested =
-                type.getNestedTypes().stream()
-                        .filter(each -> !each.getOptions().getMapEntry())
+        var all = type.getNestedTypes();
+        var messages = all.stream().filter(each -> !isMapEntry(each)).toList();
+        // A declared entry has the option map_entry in its text.
+        var declared =
+                all.stream()
+                        .filter(
+                                each ->
+                                        !isMapEntry(each)
+                                                || each.getOptions().getUninterpretedOptionCount()
+                                                        > 0)
                         .toList();
-        nestedWithoutEntries.put(type, nested);
-        nested.forEach(this::add);
+        declaredTypes.put(type, declared);
+        alternativeTypes.put(type, declared.size() == messages.size() ? all : messages);
+        int lastIndex = messages.isEmpty() ? -1 : messages.getLast().getIndex();
+        for (var each : declared) {
+            if (isMapEntry(each) && each.getIndex() < lastIndex) {
+                countedMapEntries.add(each.getFullName());
+            }
+        }
+        messages.forEach(this::add);
+    }
+
+    private static boolean isMapEntry(Descriptor type) {
+        return type.getOptions().getMapEntry();
+    }
+
+    /// Returns the declared map entries that precede a nested message.
+    List<String> countedMapEntries() {
+        return List.copyOf(countedMapEntries);
     }
 
     /// Returns a payload's type, and moves the buffer's position to the start of the message.
@@ -63,31 +94,32 @@ final class MessageIndexes {
             throw noSuchType();
         }
         budget.spend(count);
-        Descriptor withEntries = at(topLevel, count == 0 ? 0 : next(in, payload));
-        Descriptor withoutEntries = withEntries;
+        Descriptor declared = at(topLevel, count == 0 ? 0 : next(in, payload));
+        Descriptor alternative = declared;
         for (int i = 1; i < count; i++) {
             int index = next(in, payload);
-            withEntries = withEntries == null ? null : at(withEntries.getNestedTypes(), index);
-            withoutEntries =
-                    withoutEntries == null
-                            ? null
-                            : at(
-                                    nestedWithoutEntries.getOrDefault(withoutEntries, List.of()),
-                                    index);
+            declared = nested(declaredTypes, declared, index);
+            alternative = nested(alternativeTypes, alternative, index);
         }
         payload.position(in.position());
-        if (withEntries == null || withEntries.getOptions().getMapEntry()) {
-            if (withoutEntries == null) {
+        if (declared == null) {
+            if (alternative == null) {
                 throw noSuchType();
             }
-            return withoutEntries;
+            return alternative;
         }
-        if (withoutEntries == null || withoutEntries.equals(withEntries)) {
-            return withEntries;
+        if (alternative == null || alternative.equals(declared)) {
+            return declared;
         }
-        return fit(withEntries, payload, budget) >= fit(withoutEntries, payload, budget)
-                ? withEntries
-                : withoutEntries;
+        return fit(declared, payload, budget) >= fit(alternative, payload, budget)
+                ? declared
+                : alternative;
+    }
+
+    private static @Nullable Descriptor nested(
+            Map<Descriptor, List<Descriptor>> byParent, @Nullable Descriptor parent, int index) {
+        var type = parent == null ? null : at(byParent.getOrDefault(parent, List.of()), index);
+        return type == null || isMapEntry(type) ? null : type;
     }
 
     /// Returns 0 for invalid data, 1 for data with unknown fields, and 2 for other data.
@@ -102,7 +134,7 @@ final class MessageIndexes {
     /// Returns the file's message type with a full name, or its first if the name is empty.
     Descriptor find(String fullName) throws InvalidDataException {
         var type = fullName.isEmpty() ? at(topLevel, 0) : types.messageAt(fullName);
-        if (type == null || !nestedWithoutEntries.containsKey(type)) {
+        if (type == null || !declaredTypes.containsKey(type)) {
             throw new InvalidDataException(
                     topLevel.isEmpty()
                             ? "the schema has no message type"
@@ -114,10 +146,11 @@ final class MessageIndexes {
         return type;
     }
 
-    static void write(Descriptor type, WireWriter out) throws InvalidDataException {
+    void write(Descriptor type, WireWriter out) throws InvalidDataException {
         var indexes = new ArrayDeque<Integer>();
         for (var each = type; each != null; each = each.getContainingType()) {
-            indexes.addFirst(each.getIndex());
+            var siblings = declaredTypes.get(each.getContainingType());
+            indexes.addFirst(siblings == null ? each.getIndex() : siblings.indexOf(each));
         }
         if (indexes.size() == 1 && type.getIndex() == 0) {
             indexes.clear();

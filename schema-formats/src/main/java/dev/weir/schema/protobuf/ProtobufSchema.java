@@ -100,6 +100,11 @@ public final class ProtobufSchema implements ParsedSchema {
     }
 
     @Override
+    public List<String> countedMapEntries() {
+        return indexes.countedMapEntries();
+    }
+
+    @Override
     public String serializedText() {
         return Base64.getEncoder().encodeToString(descriptor);
     }
@@ -139,7 +144,7 @@ public final class ProtobufSchema implements ParsedSchema {
             throws InvalidDataException {
         var type = indexes.find(messageType);
         var out = new WireWriter(maxBytes, budget);
-        MessageIndexes.write(type, out);
+        indexes.write(type, out);
         int indexBytes = out.toByteArray().length;
         JsonEncoder.encode(type, json, out, types, budget);
         byte[] payload = out.toByteArray();

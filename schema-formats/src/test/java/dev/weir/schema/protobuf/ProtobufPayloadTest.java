@@ -46,11 +46,16 @@ class ProtobufPayloadTest {
                 List.of(parsed.canonicalText(), parsed.normalizedText(), parsed.serializedText())) {
             var stored = schema(text);
             assertThat(stored.recordName(payload(0))).isEqualTo("M");
-            assertThat(stored.recordName(payload(4, 0, 2))).isEqualTo("M.A");
+            boolean declaresEntry = stored.canonicalText().contains("message MEntry");
+            assertThat(stored.countedMapEntries()).hasSize(declaresEntry ? 1 : 0);
+            assertThat(stored.recordName(payload(4, 0, 2)))
+                    .isEqualTo(declaresEntry ? "M.A" : "M.B");
+            assertThat(stored.recordName(payload(4, 0, 2, 8, 1))).isEqualTo("M.A");
             assertThat(stored.recordName(payload(4, 0, 4))).isEqualTo("M.B");
             assertThat(stored.recordName(payload(4, 0, 0))).isEqualTo("M.A");
             assertThat(stored.recordName(payload(4, 0, 2, 10, 1, 'x'))).isEqualTo("M.B");
-            assertThat(stored.fromJson("{}", "M.B", MAX, budget())).containsExactly(4, 0, 4);
+            assertThat(stored.fromJson("{}", "M.B", MAX, budget()))
+                    .containsExactly(4, 0, declaresEntry ? 4 : 2);
             assertThatThrownBy(() -> stored.recordName(payload(4, 0, 6)))
                     .isInstanceOf(InvalidDataException.class);
         }
