@@ -17,8 +17,20 @@ public final class WorkBudget {
     private final long limitSteps;
     private long spentSteps;
 
+    /// The next count at which [#spend] has to act: the threshold, and then the limit.
+    private long checkpointSteps;
+
+    private Runnable onThreshold = () -> {};
+
     public WorkBudget(long limitSteps) {
         this.limitSteps = limitSteps;
+        checkpointSteps = limitSteps;
+    }
+
+    /// Makes [#spend] run `action` once, before it spends more than `steps` in total.
+    public void setThreshold(long steps, Runnable action) {
+        checkpointSteps = Math.min(steps, limitSteps);
+        onThreshold = action;
     }
 
     /// Returns a budget that is enough to validate or convert realistic data of the given size.
@@ -30,9 +42,13 @@ public final class WorkBudget {
     ///
     /// @throws ExceededException if fewer steps are left
     public void spend(long steps) {
-        if (steps > limitSteps - spentSteps) {
-            spentSteps = limitSteps;
-            throw new ExceededException(limitSteps);
+        if (steps > checkpointSteps - spentSteps) {
+            if (steps > limitSteps - spentSteps) {
+                spentSteps = limitSteps;
+                throw new ExceededException(limitSteps);
+            }
+            checkpointSteps = limitSteps;
+            onThreshold.run();
         }
         spentSteps += steps;
     }

@@ -51,7 +51,8 @@ public final class BoundedJson {
     public static final int MAX_SCHEMA_DEPTH = 4 * SchemaLimits.MAX_DEPTH + 4;
 
     /// The most heap that one tree may take, whatever the budget, which grows with the input.
-    private static final long MAX_TREE_BYTES = 48L << 20;
+    private static final long MAX_TREE_BYTES =
+            Math.min(48L << 20, Runtime.getRuntime().maxMemory() / 5);
 
     private static final int BYTES_PER_STEP = 8;
     private static final int VALUE_BYTES = 32;
