@@ -260,9 +260,10 @@ public record BrokerConfigKey<T>(
                     ConfigValueType.secret(ConfigValueType.httpAddress()),
                     "",
                     null,
-                    "The URL of a Confluent-compatible schema registry. The console uses it to"
-                        + " display schema-encoded records as JSON. The URL may contain a password,"
-                        + " so it is never returned or logged.");
+                    "The URL of an external Confluent-compatible schema registry, which replaces"
+                        + " the built-in one for validating, encoding and decoding records. Set it"
+                        + " on all nodes. The URL may contain a password, so it is never returned"
+                        + " or logged.");
     public static final BrokerConfigKey<Boolean> KAFKA_PROTOCOL_ENABLE =
             optional(
                     "kafka.protocol.enable",

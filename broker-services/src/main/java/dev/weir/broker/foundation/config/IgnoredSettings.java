@@ -65,8 +65,7 @@ public final class IgnoredSettings {
                             List.of(
                                     BrokerConfigKey.CONSOLE_ADDRESS,
                                     BrokerConfigKey.CONSOLE_SESSION_IDLE_MS,
-                                    BrokerConfigKey.CONSOLE_SESSION_LIFETIME_MS,
-                                    BrokerConfigKey.SCHEMA_REGISTRY_URL)),
+                                    BrokerConfigKey.CONSOLE_SESSION_LIFETIME_MS)),
                     new Rule(
                             config ->
                                     !config.get(BrokerConfigKey.CONSOLE_ENABLE)

@@ -36,7 +36,7 @@ class IgnoredSettingsTest {
             quorum.voters read.max.bytes replica.lag.time.max.ms request.partitions.max
             sasl.oauthbearer.jwks.endpoint.url shutdown.drain.ms stream.idle.ms
             stream.subscriptions.max tls.dir transaction.max.timeout.ms
-            transactional.id.expiration.ms worker.threads
+            schema.registry.url transactional.id.expiration.ms worker.threads
             """;
 
     @Test
@@ -51,7 +51,6 @@ class IgnoredSettingsTest {
 
     @ParameterizedTest
     @CsvSource({
-        "schema.registry.url, https://a:secret@b, console.enable, false",
         "console.allowed.hosts, example.com, console.enable, false",
         "kafka.advertised.address, example.com:1, kafka.protocol.enable, false",
         "log.scrub.interval.ms, 1000, log.scrub.bytes.per.second, 0"
