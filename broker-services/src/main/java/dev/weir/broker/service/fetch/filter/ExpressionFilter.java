@@ -4,6 +4,7 @@ package dev.weir.broker.service.fetch.filter;
 import dev.cel.common.CelAbstractSyntaxTree;
 import dev.cel.common.CelOptions;
 import dev.cel.common.CelValidationException;
+import dev.cel.common.ast.CelReference;
 import dev.cel.compiler.CelCompiler;
 import dev.cel.compiler.CelCompilerFactory;
 import dev.cel.parser.CelStandardMacro;
@@ -14,6 +15,8 @@ import dev.cel.runtime.CelRuntimeFactory;
 import dev.cel.runtime.CelStandardFunctions;
 import dev.weir.broker.service.fetch.filter.RecordMatcher.Evaluation;
 import dev.weir.broker.service.fetch.filter.RecordMatcher.Result;
+import dev.weir.broker.service.schema.decode.DecodeScope;
+import dev.weir.broker.service.schema.decode.DecodedParts;
 import dev.weir.record.Record;
 
 /// Tests records against a condition in the Common Expression Language (CEL). Thread-safe.
@@ -45,8 +48,11 @@ final class ExpressionFilter {
 
     private final ExpressionAnalysis analysis;
     private final CelRuntime.Program program;
+    private final DecodeScope usedParts;
 
-    private ExpressionFilter(ExpressionAnalysis analysis, CelRuntime.Program program) {
+    private ExpressionFilter(
+            ExpressionAnalysis analysis, CelRuntime.Program program, DecodeScope usedParts) {
+        this.usedParts = usedParts;
         this.analysis = analysis;
         this.program = program;
     }
@@ -71,7 +77,12 @@ final class ExpressionFilter {
         try {
             var checked = COMPILER.check(ExpressionRewriter.rewrite(parsed)).getAst();
             analysis.checkTypes(checked);
-            return new ExpressionFilter(analysis, createRuntime(analysis).createProgram(checked));
+            var names =
+                    checked.getReferenceMap().values().stream().map(CelReference::name).toList();
+            return new ExpressionFilter(
+                    analysis,
+                    createRuntime(analysis).createProgram(checked),
+                    RecordVariables.partsOf(names));
         } catch (CelValidationException e) {
             throw ExpressionErrors.ofTypes(e);
         } catch (CelEvaluationException e) {
@@ -114,15 +125,25 @@ final class ExpressionFilter {
         return RUNTIME_BYTES + analysis.patternBytes();
     }
 
-    Evaluation evaluate(Record record) {
+    DecodeScope usedParts() {
+        return usedParts;
+    }
+
+    Evaluation evaluate(Record record, DecodedParts decoded) {
         var counter = new StepCounter();
         Result result;
         try {
-            result = run(new RecordVariables(record, counter), counter);
+            var variables = new RecordVariables(record, decoded, counter);
+            result = run(variables, counter);
+            if (result != Result.MATCH && variables.hasUsedRawText()) {
+                // The decoded text might have matched, so a group must not skip the record.
+                result = Result.UNDECODABLE;
+            }
         } catch (StepCounter.LimitExceededError e) {
             result = Result.TOO_EXPENSIVE;
         }
-        return new Evaluation(result, RecordMatcher.sizeBytes(record) + counter.steps());
+        return new Evaluation(
+                result, RecordMatcher.sizeBytes(record) + decoded.sizeBytes() + counter.steps());
     }
 
     @SuppressWarnings({"Immutable", "ThreadSafe"}) // Only this thread calls the listener.

@@ -7,10 +7,10 @@ import dev.weir.common.limits.ResourceOwner;
 
 import java.util.concurrent.Executor;
 
-/// Provides the threads on which a node evaluates record filters.
+/// Provides the threads on which a node evaluates record filters and decodes records with schemas.
 ///
 /// A filter can take seconds for one record, so it must not occupy a thread that other requests
-/// need. One user can occupy half of the processors, and further users get one thread each.
+/// need. One user can occupy up to half of the processors, and further users get one thread each.
 ///
 /// Thread-safe.
 public final class FilterThreads {
@@ -23,7 +23,8 @@ public final class FilterThreads {
     private static final FairThreadPool POOL =
             new FairThreadPool(
                     "filter",
-                    Math.max(1, Runtime.getRuntime().availableProcessors() / 2),
+                    // Each thread can hold a parsed schema and a decoded record.
+                    Math.clamp(Runtime.getRuntime().availableProcessors() / 2, 1, HeapScale.of(4)),
                     RESERVED_THREADS);
 
     private FilterThreads() {}

@@ -5,13 +5,15 @@ import dev.weir.broker.foundation.error.ApiError;
 import dev.weir.broker.foundation.error.ApiException;
 import dev.weir.broker.foundation.limits.OverloadErrors;
 import dev.weir.broker.foundation.limits.memory.MemoryBudget;
+import dev.weir.broker.service.schema.decode.DecodeScope;
+import dev.weir.broker.service.schema.decode.DecodedParts;
 import dev.weir.record.Record;
 
 import org.jspecify.annotations.Nullable;
 
 import java.nio.ByteBuffer;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.function.Function;
+import java.util.function.BiFunction;
 
 /// A compiled [FilterSpec], which tests records. Searches, reads and consumer groups all use this
 /// class, so a filter selects the same records in each of them. Thread-safe.
@@ -39,7 +41,9 @@ public final class RecordMatcher {
     /// The budget that is charged for this filter, until [#release].
     private final AtomicReference<@Nullable MemoryBudget> charged = new AtomicReference<>();
 
-    private volatile Function<Record, Evaluation> evaluator;
+    private final DecodeScope usedParts;
+
+    private volatile BiFunction<Record, DecodedParts, Evaluation> evaluator;
 
     /// The outcome of testing one record.
     public enum Result {
@@ -47,7 +51,8 @@ public final class RecordMatcher {
         NO_MATCH,
         /// The expression has no result, usually because a field is missing or has another type.
         INAPPLICABLE,
-        /// The expression needs a value that is not JSON, or a text that is not UTF-8.
+        /// The expression needs a value that is not JSON, a text that is not UTF-8, or data that
+        /// cannot be decoded with its schema.
         UNDECODABLE,
         /// Testing the record would exceed a limit on time or memory.
         TOO_EXPENSIVE
@@ -58,7 +63,11 @@ public final class RecordMatcher {
     /// @param steps the work that was done, including reading the record; positive
     public record Evaluation(Result result, long steps) {}
 
-    private RecordMatcher(Function<Record, Evaluation> evaluator, long memoryBytes) {
+    private RecordMatcher(
+            BiFunction<Record, DecodedParts, Evaluation> evaluator,
+            DecodeScope usedParts,
+            long memoryBytes) {
+        this.usedParts = usedParts;
         this.evaluator = evaluator;
         this.memoryBytes = memoryBytes;
     }
@@ -73,18 +82,25 @@ public final class RecordMatcher {
             throw invalid("has " + text.length() + " characters; the limit is " + MAX_LENGTH);
         }
         if (spec.isNone()) {
-            return new RecordMatcher(record -> new Evaluation(Result.MATCH, sizeBytes(record)), 0);
+            return new RecordMatcher(
+                    (record, _) -> new Evaluation(Result.MATCH, sizeBytes(record)),
+                    DecodeScope.NONE,
+                    0);
         }
         long parsedBytes = BYTES_PER_CHARACTER * text.length();
         return switch (spec.mode()) {
-            case WORDS -> new RecordMatcher(TextFilter.ofWords(text)::evaluate, parsedBytes);
+            case WORDS ->
+                    new RecordMatcher(
+                            TextFilter.ofWords(text)::evaluate, DecodeScope.ALL, parsedBytes);
             case REGEX -> {
                 var filter = TextFilter.ofRegex(text);
-                yield new RecordMatcher(filter::evaluate, parsedBytes + filter.patternBytes());
+                yield new RecordMatcher(
+                        filter::evaluate, DecodeScope.ALL, parsedBytes + filter.patternBytes());
             }
             case EXPRESSION -> {
                 var filter = ExpressionFilter.compile(text);
-                yield new RecordMatcher(filter::evaluate, parsedBytes + filter.memoryBytes());
+                yield new RecordMatcher(
+                        filter::evaluate, filter.usedParts(), parsedBytes + filter.memoryBytes());
             }
         };
     }
@@ -109,15 +125,27 @@ public final class RecordMatcher {
     public void release() {
         var budget = charged.getAndSet(null);
         if (budget != null) {
-            evaluator = _ -> new Evaluation(Result.TOO_EXPENSIVE, MAX_STEPS_PER_RECORD);
+            evaluator = (_, _) -> new Evaluation(Result.TOO_EXPENSIVE, MAX_STEPS_PER_RECORD);
             budget.release(memoryBytes);
         }
     }
 
-    /// Tests `record` and reports the cost. The result depends only on the filter and the record.
-    /// In the worst case this takes seconds, so do not call it on an event loop.
+    /// Returns the parts of a record that the filter reads. The others need not be decoded.
+    public DecodeScope usedParts() {
+        return usedParts;
+    }
+
+    /// Tests `record` and reports the cost. The result depends only on the filter and the
+    /// arguments. In the worst case this takes seconds, so do not call it on an event loop.
+    ///
+    /// @param decoded the JSON of the [#usedParts] that have a schema
+    public Evaluation evaluate(Record record, DecodedParts decoded) {
+        return evaluator.apply(record, decoded);
+    }
+
+    /// Tests a record without schemas.
     public Evaluation evaluate(Record record) {
-        return evaluator.apply(record);
+        return evaluate(record, DecodedParts.NONE);
     }
 
     /// Returns only the result of [#evaluate].

@@ -13,6 +13,9 @@ import dev.cel.common.types.NullableType;
 import dev.cel.common.types.SimpleType;
 import dev.cel.common.values.NullValue;
 import dev.cel.runtime.CelVariableResolver;
+import dev.weir.broker.service.schema.decode.DecodeScope;
+import dev.weir.broker.service.schema.decode.DecodedData;
+import dev.weir.broker.service.schema.decode.DecodedParts;
 import dev.weir.record.Record;
 
 import org.jspecify.annotations.Nullable;
@@ -63,16 +66,27 @@ final class RecordVariables implements CelVariableResolver {
     private static final int MAX_INTEGER_LENGTH = 20;
 
     private final Record record;
+    private final DecodedParts parts;
     private final StepCounter counter;
 
     /// The variables that were used. An empty entry could not be decoded.
     private final Map<String, Optional<Object>> decoded = new HashMap<>();
 
     private int values;
+    private boolean hasUsedRawText;
 
-    RecordVariables(Record record, StepCounter counter) {
+    RecordVariables(Record record, DecodedParts parts, StepCounter counter) {
         this.record = record;
+        this.parts = parts;
         this.counter = counter;
+    }
+
+    /// Returns the parts of a record that an expression with these identifiers reads.
+    static DecodeScope partsOf(List<String> names) {
+        return new DecodeScope(
+                names.contains("key"),
+                names.contains("value") || names.contains("value_text"),
+                null);
     }
 
     /// Returns a variable, or empty for another name.
@@ -96,16 +110,19 @@ final class RecordVariables implements CelVariableResolver {
         return decoded.containsValue(Optional.empty());
     }
 
+    /// Returns whether the expression got the stored bytes as text, because decoding them with
+    /// their schema had failed.
+    boolean hasUsedRawText() {
+        return hasUsedRawText;
+    }
+
     private Optional<Object> decode(String name) {
         try {
             return Optional.of(
                     switch (name) {
-                        case "key" -> text(record.key());
-                        case "value" ->
-                                text(record.value()) instanceof String json
-                                        ? parse(json)
-                                        : NullValue.NULL_VALUE;
-                        case "value_text" -> text(record.value());
+                        case "key" -> decodedText(parts.key(), record.key());
+                        case "value" -> value();
+                        case "value_text" -> decodedText(parts.value(), record.value());
                         case HEADER -> headers();
                         case "offset" -> record.offset();
                         case "timestamp_ms" -> record.timestampMs();
@@ -114,6 +131,24 @@ final class RecordVariables implements CelVariableResolver {
         } catch (IOException malformed) {
             return Optional.empty();
         }
+    }
+
+    private Object value() throws IOException {
+        var part = parts.value();
+        var text = part != null && part.json() != null ? part.json() : text(record.value());
+        return text instanceof String json ? parse(json) : NullValue.NULL_VALUE;
+    }
+
+    /// Removes the quotes of a JSON string, so that `key == "a"` also matches a key with a schema.
+    private Object decodedText(@Nullable DecodedData part, @Nullable ByteBuffer raw)
+            throws IOException {
+        var json = part == null ? null : part.json();
+        if (json != null) {
+            return json.startsWith("\"") ? parse(json) : json;
+        }
+        var text = text(raw);
+        hasUsedRawText |= part != null;
+        return text;
     }
 
     private static Object text(@Nullable ByteBuffer bytes) throws CharacterCodingException {

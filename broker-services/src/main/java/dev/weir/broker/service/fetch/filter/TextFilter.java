@@ -5,6 +5,8 @@ import com.google.re2j.Pattern;
 
 import dev.weir.broker.service.fetch.filter.RecordMatcher.Evaluation;
 import dev.weir.broker.service.fetch.filter.RecordMatcher.Result;
+import dev.weir.broker.service.schema.decode.DecodedData;
+import dev.weir.broker.service.schema.decode.DecodedParts;
 import dev.weir.record.Record;
 import dev.weir.regex.BoundedRegex;
 import dev.weir.regex.PatternCompileResult;
@@ -23,6 +25,7 @@ import java.util.function.Predicate;
 ///
 /// Many JSON libraries store characters outside ASCII as escape sequences, but users search for the
 /// characters. A JSON text is therefore searched both as it is stored and with its escapes decoded.
+/// Likewise, data with a schema is searched both as it is stored and as JSON.
 final class TextFilter {
 
     private static final int MAX_WORDS = 100;
@@ -84,7 +87,7 @@ final class TextFilter {
         return patternBytes;
     }
 
-    Evaluation evaluate(Record record) {
+    Evaluation evaluate(Record record, DecodedParts decoded) {
         var texts = new ArrayList<String>();
         texts.add(text(record.key()));
         texts.add(text(record.value()));
@@ -92,7 +95,9 @@ final class TextFilter {
             texts.add(header.key());
             texts.add(text(header.value()));
         }
-        long sizeBytes = RecordMatcher.sizeBytes(record);
+        addJson(texts, decoded.key());
+        addJson(texts, decoded.value());
+        long sizeBytes = RecordMatcher.sizeBytes(record) + decoded.sizeBytes();
         int storedTexts = texts.size();
         for (int i = 0; i < storedTexts; i++) {
             if (hasJsonEscapes(texts.get(i))) {
@@ -105,6 +110,12 @@ final class TextFilter {
             return new Evaluation(Result.TOO_EXPENSIVE, sizeBytes);
         }
         return new Evaluation(predicate.test(texts) ? Result.MATCH : Result.NO_MATCH, steps);
+    }
+
+    private static void addJson(List<String> texts, @Nullable DecodedData decoded) {
+        if (decoded != null && decoded.json() != null) {
+            texts.add(decoded.json());
+        }
     }
 
     /// Replaces the dotted capital I and the forms of sigma first: `String.toLowerCase` treats them

@@ -1,0 +1,218 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.service.schema.decode;
+
+import dev.weir.broker.foundation.error.ApiError;
+import dev.weir.broker.foundation.error.ApiException;
+import dev.weir.broker.foundation.error.ErrorReason;
+import dev.weir.broker.foundation.error.Failures;
+import dev.weir.broker.foundation.security.RequestContext;
+import dev.weir.broker.service.schema.model.ResolvedSchema;
+import dev.weir.broker.service.schema.model.SchemaKey;
+import dev.weir.broker.service.schema.model.SchemaResolver;
+import dev.weir.time.Clock;
+
+import org.jspecify.annotations.Nullable;
+
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.SequencedMap;
+import java.util.SequencedSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+
+/// Finds the schemas for the records of one call or stream, without blocking.
+///
+/// Records are decoded on shared threads, which must not wait for the registry. A schema that is
+/// not cached is therefore only noted as *missing*. The reader stops before its record, loads the
+/// schema with [#loadMissing] or [#tryResolve], and then continues.
+///
+/// Unknown schemas are remembered, because many records can name the same one. Such a schema can be
+/// registered at any time, so a stream must call [#clear] when it reads newer records.
+///
+/// Not thread-safe.
+public final class SchemaLookups {
+
+    private static final long RETRY_DELAY_MS = 1_000;
+
+    /// Covers one record's key and value, for a group's filter and for the caller. A reader thus
+    /// advances even if the node's cache evicts each schema at once.
+    private static final int MAX_FOUND = 4;
+
+    private static final int MAX_UNUSABLE = 64;
+
+    /// The cost of a load, which ends a search after about 100 loads or 3 seconds of waiting.
+    private static final long LOAD_STEPS = 640_000;
+
+    private static final long STEPS_PER_WAITED_MS = 20_000;
+
+    /// @param subject the subject that must have the schema; null if the caller must be able to see
+    ///   it
+    record Query(SchemaKey key, @Nullable String subject) {}
+
+    private record Completed(Query query, Optional<ResolvedSchema> schema, long steps) {}
+
+    private final SchemaResolver resolver;
+    private final RequestContext caller;
+
+    // Both are in the order of their last use.
+    private final SequencedMap<Query, ResolvedSchema> found = new LinkedHashMap<>(8, 0.75f, true);
+    private final SequencedSet<Query> unusable = new LinkedHashSet<>();
+
+    private @Nullable Query missing;
+    private @Nullable CompletableFuture<Completed> load;
+    private @Nullable CompletableFuture<Boolean> retryDelay;
+    private @Nullable ApiError failure;
+    private long steps;
+
+    SchemaLookups(SchemaResolver resolver, RequestContext caller) {
+        this.resolver = resolver;
+        this.caller = caller;
+    }
+
+    /// Returns whether [#get] has the result of a query. If not, its schema becomes the missing
+    /// one.
+    boolean tryFind(Query query) {
+        collectLoad();
+        if (found.get(query) != null) {
+            return true;
+        }
+        var cached = resolver.cached(query.key);
+        // The cached subjects can be out of date, so only a load proves that a schema is unusable.
+        if (cached != null && isUsable(query, cached)) {
+            remember(query, cached);
+        } else if (unusable.contains(query)) {
+            remember(query, null);
+        } else {
+            missing = query;
+            return false;
+        }
+        return true;
+    }
+
+    /// Returns the schema after [#tryFind], or null if it is unknown, hidden or cannot be parsed.
+    @Nullable ResolvedSchema get(Query query) {
+        return found.get(query);
+    }
+
+    boolean hasRegistry() {
+        return resolver.isInUse();
+    }
+
+    /// Returns whether the reader has stopped at a record whose schema is not loaded yet.
+    public boolean hasMissing() {
+        collectLoad();
+        return missing != null;
+    }
+
+    /// Loads the missing schema. Requires [#hasMissing].
+    ///
+    /// @return completes on any thread; fails with `SCHEMA_REGISTRY_UNAVAILABLE`
+    public CompletableFuture<?> loadMissing() {
+        var query = Objects.requireNonNull(missing);
+        long startMs = Clock.SYSTEM.monotonicMs();
+        var started =
+                resolver.load(caller, query.key)
+                        .exceptionally(SchemaLookups::emptyIfInvalid)
+                        .thenApply(schema -> new Completed(query, schema, loadSteps(startMs)));
+        load = started;
+        return started;
+    }
+
+    /// The parser's message is dropped, because the caller may not be allowed to see the schema.
+    private static Optional<ResolvedSchema> emptyIfInvalid(Throwable cause) {
+        var error = Failures.toError("a schema lookup", cause);
+        if (error.reason() != ErrorReason.INVALID_SCHEMA) {
+            throw new ApiException(error);
+        }
+        return Optional.empty();
+    }
+
+    private static long loadSteps(long startMs) {
+        return Math.max(LOAD_STEPS, STEPS_PER_WAITED_MS * (Clock.SYSTEM.monotonicMs() - startMs));
+    }
+
+    /// Returns whether a stream can continue. If not, loads the missing schema, and retries a
+    /// second after each failure.
+    ///
+    /// @param wake called on any thread when the stream should call this method again
+    public boolean tryResolve(Runnable wake) {
+        if (!hasMissing()) {
+            return true;
+        }
+        if (load != null && load.isCompletedExceptionally()) {
+            failure = Failures.toError("a schema lookup", load.exceptionNow());
+            load = null;
+            retryDelay =
+                    new CompletableFuture<Boolean>()
+                            .completeOnTimeout(true, RETRY_DELAY_MS, TimeUnit.MILLISECONDS);
+            var _ = retryDelay.thenRun(wake);
+        } else if (load == null && (retryDelay == null || retryDelay.isDone())) {
+            var _ = loadMissing().whenComplete((_, _) -> wake.run());
+        }
+        return false;
+    }
+
+    /// Returns the latest failure that [#tryResolve] has seen since the previous call of this
+    /// method.
+    public Optional<ApiError> takeFailure() {
+        var taken = Optional.ofNullable(failure);
+        failure = null;
+        return taken;
+    }
+
+    /// Discards the results, so that later records get the current schemas and permissions.
+    public void clearResults() {
+        found.clear();
+        unusable.clear();
+    }
+
+    /// Like [#clearResults], and also stops waiting for the missing schema.
+    public void clear() {
+        clearResults();
+        missing = null;
+        load = null;
+    }
+
+    /// Returns the cost of the loads since the previous call, in the steps of record filters.
+    public long takeSteps() {
+        long taken = steps;
+        steps = 0;
+        return taken;
+    }
+
+    private void collectLoad() {
+        if (load != null && load.state() == Future.State.SUCCESS) {
+            var completed = load.resultNow();
+            remember(
+                    completed.query,
+                    completed.schema.filter(each -> isUsable(completed.query, each)).orElse(null));
+            steps += completed.steps;
+            missing = null;
+            load = null;
+            failure = null;
+        }
+    }
+
+    private boolean isUsable(Query query, ResolvedSchema schema) {
+        return query.subject == null
+                ? resolver.isVisible(caller, schema)
+                : schema.subjects().contains(query.subject);
+    }
+
+    private void remember(Query query, @Nullable ResolvedSchema schema) {
+        if (schema == null) {
+            unusable.addLast(query);
+            if (unusable.size() > MAX_UNUSABLE) {
+                unusable.removeFirst();
+            }
+        } else {
+            found.put(query, schema);
+            if (found.size() > MAX_FOUND) {
+                found.pollFirstEntry();
+            }
+        }
+    }
+}
