@@ -3,6 +3,8 @@ package dev.weir.broker.grpc.fetch;
 
 import com.google.protobuf.MessageLite;
 
+import dev.weir.api.v1.DecodeRequest;
+import dev.weir.api.v1.DecodeResponse;
 import dev.weir.api.v1.FetchRequest;
 import dev.weir.api.v1.FetchServiceGrpc;
 import dev.weir.api.v1.ListOffsetsRequest;
@@ -23,19 +25,21 @@ import dev.weir.broker.foundation.security.RequestContext;
 import dev.weir.broker.grpc.CallerInterceptor;
 import dev.weir.broker.service.fetch.FetchService;
 import dev.weir.broker.service.fetch.model.ReadTarget;
+import dev.weir.broker.service.fetch.wire.DecodeCodec;
 import dev.weir.broker.service.fetch.wire.ReadCodec;
 import dev.weir.broker.service.fetch.wire.SearchCodec;
 
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 
+import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 
 /// Implements the `weir.v1.FetchService` gRPC API with [FetchService]: fetch streams, single reads,
-/// offset lookups and record searches. Never blocks.
+/// offset lookups, record searches and decoding. Never blocks.
 public final class FetchGrpcHandler extends FetchServiceGrpc.FetchServiceImplBase {
 
     private final FetchService service;
@@ -89,6 +93,23 @@ public final class FetchGrpcHandler extends FetchServiceGrpc.FetchServiceImplBas
                 });
     }
 
+    @Override
+    public void decode(DecodeRequest request, StreamObserver<DecodeResponse> observer) {
+        var topic =
+                request.hasGroupFilterTopic()
+                        ? Optional.of(request.getGroupFilterTopic())
+                        : Optional.<TopicRef>empty();
+        call(
+                observer,
+                DecodeCodec::response,
+                (caller, memory) ->
+                        service.decode(
+                                caller,
+                                DecodeCodec.records(request),
+                                topic.map(TopicRefs::key),
+                                memory));
+    }
+
     private static ReadTarget partition(TopicRef topic, int partition, OptionalInt epoch) {
         return new ReadTarget(TopicRefs.key(topic), partition, epoch);
     }
@@ -105,6 +126,7 @@ public final class FetchGrpcHandler extends FetchServiceGrpc.FetchServiceImplBas
         try {
             result = handler.apply(caller, memory);
         } catch (ApiException e) {
+            memory.close();
             reject(call, caller, e);
             return;
         }

@@ -71,7 +71,8 @@ public final class AuditService {
                         /* isOldestFirst= */ false,
                         maxEntries,
                         AuditEntryCodec.MAX_BYTES,
-                        IsolationLevel.READ_COMMITTED);
+                        IsolationLevel.READ_COMMITTED,
+                        false);
         if (metadata.image().topics().topic(AuditTopic.NAME).isEmpty()) {
             return CompletableFuture.completedFuture(new Page(List.of(), OptionalLong.empty()));
         }

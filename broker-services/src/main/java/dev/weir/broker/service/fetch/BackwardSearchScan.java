@@ -39,8 +39,8 @@ final class BackwardSearchScan extends SearchScan {
     private boolean hasCompletedWindow;
 
     BackwardSearchScan(
-            SearchPage page, RecordSelector selector, long fromOffset, long beforeOffset) {
-        super(page, selector, fromOffset, beforeOffset);
+            SearchPage page, DecodingSelector selection, long fromOffset, long beforeOffset) {
+        super(page, selection, fromOffset, beforeOffset);
         startWindow(INITIAL_WINDOW_OFFSETS);
     }
 

@@ -27,19 +27,25 @@ import dev.weir.broker.service.fetch.filter.RecordMatcher;
 import dev.weir.broker.service.fetch.model.ReadQuery;
 import dev.weir.broker.service.fetch.model.ReadTarget;
 import dev.weir.broker.service.fetch.model.RecordCopies;
+import dev.weir.broker.service.fetch.model.ResponseRecord;
 import dev.weir.broker.service.fetch.model.SearchQuery;
 import dev.weir.broker.service.fetch.wire.ReadCodec;
 import dev.weir.broker.service.fetch.wire.SearchCodec;
+import dev.weir.broker.service.schema.decode.DecodeScope;
+import dev.weir.broker.service.schema.decode.DecodedParts;
+import dev.weir.broker.service.schema.decode.SchemaDecoders;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.common.security.QuotaKey;
 import dev.weir.metadata.image.BrokerState;
 import dev.weir.metadata.record.BrokerRegistration;
+import dev.weir.record.Record;
 import dev.weir.replica.ListOffsetsOutcome;
 import dev.weir.replica.Partition;
 import dev.weir.replica.core.OffsetQuery;
 import dev.weir.time.Clock;
 import dev.weir.time.Scheduler;
 
+import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
@@ -73,6 +79,7 @@ public final class FetchService {
     final Executor workers;
     final Scheduler timers;
     final OpenStreamRegistry streams;
+    final SchemaDecoders decoders;
     private final OffsetLookupService offsets;
 
     /// @param subscriptionMemory limits the subscriptions of fetch streams, and compiled filters
@@ -88,7 +95,8 @@ public final class FetchService {
             MemoryBudget subscriptionMemory,
             Executor workers,
             Scheduler timers,
-            OpenStreamRegistry streams) {
+            OpenStreamRegistry streams,
+            SchemaDecoders decoders) {
         this.resolver = resolver;
         this.access = access;
         this.router = router;
@@ -99,6 +107,7 @@ public final class FetchService {
         this.workers = workers;
         this.timers = timers;
         this.streams = streams;
+        this.decoders = decoders;
         this.offsets = new OffsetLookupService(resolver, router, peers);
     }
 
@@ -131,7 +140,8 @@ public final class FetchService {
                         throttle.limitResponseBytes(maxBytes),
                         query.maxWaitMs(),
                         query.isolation(),
-                        query.filter());
+                        query.filter(),
+                        query.decodes());
         return throttled(
                 throttle,
                 caller,
@@ -148,7 +158,10 @@ public final class FetchService {
                 new MemoryLimitedCall<ReadQuery.Result>(
                         memory,
                         lease -> routeRead(caller, target, query, lease),
-                        result -> result.records().stream().mapToLong(RecordCopies::sizeOf).sum());
+                        result ->
+                                result.records().stream()
+                                        .mapToLong(ResponseRecord::sizeBytes)
+                                        .sum());
         return throttledIfForwarded(caller, call::start);
     }
 
@@ -180,7 +193,7 @@ public final class FetchService {
                 resources.quotas().throttle(QuotaKey.CONSUMER_BYTE_RATE, caller, ""),
                 caller,
                 () -> search(caller, target, query, memory),
-                SearchQuery.Result::searchedBytes);
+                FetchService::sizeBytes);
     }
 
     private CompletableFuture<SearchQuery.Result> search(
@@ -214,6 +227,36 @@ public final class FetchService {
                                 SearchCodec.call(peers, nodeId, context, target, query)));
     }
 
+    /// Converts records to JSON with the schemas that the caller may see.
+    ///
+    /// @param groupFilterTopic if present, uses the schemas of a group's filter on this topic
+    ///   instead, which requires `READ` on the topic
+    /// @param memory accounts for the records and the results; closed by the caller
+    /// @return the results for the first records: at least one, unless there are none
+    public CompletableFuture<List<DecodedParts>> decode(
+            RequestContext caller,
+            List<Record> records,
+            Optional<RequestedTopic> groupFilterTopic,
+            FetchMemoryLimiter.Lease memory) {
+        var scope =
+                groupFilterTopic
+                        .map(topic -> resolver.topic(topic, caller, Operation.READ))
+                        .map(topic -> decoders.groupFilterScope(DecodeScope.ALL, topic.name()))
+                        .orElse(DecodeScope.ALL);
+        var call =
+                new DecodeCall(
+                        records,
+                        decoders.open(caller),
+                        scope,
+                        workers(caller, FilterSpec.NONE, true),
+                        memory);
+        return throttled(
+                resources.quotas().throttle(QuotaKey.CONSUMER_BYTE_RATE, caller, ""),
+                caller,
+                call::start,
+                results -> results.stream().mapToLong(DecodedParts::sizeBytes).sum());
+    }
+
     /// Compiles the filter of a read or a search, and charges it to the caller until `call` ends.
     RecordMatcher compileFilter(
             RequestContext caller, FilterSpec filter, CompletableFuture<?> call) {
@@ -224,8 +267,8 @@ public final class FetchService {
 
     /// Returns the executor that decodes and filters the records of a read or a search. Its time
     /// counts towards the caller's `request_percentage`.
-    Executor workers(RequestContext caller, FilterSpec filter) {
-        var threads = filter.isNone() ? workers : FilterThreads.forCall(caller.owner());
+    Executor workers(RequestContext caller, FilterSpec filter, boolean decodes) {
+        var threads = filter.isNone() && !decodes ? workers : FilterThreads.forCall(caller.owner());
         return task -> threads.execute(() -> resources.quotas().runTimed(asClient(caller), task));
     }
 
@@ -278,7 +321,17 @@ public final class FetchService {
 
     private static long sizeBytes(ReadQuery.Result result) {
         return result.filteredBytes()
-                + result.records().stream().mapToLong(RecordMatcher::sizeBytes).sum();
+                + result.records().stream()
+                        .mapToLong(
+                                each ->
+                                        RecordMatcher.sizeBytes(each.record())
+                                                + each.decoded().sizeBytes())
+                        .sum();
+    }
+
+    private static long sizeBytes(SearchQuery.Result result) {
+        return result.searchedBytes()
+                + result.records().stream().mapToLong(each -> each.decoded().sizeBytes()).sum();
     }
 
     /// Looks up an offset. Requires `DESCRIBE` on the topic.

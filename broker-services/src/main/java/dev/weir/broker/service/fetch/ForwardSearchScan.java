@@ -2,15 +2,14 @@
 package dev.weir.broker.service.fetch;
 
 import dev.weir.broker.service.fetch.model.RecordCopies.Preview;
-import dev.weir.broker.service.fetch.model.RecordSelector;
 
 /// Searches from the oldest record to the newest. It has a single window, which ends at the record
 /// at which the call reaches one of its limits.
 final class ForwardSearchScan extends SearchScan {
 
     ForwardSearchScan(
-            SearchPage page, RecordSelector selector, long fromOffset, long beforeOffset) {
-        super(page, selector, fromOffset, beforeOffset);
+            SearchPage page, DecodingSelector selection, long fromOffset, long beforeOffset) {
+        super(page, selection, fromOffset, beforeOffset);
     }
 
     @Override

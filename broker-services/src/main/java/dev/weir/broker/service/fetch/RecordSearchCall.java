@@ -52,7 +52,7 @@ final class RecordSearchCall {
             FetchMemoryLimiter.Lease memory) {
         this.service = service;
         this.caller = caller;
-        this.workers = service.workers(caller, query.filter());
+        this.workers = service.workers(caller, query.filter(), query.decodes());
         this.query = query;
         this.replica = service.replica(target);
         this.errors = target.errors();
@@ -98,21 +98,41 @@ final class RecordSearchCall {
         var selector =
                 new RecordSelector(
                         service.compileFilter(caller, query.filter(), result), query.times());
+        var selection = new DecodingSelector(selector, service.decoders, caller, query.decodes());
         long endOffset =
                 query.isolation().endOffset(bounds.highWatermark(), bounds.lastStableOffset());
         long fromOffset = Math.max(requestedFromOffset, bounds.logStartOffset());
         long beforeOffset =
                 Math.max(Math.min(query.beforeOffset(), endOffset), bounds.logStartOffset());
         return query.isOldestFirst()
-                ? new ForwardSearchScan(page, selector, fromOffset, beforeOffset)
-                : new BackwardSearchScan(page, selector, fromOffset, beforeOffset);
+                ? new ForwardSearchScan(page, selection, fromOffset, beforeOffset)
+                : new BackwardSearchScan(page, selection, fromOffset, beforeOffset);
     }
 
     private void proceed(SearchScan scan) {
-        if (scan.advance()) {
+        var lookups = scan.selection.lookups();
+        if (lookups.hasMissing()) {
+            countMatches(scan.page.retainedBytes());
+            var _ =
+                    CompletableFuture.anyOf(lookups.loadMissing(), result)
+                            .thenRun(() -> proceed(scan))
+                            .exceptionally(
+                                    failure -> {
+                                        result.completeExceptionally(Failures.unwrap(failure));
+                                        return null;
+                                    });
+        } else if (scan.advance()) {
             read(scan.position, scan.page.retainedBytes(), outcome -> onRead(scan, outcome));
         } else {
             result.complete(scan.result());
+        }
+    }
+
+    /// Counts the matches in place of the batches, while the search waits for a schema.
+    private void countMatches(long matchBytes) {
+        memory.release();
+        if (matchBytes > MAX_UNCOUNTED_BYTES && !memory.tryAdd(matchBytes)) {
+            throw new ApiException(OverloadErrors.ofMatches(matchBytes));
         }
     }
 

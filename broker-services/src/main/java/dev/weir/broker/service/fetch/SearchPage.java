@@ -6,6 +6,8 @@ import dev.weir.broker.service.fetch.model.ReadBounds;
 import dev.weir.broker.service.fetch.model.RecordCopies;
 import dev.weir.broker.service.fetch.model.RecordCopies.Preview;
 import dev.weir.broker.service.fetch.model.SearchQuery;
+import dev.weir.broker.service.schema.decode.DecodedParts;
+import dev.weir.broker.service.schema.decode.SchemaDecoder;
 import dev.weir.record.Record;
 
 import java.util.ArrayList;
@@ -31,6 +33,7 @@ final class SearchPage {
     private final ReadBounds bounds;
     private final int maxRecords;
     private final int maxValueBytes;
+    private final long maxFoundBytes;
     private final List<Preview> matches = new ArrayList<>();
     private final LongSummaryStatistics timestampsMs = new LongSummaryStatistics();
     private FilterCounts counts = FilterCounts.ZERO;
@@ -48,11 +51,14 @@ final class SearchPage {
                 query.maxValueBytes() == 0
                         ? DEFAULT_VALUE_BYTES
                         : Math.min(query.maxValueBytes(), MAX_VALUE_BYTES);
+        // Leaves space for the JSON of the last record.
+        int jsonBytes = maxValueBytes + Math.min(maxValueBytes, SchemaDecoder.MAX_KEY_BYTES);
+        maxFoundBytes = MAX_FOUND_BYTES - (query.decodes() ? jsonBytes : 0);
     }
 
     /// Copies a record in the form in which the response would contain it.
-    Preview preview(Record record) {
-        var preview = RecordCopies.preview(record, maxValueBytes);
+    Preview preview(Record record, DecodedParts decoded) {
+        var preview = RecordCopies.preview(record, decoded, maxValueBytes);
         previewBytes.accept(preview.sizeBytes());
         return preview;
     }
@@ -60,7 +66,7 @@ final class SearchPage {
     /// Returns an upper estimate of the previews that the search still holds, in bytes.
     long retainedBytes() {
         long largestBytes = Math.max(0, previewBytes.getMax());
-        long fullBytes = Math.min(maxRecords * largestBytes, MAX_FOUND_BYTES + largestBytes);
+        long fullBytes = Math.min(maxRecords * largestBytes, maxFoundBytes + largestBytes);
         return Math.min(previewBytes.getSum(), fullBytes);
     }
 
@@ -85,7 +91,7 @@ final class SearchPage {
 
     /// Returns whether the response would be full with this many further matches and bytes.
     boolean isFullWith(int records, long bytes) {
-        return matches.size() + records >= maxRecords || foundBytes + bytes >= MAX_FOUND_BYTES;
+        return matches.size() + records >= maxRecords || foundBytes + bytes >= maxFoundBytes;
     }
 
     /// Returns whether the response is full, or the call has scanned as much as it may.

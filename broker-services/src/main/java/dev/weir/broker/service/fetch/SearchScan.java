@@ -21,6 +21,7 @@ import java.util.LongSummaryStatistics;
 abstract class SearchScan {
 
     final SearchPage page;
+    final DecodingSelector selection;
     final RecordSelector selector;
 
     /// The start of the range that remains to be searched, inclusive.
@@ -35,9 +36,10 @@ abstract class SearchScan {
     /// The timestamps of the records that were scanned in the current window.
     LongSummaryStatistics windowTimestampsMs = new LongSummaryStatistics();
 
-    SearchScan(SearchPage page, RecordSelector selector, long fromOffset, long beforeOffset) {
+    SearchScan(SearchPage page, DecodingSelector selection, long fromOffset, long beforeOffset) {
         this.page = page;
-        this.selector = selector;
+        this.selection = selection;
+        this.selector = selection.selector;
         this.fromOffset = fromOffset;
         this.beforeOffset = beforeOffset;
         this.position = fromOffset;
@@ -55,7 +57,7 @@ abstract class SearchScan {
         return position >= beforeOffset || isWindowAtLimit();
     }
 
-    /// Scans the batches of a read at [#position].
+    /// Scans the batches of a read at [#position]. Stops before a record whose schema is missing.
     final void scan(ByteBuffer batches) {
         long readOffset = position;
         for (var batch : RecordBatches.in(batches)) {
@@ -64,6 +66,9 @@ abstract class SearchScan {
                 return;
             }
             scanBatch(batch);
+            if (selection.lookups().hasMissing()) {
+                return;
+            }
             page.addSearchedBytes(batch.sizeBytes());
             if (isWindowOver()) {
                 return;
@@ -79,10 +84,9 @@ abstract class SearchScan {
         if (!batch.isControl()) {
             try (var reader = RecordReader.open(batch)) {
                 while (reader.hasNext()) {
-                    if (isWindowOver()) {
+                    if (isWindowOver() || !tryTest(reader.next())) {
                         return;
                     }
-                    test(reader.next());
                 }
             } catch (RecordFormatException corrupt) {
                 skipCorrupt(batch.nextOffset());
@@ -91,21 +95,27 @@ abstract class SearchScan {
         skipTo(batch.nextOffset());
     }
 
-    private void test(Record record) {
+    /// Returns false, without advancing, if a schema is missing.
+    private boolean tryTest(Record record) {
         if (record.offset() >= position && record.offset() < beforeOffset) {
+            if (!selection.isReady(record)) {
+                return false;
+            }
             windowTimestampsMs.accept(record.timestampMs());
-            if (selector.select(record)) {
-                onMatch(page.preview(record));
+            var decoded = selection.select(record);
+            if (decoded != null) {
+                onMatch(page.preview(record, decoded));
             }
         }
         skipTo(record.offset() + 1);
+        return true;
     }
 
     /// Counts the offsets below `nextOffset` as undecodable, and continues after them.
     final void skipCorrupt(long nextOffset) {
         long corruptOffset = position;
         skipTo(nextOffset);
-        selector.countCorrupt(position - corruptOffset);
+        selector.countUndecodable(position - corruptOffset);
     }
 
     /// Leaves out the records that were deleted during the call.

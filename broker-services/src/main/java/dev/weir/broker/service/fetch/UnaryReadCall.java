@@ -25,6 +25,7 @@ import dev.weir.time.Clock;
 import org.jspecify.annotations.Nullable;
 
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicInteger;
 
@@ -58,7 +59,7 @@ final class UnaryReadCall implements OpenStreamRegistry.Stream {
     private final AtomicInteger skippedFetches = new AtomicInteger();
     private final long waitUntilMs;
 
-    /// Set before the first fetch if the read has a filter, and used by one worker at a time.
+    /// Set before the first fetch if the read filters or decodes, and used by one worker at a time.
     private volatile @Nullable RecordSelector selector;
 
     UnaryReadCall(
@@ -84,12 +85,12 @@ final class UnaryReadCall implements OpenStreamRegistry.Stream {
 
     /// Starts the read. Cancelling the result cancels it.
     CompletableFuture<ReadQuery.Result> start() {
-        if (query.filter().isNone()) {
+        if (query.filter().isNone() && !query.decodes()) {
             resolveStart();
             return result;
         }
         try {
-            service.workers(caller, query.filter()).execute(this::compileAndResolveStart);
+            workers().execute(this::compileAndResolveStart);
         } catch (RejectedExecutionException full) {
             reject(OverloadErrors.ofWorkers());
         }
@@ -179,32 +180,69 @@ final class UnaryReadCall implements OpenStreamRegistry.Stream {
             memory.await(memoryBytes, () -> fetch(offset, false));
             return;
         }
+        var current = selector;
+        var selection =
+                current == null
+                        ? null
+                        : new DecodingSelector(current, service.decoders, caller, query.decodes());
+        submit(
+                offset,
+                data,
+                new RecordDecoder(
+                        offset, maxRecords, maxBytes, selection, !query.filter().isNone()));
+    }
+
+    private Executor workers() {
+        return service.workers(caller, query.filter(), query.decodes());
+    }
+
+    private void submit(long offset, FetchOutcome.Data data, RecordDecoder decoder) {
         try {
-            service.workers(caller, query.filter()).execute(() -> decode(offset, data));
+            workers().execute(() -> decode(offset, data, decoder));
         } catch (RejectedExecutionException full) {
             data.slice().release();
             reject(OverloadErrors.ofWorkers());
         }
     }
 
-    private void decode(long offset, FetchOutcome.Data data) {
+    private void decode(long offset, FetchOutcome.Data data, RecordDecoder decoder) {
+        CompletableFuture<?> load = null;
         try {
-            if (result.isDone()) {
-                return;
-            }
-            var records =
-                    new RecordDecoder(offset, maxRecords, maxBytes, selector).decode(data, errors);
-            service.resources.meters(caller).fetched(data.slice().sizeBytes());
-            if (shouldReadOn(offset, records)) {
-                memory.release();
-                fetch(records.nextOffset(), Clock.SYSTEM.monotonicMs() < waitUntilMs);
-            } else {
-                result.complete(records);
+            if (!result.isDone()) {
+                var records = decoder.decode(data, errors);
+                load = decoder.loadMissingSchema();
+                if (load == null) {
+                    service.resources.meters(caller).fetched(data.slice().sizeBytes());
+                    respondOrReadOn(offset, records);
+                }
             }
         } catch (RuntimeException | Error e) {
             reject(Failures.toError("the read", e));
-        } finally {
+        }
+        if (load == null) {
             data.slice().release();
+            return;
+        }
+        // A cancelled call no longer counts the batches, so it must not wait with them.
+        var _ =
+                CompletableFuture.anyOf(load, result)
+                        .whenComplete(
+                                (_, failure) -> {
+                                    if (failure == null) {
+                                        submit(offset, data, decoder);
+                                    } else {
+                                        data.slice().release();
+                                        result.completeExceptionally(Failures.unwrap(failure));
+                                    }
+                                });
+    }
+
+    private void respondOrReadOn(long offset, ReadQuery.Result records) {
+        if (shouldReadOn(offset, records)) {
+            memory.release();
+            fetch(records.nextOffset(), Clock.SYSTEM.monotonicMs() < waitUntilMs);
+        } else {
+            result.complete(records);
         }
     }
 

@@ -5,7 +5,9 @@ import dev.weir.broker.foundation.error.ApiError;
 import dev.weir.broker.foundation.error.ApiException;
 import dev.weir.broker.service.fetch.filter.RecordMatcher;
 import dev.weir.broker.service.fetch.model.RecordSelector;
+import dev.weir.broker.service.fetch.model.ResponseRecord;
 import dev.weir.broker.service.fetch.model.TimeRange;
+import dev.weir.broker.service.fetch.wire.RemoteDecodingReader;
 import dev.weir.broker.service.resend.wire.CleanupPolicyLookup;
 import dev.weir.client.ClientException;
 import dev.weir.client.Producer;
@@ -19,7 +21,6 @@ import dev.weir.client.WeirClient;
 import dev.weir.common.validation.TopicNameValidator;
 import dev.weir.record.Record;
 import dev.weir.record.RecordFormatException;
-import dev.weir.record.RecordReader;
 import dev.weir.time.Clock;
 
 import org.jspecify.annotations.Nullable;
@@ -216,7 +217,12 @@ public final class RecordResender implements AutoCloseable {
                 return;
             }
             if (fetched.isPresent()) {
-                try (var records = RecordReader.open(fetched.get().batch())) {
+                try (var records =
+                        new RemoteDecodingReader(
+                                client,
+                                fetched.get().batch(),
+                                selector.usedParts(),
+                                this::isInRange)) {
                     while (records.hasNext()) {
                         if (!canContinue()) {
                             return;
@@ -233,10 +239,17 @@ public final class RecordResender implements AutoCloseable {
             nextOffset = Math.clamp(offset, nextOffset, request.endOffset);
         }
 
-        private void process(Record record) {
+        private boolean isInRange(Record record) {
+            return record.offset() >= request.fromOffset
+                    && record.offset() < request.endOffset
+                    && selector.isInTimeRange(record);
+        }
+
+        private void process(ResponseRecord read) {
+            var record = read.record();
             if (record.offset() >= nextOffset
                     && record.offset() < request.endOffset
-                    && selector.select(record)) {
+                    && selector.select(record, read.decoded())) {
                 send(record);
             }
             advanceTo(record.offset() + 1);

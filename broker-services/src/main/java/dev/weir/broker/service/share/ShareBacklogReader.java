@@ -16,7 +16,6 @@ import dev.weir.broker.service.share.model.ShareApiErrors;
 import dev.weir.broker.service.share.model.ShareGroupDetails.Backlog;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.image.ClusterImage;
-import dev.weir.record.Record;
 import dev.weir.replica.core.IsolationLevel;
 import dev.weir.replica.core.OffsetQuery;
 
@@ -241,14 +240,16 @@ public record ShareBacklogReader(
         }
         var start =
                 new ReadStartPosition.At(Math.max(state.startOffset(), backlog.logStartOffset()));
-        var query = new ReadQuery(start, 1, 1, 0, IsolationLevel.READ_UNCOMMITTED, FilterSpec.NONE);
+        var query =
+                new ReadQuery(
+                        start, 1, 1, 0, IsolationLevel.READ_UNCOMMITTED, FilterSpec.NONE, false);
         try (var memory = resources.memory(node).fetch().lease(caller.owner())) {
             var read =
                     BlockingSteps.result(
                             fetch.read(node, target(state.id()), query, memory), node.deadlineMs());
             var timestamp =
                     read.records().stream()
-                            .mapToLong(Record::timestampMs)
+                            .mapToLong(each -> each.record().timestampMs())
                             .filter(ms -> ms >= 0)
                             .findFirst();
             return new Backlog(

@@ -13,6 +13,7 @@ import dev.weir.broker.foundation.net.PeerChannels;
 import dev.weir.broker.foundation.net.PeerClient;
 import dev.weir.broker.foundation.security.AccessControl;
 import dev.weir.broker.foundation.security.Authorizer;
+import dev.weir.broker.service.schema.decode.InMemorySchemas;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.mailbox.StreamTimer;
 import dev.weir.metadata.image.ClusterImage;
@@ -58,7 +59,8 @@ public final class TestFetchService implements AutoCloseable {
                         new MemoryBudget(1 << 20),
                         Runnable::run,
                         timers,
-                        new OpenStreamRegistry());
+                        new OpenStreamRegistry(),
+                        new InMemorySchemas().decoders());
     }
 
     @Override

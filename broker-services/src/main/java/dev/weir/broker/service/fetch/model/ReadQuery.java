@@ -5,7 +5,6 @@ import dev.weir.broker.cluster.routing.model.ReadStartPosition;
 import dev.weir.broker.foundation.error.ApiError;
 import dev.weir.broker.foundation.error.ApiException;
 import dev.weir.broker.service.fetch.filter.FilterSpec;
-import dev.weir.record.Record;
 import dev.weir.replica.core.IsolationLevel;
 
 import java.util.List;
@@ -18,13 +17,15 @@ import java.util.Optional;
 ///   limit
 /// @param maxWaitMs how long to wait if there are no records yet
 /// @param filter the condition that records must match; validated by the partition's leader
+/// @param decodes whether to add the JSON of the keys and values that have a schema
 public record ReadQuery(
         ReadStartPosition start,
         int maxRecords,
         int maxBytes,
         int maxWaitMs,
         IsolationLevel isolation,
-        FilterSpec filter) {
+        FilterSpec filter,
+        boolean decodes) {
 
     /// The records of a read, which share no memory with the log.
     ///
@@ -32,7 +33,7 @@ public record ReadQuery(
     /// @param counts empty if the read has no filter
     /// @param filteredBytes the size of the scanned records that the filter left out
     public record Result(
-            List<Record> records,
+            List<ResponseRecord> records,
             long nextOffset,
             ReadBounds bounds,
             Optional<FilterCounts> counts,

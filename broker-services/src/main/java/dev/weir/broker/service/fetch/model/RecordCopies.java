@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.service.fetch.model;
 
+import dev.weir.broker.service.schema.decode.DecodedParts;
 import dev.weir.record.Record;
 import dev.weir.record.RecordHeader;
 
@@ -25,16 +26,18 @@ public final class RecordCopies {
     /// @param keyPayload the beginning of the payload, if the key is a truncated Kafka Connect JSON
     ///   envelope
     /// @param valuePayload the same for the value
+    /// @param decoded the JSON of the whole key and value, truncated afterwards
     public record Preview(
             Record record,
             int keyBytes,
             int valueBytes,
             @Nullable ByteBuffer keyPayload,
-            @Nullable ByteBuffer valuePayload) {
+            @Nullable ByteBuffer valuePayload,
+            DecodedParts decoded) {
 
         /// Returns an upper estimate of the size in a response, in bytes.
         public long sizeBytes() {
-            return sizeOf(record) + size(keyPayload) + size(valuePayload);
+            return sizeOf(record) + size(keyPayload) + size(valuePayload) + decoded.sizeBytes();
         }
     }
 
@@ -65,14 +68,15 @@ public final class RecordCopies {
                 headers);
     }
 
-    /// Like [#copy], and includes the original sizes.
-    public static Preview preview(Record record, int maxBytes) {
+    /// Like [#copy], and includes the original sizes and the beginning of the JSON.
+    public static Preview preview(Record record, DecodedParts decoded, int maxBytes) {
         return new Preview(
                 copy(record, maxBytes),
                 size(record.key()),
                 size(record.value()),
                 envelopePayload(record.key(), maxBytes),
-                envelopePayload(record.value(), maxBytes));
+                envelopePayload(record.value(), maxBytes),
+                decoded.truncate(maxBytes));
     }
 
     /// Returns the beginning of the payload, if `bytes` is a Kafka Connect JSON envelope that is

@@ -2,6 +2,8 @@
 package dev.weir.broker.service.fetch.model;
 
 import dev.weir.broker.service.fetch.filter.RecordMatcher;
+import dev.weir.broker.service.schema.decode.DecodeScope;
+import dev.weir.broker.service.schema.decode.DecodedParts;
 import dev.weir.record.Record;
 
 /// Applies a filter and a time range to the records of one request, and counts the work and the
@@ -27,11 +29,26 @@ public final class RecordSelector {
         this.times = times;
     }
 
-    /// Returns whether the record is within the time range and matches the filter.
+    /// Returns the parts of a record that [#select] reads.
+    public DecodeScope usedParts() {
+        return matcher.usedParts();
+    }
+
+    /// Returns whether the record is within the time range. Other records need not be decoded.
+    public boolean isInTimeRange(Record record) {
+        return times.contains(record.timestampMs());
+    }
+
+    /// Like [#select(Record, DecodedParts)], for a record without schemas.
     public boolean select(Record record) {
+        return select(record, DecodedParts.NONE);
+    }
+
+    /// Returns whether the record is within the time range and matches the filter.
+    public boolean select(Record record, DecodedParts decoded) {
         var evaluation =
-                times.contains(record.timestampMs())
-                        ? matcher.evaluate(record)
+                isInTimeRange(record)
+                        ? matcher.evaluate(record, decoded)
                         : new RecordMatcher.Evaluation(
                                 RecordMatcher.Result.NO_MATCH, RecordMatcher.sizeBytes(record));
         steps += evaluation.steps();
@@ -48,8 +65,14 @@ public final class RecordSelector {
         return false;
     }
 
-    /// Counts records that cannot be tested because their batch is corrupt.
-    public void countCorrupt(long records) {
+    /// Counts other work of the request, such as decoding.
+    public void addSteps(long moreSteps) {
+        steps += moreSteps;
+    }
+
+    /// Counts records that cannot be tested because their batch is corrupt or their schema is
+    /// unavailable.
+    public void countUndecodable(long records) {
         undecodableRecords += records;
     }
 

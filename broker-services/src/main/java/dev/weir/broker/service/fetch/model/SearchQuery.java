@@ -17,6 +17,7 @@ import java.util.OptionalLong;
 /// @param isOldestFirst whether to search in ascending instead of descending offset order
 /// @param maxRecords the maximum number of matches, or 0 for the default
 /// @param maxValueBytes the size to which keys and values are truncated, or 0 for the default
+/// @param decodes whether to add the JSON of the keys and values that have a schema
 public record SearchQuery(
         FilterSpec filter,
         long fromOffset,
@@ -25,7 +26,8 @@ public record SearchQuery(
         boolean isOldestFirst,
         int maxRecords,
         int maxValueBytes,
-        IsolationLevel isolation) {
+        IsolationLevel isolation,
+        boolean decodes) {
 
     /// The matches of one search call in the order of the search, and the range that remains.
     ///

@@ -34,6 +34,7 @@ public final class ReadCodec {
                         .setPartition(target.partition().partition())
                         .setStart(StartPositionProtos.toProto(query.start()))
                         .setIsolationLevel(IsolationLevelProtos.toProto(query.isolation()))
+                        .setDecode(query.decodes())
                         .setMaxRecords(query.maxRecords())
                         .setMaxBytes(query.maxBytes())
                         .setMaxWaitMs(query.maxWaitMs());
@@ -67,7 +68,8 @@ public final class ReadCodec {
                 request.getMaxBytes(),
                 request.getMaxWaitMs(),
                 isolation,
-                FilterProtos.fromProto(request.getRecordFilter()));
+                FilterProtos.fromProto(request.getRecordFilter()),
+                request.getDecode());
     }
 
     public static ReadResponse response(ReadQuery.Result result) {

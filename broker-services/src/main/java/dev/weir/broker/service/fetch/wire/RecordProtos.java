@@ -9,6 +9,8 @@ import dev.weir.api.v1.Header;
 import dev.weir.api.v1.StoredRecord;
 import dev.weir.broker.foundation.net.WritableBytes;
 import dev.weir.broker.service.fetch.model.RecordCopies;
+import dev.weir.broker.service.fetch.model.ResponseRecord;
+import dev.weir.broker.service.schema.decode.DecodedParts;
 import dev.weir.record.Record;
 import dev.weir.record.RecordHeader;
 
@@ -23,7 +25,8 @@ public final class RecordProtos {
     private RecordProtos() {}
 
     /// Converts a record from [RecordCopies] without copying its bytes again.
-    public static StoredRecord wrap(Record record) {
+    public static StoredRecord wrap(ResponseRecord response) {
+        var record = response.record();
         var stored =
                 StoredRecord.newBuilder()
                         .setOffset(record.offset())
@@ -41,6 +44,13 @@ public final class RecordProtos {
             }
             stored.addHeaders(proto);
         }
+        var decoded = response.decoded();
+        if (decoded.key() != null) {
+            stored.setDecodedKey(DecodeCodec.toProto(decoded.key()));
+        }
+        if (decoded.value() != null) {
+            stored.setDecodedValue(DecodeCodec.toProto(decoded.value()));
+        }
         return stored.build();
     }
 
@@ -48,7 +58,7 @@ public final class RecordProtos {
     public static FoundRecord of(RecordCopies.Preview preview) {
         var found =
                 FoundRecord.newBuilder()
-                        .setRecord(wrap(preview.record()))
+                        .setRecord(wrap(new ResponseRecord(preview.record(), preview.decoded())))
                         .setKeyBytes(preview.keyBytes())
                         .setValueBytes(preview.valueBytes());
         if (preview.keyPayload() != null) {
@@ -60,7 +70,21 @@ public final class RecordProtos {
         return found.build();
     }
 
-    static Record decode(StoredRecord stored) {
+    static ResponseRecord decode(StoredRecord stored) {
+        return new ResponseRecord(record(stored), decodedParts(stored));
+    }
+
+    static RecordCopies.Preview decode(FoundRecord found) {
+        return new RecordCopies.Preview(
+                record(found.getRecord()),
+                found.getKeyBytes(),
+                found.getValueBytes(),
+                bytes(found.hasKeyPayload(), found.getKeyPayload()),
+                bytes(found.hasValuePayload(), found.getValuePayload()),
+                decodedParts(found.getRecord()));
+    }
+
+    static Record record(StoredRecord stored) {
         var headers = new ArrayList<RecordHeader>(stored.getHeadersCount());
         for (var header : stored.getHeadersList()) {
             headers.add(
@@ -74,13 +98,10 @@ public final class RecordProtos {
                 headers);
     }
 
-    static RecordCopies.Preview decode(FoundRecord found) {
-        return new RecordCopies.Preview(
-                decode(found.getRecord()),
-                found.getKeyBytes(),
-                found.getValueBytes(),
-                bytes(found.hasKeyPayload(), found.getKeyPayload()),
-                bytes(found.hasValuePayload(), found.getValuePayload()));
+    private static DecodedParts decodedParts(StoredRecord stored) {
+        return new DecodedParts(
+                stored.hasDecodedKey() ? DecodeCodec.fromProto(stored.getDecodedKey()) : null,
+                stored.hasDecodedValue() ? DecodeCodec.fromProto(stored.getDecodedValue()) : null);
     }
 
     /// Returns a buffer whose array is accessible, which protobuf can wrap and write in bulk.

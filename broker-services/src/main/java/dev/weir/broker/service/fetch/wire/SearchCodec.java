@@ -40,6 +40,7 @@ public final class SearchCodec {
                         .setIsolationLevel(IsolationLevelProtos.toProto(query.isolation()))
                         .setSinceMs(query.times().sinceMs())
                         .setUntilMs(query.times().untilMs())
+                        .setDecode(query.decodes())
                         .setMaxRecords(query.maxRecords())
                         .setMaxValueBytes(query.maxValueBytes());
         if (!query.filter().isNone()) {
@@ -87,7 +88,8 @@ public final class SearchCodec {
                 request.getOldestFirst(),
                 request.getMaxRecords(),
                 request.getMaxValueBytes(),
-                IsolationLevelProtos.fromProto(request.getIsolationLevelValue()));
+                IsolationLevelProtos.fromProto(request.getIsolationLevelValue()),
+                request.getDecode());
     }
 
     public static SearchResponse response(SearchQuery.Result result) {

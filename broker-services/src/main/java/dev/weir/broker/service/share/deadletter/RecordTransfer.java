@@ -19,9 +19,11 @@ import dev.weir.broker.service.fetch.model.ReadBounds;
 import dev.weir.broker.service.fetch.model.ReadQuery;
 import dev.weir.broker.service.fetch.model.ReadTarget;
 import dev.weir.broker.service.fetch.model.RecordCopies;
+import dev.weir.broker.service.fetch.model.ResponseRecord;
 import dev.weir.broker.service.produce.ProduceBatchListener;
 import dev.weir.broker.service.produce.ProduceService;
 import dev.weir.broker.service.produce.ProduceSession;
+import dev.weir.broker.service.produce.validation.InvalidRecordErrors;
 import dev.weir.broker.service.share.ShareLogReader;
 import dev.weir.broker.service.share.model.PartitionBatches;
 import dev.weir.common.TopicIdPartition;
@@ -135,11 +137,12 @@ final class RecordTransfer implements AutoCloseable {
                         MAX_READ_BYTES,
                         0,
                         IsolationLevel.READ_UNCOMMITTED,
-                        FilterSpec.NONE);
+                        FilterSpec.NONE,
+                        false);
         ReadQuery.Result result;
         try (var batches = services.resources().memory(caller).fetch().lease(caller.owner())) {
             result = await(services.fetch().read(caller, target(partition), query, batches));
-            memory.add(result.records().stream().mapToLong(RecordCopies::sizeOf).sum());
+            memory.add(result.records().stream().mapToLong(ResponseRecord::sizeBytes).sum());
         } catch (ApiException e) {
             var logStart = e.error().metadata().get("log_start");
             if (e.error().reason() == ErrorReason.OFFSET_OUT_OF_RANGE
@@ -156,7 +159,7 @@ final class RecordTransfer implements AutoCloseable {
                             "offset " + offset + " is not readable yet; retry"));
         }
         return new Range(
-                result.records(),
+                result.records().stream().map(ResponseRecord::record).toList(),
                 result.nextOffset(),
                 OptionalInt.of(result.bounds().leaderEpoch()));
     }
@@ -173,7 +176,8 @@ final class RecordTransfer implements AutoCloseable {
 
     /// Returns why a topic's leader would refuse a record, or empty if it would accept it. One
     /// refused record would make [#append] fail for the others too.
-    Optional<String> findRefusal(UUID topicId, Record record) {
+    Optional<String> findRefusal(TopicIdPartition partition, Record record) {
+        var topicId = partition.topicId();
         int maxBytes = maxBatchBytes(topicId);
         var batch = batches(List.of(record), maxBytes).getFirst();
         var result =
@@ -182,7 +186,7 @@ final class RecordTransfer implements AutoCloseable {
                         : BatchValidator.checkForAppend(batch, 0, batch.limit(), maxBytes);
         return switch (result) {
             case BatchValidationResult.Valid _, BatchValidationResult.WrongMaxTimestamp _ ->
-                    Optional.empty();
+                    findSchemaViolation(partition, batch);
             case BatchValidationResult.MissingKeys _ ->
                     Optional.of("it has no key, but the topic is compacted");
             case BatchValidationResult.Malformed malformed -> Optional.of(malformed.reason());
@@ -191,6 +195,18 @@ final class RecordTransfer implements AutoCloseable {
                     BatchValidationResult.DecompressedTooLarge _ ->
                     Optional.of("it is too large for max.message.bytes=" + maxBytes);
         };
+    }
+
+    private Optional<String> findSchemaViolation(TopicIdPartition partition, ByteBuffer batch) {
+        try {
+            await(services.produce().validate(caller, partition, batch));
+            return Optional.empty();
+        } catch (ApiException e) {
+            if (InvalidRecordErrors.index(e.error()).isEmpty()) {
+                throw e;
+            }
+            return Optional.of(InvalidRecordErrors.reason(e.error()));
+        }
     }
 
     /// Appends records in order with new timestamps, and waits until all in-sync replicas have
