@@ -14,6 +14,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 import java.io.BufferedReader;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -82,6 +83,42 @@ class ConsumeGroupCommandIT {
         assertThat(rest.assertSucceeded().outText().lines()).containsExactly("plain text", one);
         assertThat(rest.err()).contains("mixed-0 offset 2 could not be decoded");
         assertThat(lags("ones")).containsOnly(0L);
+    }
+
+    @Test
+    void filtersAndDecodesRecordsWithSchemas(@TempDir Path directory) throws IOException {
+        createTopic("avro", 1);
+        var schema =
+                Files.writeString(
+                        directory.resolve("n.avsc"),
+                        """
+                        {"type":"record","name":"N","fields":[{"name":"n","type":"int"}]}\
+                        """);
+        node.run("schema", "register", "avro-value", schema.toString()).assertSucceeded();
+        // The first schema has the id 1. The values are 1, 2, and a truncated one.
+        var records = new byte[] {0, 0, 0, 0, 1, 2, '\n', 0, 0, 0, 0, 1, 4, '\n', 0, 0, 0, 0, 1};
+        node.runWithInput(records, "produce", "avro").assertSucceeded();
+        node.run("group", "config", "twos", "--config", "filter=value.n == 2").assertSucceeded();
+
+        var result = node.run("consume", "avro", "--group", "twos", "--until-end", "--decode");
+
+        assertThat(result.assertSucceeded().outText().lines())
+                .containsExactly("{\"n\":2}", "\0\0\0\0\1");
+        assertThat(result.err()).contains("the value of avro-0 offset 2 is written as stored");
+
+        node.run("group", "config", "workers", "--config", "share.auto.offset.reset=earliest")
+                .assertSucceeded();
+        var received =
+                node.run(
+                        "queue",
+                        "receive",
+                        "workers",
+                        "--topic",
+                        "avro",
+                        "--max-records",
+                        "1",
+                        "--decode");
+        assertThat(received.assertSucceeded().outText().lines()).containsExactly("{\"n\":1}");
     }
 
     @Test

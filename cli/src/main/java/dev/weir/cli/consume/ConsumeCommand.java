@@ -119,6 +119,9 @@ public final class ConsumeCommand extends ClientCommand {
             description = "The output format of each record. Default: ${DEFAULT-VALUE}")
     private String format = "%v\\n";
 
+    @Option(names = "--decode", description = OutputDecoder.DESCRIPTION)
+    private boolean decodes;
+
     private final FilterCompiler filters;
     private volatile @Nullable RecordPrintLoop activeLoop;
 
@@ -239,8 +242,9 @@ public final class ConsumeCommand extends ClientCommand {
         boolean isUnfiltered = filter.getModeCase() == RecordFilter.ModeCase.MODE_NOT_SET;
         var outputFilter =
                 new OutputFilter(
-                        isUnfiltered ? _ -> FilterCompiler.Result.MATCH : filters.compile(filter),
-                        group != null,
+                        isUnfiltered ? FilterCompiler.Compiled.MATCH_ALL : filters.compile(filter),
+                        client,
+                        group == null ? null : topic,
                         err());
         if (group != null && filterOptions.isSet()) {
             requireStoredFilter(client, group, filter);
@@ -293,6 +297,7 @@ public final class ConsumeCommand extends ClientCommand {
                 new RecordPrintLoop(
                         source,
                         outputFilter,
+                        new OutputDecoder(client, decodes, err()),
                         out,
                         formatter,
                         maxRecords,

@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.cli.consume;
 
+import dev.weir.api.v1.DecodedRecord;
 import dev.weir.api.v1.RecordFilter;
 import dev.weir.cli.command.CommandFailedException;
 import dev.weir.record.Record;
 
-import java.util.function.Function;
+import java.util.function.BiFunction;
 
 /// Compiles the record filters of `weir consume`. The implementation is part of the server's code,
 /// on which this module must not depend, so the binary passes it to [ConsumeCommand].
@@ -21,8 +22,16 @@ public interface FilterCompiler {
         TOO_EXPENSIVE
     }
 
-    /// Returns the function that tests a record.
+    /// A compiled filter.
+    ///
+    /// @param test tests a record, given the JSON of the parts that the filter reads
+    record Compiled(
+            BiFunction<Record, DecodedRecord, Result> test, boolean readsKey, boolean readsValue) {
+        static final Compiled MATCH_ALL = new Compiled((_, _) -> Result.MATCH, false, false);
+    }
+
+    /// Compiles a filter.
     ///
     /// @throws CommandFailedException if the filter is invalid
-    Function<Record, Result> compile(RecordFilter filter);
+    Compiled compile(RecordFilter filter);
 }

@@ -1,11 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.cli.consume;
 
+import dev.weir.api.v1.DecodedRecord;
 import dev.weir.client.ConsumerRecord;
-import dev.weir.record.Record;
+import dev.weir.client.SchemaRecordDecoder;
+import dev.weir.client.WeirClient;
+
+import org.jspecify.annotations.Nullable;
 
 import java.io.PrintWriter;
-import java.util.function.Function;
+import java.util.Iterator;
+import java.util.List;
 
 /// Decides which records `weir consume` writes, and reports those that its filter cannot evaluate.
 ///
@@ -15,25 +20,37 @@ import java.util.function.Function;
 /// Not thread-safe.
 final class OutputFilter {
 
-    private final Function<Record, FilterCompiler.Result> matcher;
+    private final FilterCompiler.Compiled filter;
+    private final SchemaRecordDecoder decoder;
     private final boolean isGroupMember;
     private final PrintWriter err;
     private long inapplicable;
     private long undecodable;
     private long tooExpensive;
 
+    /// @param groupTopic the topic if the command consumes as a member of a group, and otherwise
+    ///   null
     OutputFilter(
-            Function<Record, FilterCompiler.Result> matcher,
-            boolean isGroupMember,
+            FilterCompiler.Compiled filter,
+            WeirClient client,
+            @Nullable String groupTopic,
             PrintWriter err) {
-        this.matcher = matcher;
-        this.isGroupMember = isGroupMember;
+        this.filter = filter;
+        this.decoder =
+                SchemaRecordDecoder.forFilter(
+                        client, filter.readsKey(), filter.readsValue(), groupTopic);
+        this.isGroupMember = groupTopic != null;
         this.err = err;
     }
 
+    /// Returns the decoded data that [#accepts] needs for each record.
+    Iterator<DecodedRecord> decode(List<ConsumerRecord> records) {
+        return decoder.decode(records.stream().map(ConsumerRecord::record).toList());
+    }
+
     /// Returns whether to write a record.
-    boolean accepts(ConsumerRecord record) {
-        return switch (matcher.apply(record.record())) {
+    boolean accepts(ConsumerRecord record, DecodedRecord decoded) {
+        return switch (filter.test().apply(record.record(), decoded)) {
             case MATCH -> true;
             case NO_MATCH -> false;
             case INAPPLICABLE -> {

@@ -12,6 +12,7 @@ import org.jspecify.annotations.Nullable;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -29,6 +30,7 @@ final class RecordPrintLoop {
 
     private final ConsumeRecordSource source;
     private final OutputFilter filter;
+    private final OutputDecoder decoder;
     private final OutputStream out;
     private final Formatter formatter;
     private final long maxRecords;
@@ -45,6 +47,7 @@ final class RecordPrintLoop {
     RecordPrintLoop(
             ConsumeRecordSource source,
             OutputFilter filter,
+            OutputDecoder decoder,
             OutputStream out,
             Formatter formatter,
             long maxRecords,
@@ -53,6 +56,7 @@ final class RecordPrintLoop {
             OpenTransactionWatcher transactions) {
         this.source = source;
         this.filter = filter;
+        this.decoder = decoder;
         this.out = out;
         this.formatter = formatter;
         this.maxRecords = maxRecords;
@@ -109,15 +113,21 @@ final class RecordPrintLoop {
         var end = endOffsets == null ? Long.MAX_VALUE : endOffsets.getOrDefault(partition, 0L);
         // The position is past the transaction markers that follow the records.
         var next = source.position(partition).orElse(records.getLast().offset() + 1);
+        var decoded = filter.decode(records);
+        var accepted = new ArrayList<Record>();
         for (var record : records) {
-            if (written == maxRecords || record.offset() >= end) {
+            if (written + accepted.size() == maxRecords || record.offset() >= end) {
                 next = record.offset();
                 break;
             }
-            if (filter.accepts(record)) {
-                formatter.write(out, partition.partition(), record.record());
-                written++;
+            if (filter.accepts(record, decoded.next())) {
+                accepted.add(record.record());
             }
+        }
+        var output = decoder.decode(partition, accepted);
+        while (output.hasNext()) {
+            formatter.write(out, partition.partition(), output.next());
+            written++;
         }
         if (endOffsets != null && next >= end) {
             endOffsets.remove(partition);

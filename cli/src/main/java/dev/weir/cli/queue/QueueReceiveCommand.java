@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.weir.cli.command.CliErrorHandler;
 import dev.weir.cli.command.CommandFailedException;
+import dev.weir.cli.consume.OutputDecoder;
 import dev.weir.cli.consume.RecordLineFormatter;
 import dev.weir.cli.output.RecordJsonFormatter;
 import dev.weir.client.ClientException;
@@ -86,9 +87,13 @@ final class QueueReceiveCommand extends AbstractQueueCommand {
             description = "The format of each record, as in 'weir consume'. Default: its value.")
     private String format = "%v\\n";
 
+    @Option(names = "--decode", description = OutputDecoder.DESCRIPTION)
+    private boolean decodes;
+
     private final OutputStream output;
     private final AtomicLong written = new AtomicLong();
     private volatile @Nullable IOException outputFailure;
+    private volatile @Nullable ClientException decodeFailure;
 
     QueueReceiveCommand() {
         this(new BufferedOutputStream(new FileOutputStream(FileDescriptor.out)));
@@ -107,9 +112,11 @@ final class QueueReceiveCommand extends AbstractQueueCommand {
             throw new CommandFailedException("GROUP is empty: specify the name of a share group");
         }
         var formatter = RecordLineFormatter.parse(format);
+        var decoder = new OutputDecoder(client, decodes, err());
         var config = WorkerConfig.of(group(), topics.toArray(String[]::new));
         var started = new CompletableFuture<Worker>();
-        try (var worker = client.worker(config, each -> handle(each, formatter, started.join()))) {
+        try (var worker =
+                client.worker(config, each -> handle(each, decoder, formatter, started.join()))) {
             started.complete(worker);
             Runtime.getRuntime()
                     .addShutdownHook(
@@ -122,14 +129,24 @@ final class QueueReceiveCommand extends AbstractQueueCommand {
         if (failure != null) {
             throw failure;
         }
+        var undecoded = decodeFailure;
+        if (undecoded != null) {
+            throw undecoded;
+        }
     }
 
-    private void handle(Delivery delivery, RecordLineFormatter formatter, Worker worker)
+    private void handle(
+            Delivery delivery, OutputDecoder decoder, RecordLineFormatter formatter, Worker worker)
             throws IOException {
         try {
-            write(delivery, formatter);
+            write(delivery, decoder, formatter);
         } catch (IOException e) {
             outputFailure = e;
+            worker.close();
+            throw e;
+        } catch (ClientException e) {
+            // Continuing would use up the delivery attempts of every record.
+            decodeFailure = e;
             worker.close();
             throw e;
         }
@@ -139,9 +156,10 @@ final class QueueReceiveCommand extends AbstractQueueCommand {
         acknowledge(delivery);
     }
 
-    private void write(Delivery delivery, RecordLineFormatter formatter) throws IOException {
+    private void write(Delivery delivery, OutputDecoder decoder, RecordLineFormatter formatter)
+            throws IOException {
         var partition = delivery.record().partition();
-        var record = delivery.record().record();
+        var record = decoder.decode(partition, List.of(delivery.record().record())).next();
         if (isJsonOutput()) {
             var json =
                     RecordJsonFormatter.of(record)
