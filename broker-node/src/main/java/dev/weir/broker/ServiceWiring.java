@@ -43,6 +43,7 @@ import dev.weir.broker.grpc.produce.GrpcProduceDependencies;
 import dev.weir.broker.grpc.produce.ProduceGrpcHandler;
 import dev.weir.broker.grpc.produce.ProduceRequestDispatcher;
 import dev.weir.broker.grpc.produce.ProtoRecordBatchEncoder;
+import dev.weir.broker.grpc.schema.SchemaGrpcHandler;
 import dev.weir.broker.grpc.share.ShareGrpcHandler;
 import dev.weir.broker.grpc.status.AuditGrpcHandler;
 import dev.weir.broker.grpc.status.ClusterStatusGrpcHandler;
@@ -96,7 +97,10 @@ import dev.weir.broker.service.group.GroupRouter;
 import dev.weir.broker.service.group.GroupService;
 import dev.weir.broker.service.produce.ProduceService;
 import dev.weir.broker.service.produce.ProducerIdService;
+import dev.weir.broker.service.produce.encoding.JsonRecordEncoder;
+import dev.weir.broker.service.produce.validation.SchemaValidator;
 import dev.weir.broker.service.produce.wire.UpstreamProduceStream;
+import dev.weir.broker.service.schema.decode.SchemaDecoders;
 import dev.weir.broker.service.share.model.ShareCoordinator;
 import dev.weir.broker.service.share.model.ShareServices;
 import dev.weir.broker.service.share.receive.ReceiveService;
@@ -166,6 +170,7 @@ public final class ServiceWiring implements AutoCloseable {
     private final NodeMetrics metrics;
     private final AuditTopic auditTopic;
     private final TransactionWiring transactions;
+    private final SchemaWiring schemas;
     private final ShareServices shares;
     private final ShareCoordinator shareCoordinator;
 
@@ -242,6 +247,9 @@ public final class ServiceWiring implements AutoCloseable {
         offsets = new OffsetLookupService(resolver, router, peers);
         transactions = new TransactionWiring(dependencies, router, peers);
         internalServices.add(transactions.internalService(resources));
+        schemas = new SchemaWiring(dependencies, router, peers, budgets);
+        serveOnBothListeners(
+                new SchemaGrpcHandler(schemas.service(), calls("schema")).bindService());
 
         partitionCounts = new PartitionCountNotifier(dependencies.metadata()::image, watchers);
         subscribe(partitionCounts);
@@ -320,9 +328,20 @@ public final class ServiceWiring implements AutoCloseable {
     }
 
     private ProduceService wireProduce(ProducerIdService producerIds) {
+        var metadata = dependencies.metadata();
+        var validator =
+                new SchemaValidator(
+                        metadata::image,
+                        schemas.resolver(),
+                        topic -> configs.maxMessageBytes(metadata.image(), topic.topicId()));
         var service =
                 new ProduceService(
-                        resolver, router, UpstreamProduceStream.Connector.of(peers), resources);
+                        resolver,
+                        router,
+                        UpstreamProduceStream.Connector.of(peers),
+                        resources,
+                        validator,
+                        new JsonRecordEncoder(schemas.resolver(), resources));
         // The partition enforces a lower topic limit itself, after compression.
         var encoder =
                 new ProtoRecordBatchEncoder(
@@ -345,6 +364,11 @@ public final class ServiceWiring implements AutoCloseable {
         return service;
     }
 
+    SchemaDecoders decoders() {
+        return new SchemaDecoders(
+                schemas.resolver(), () -> dependencies.metadata().image().featureLevel());
+    }
+
     private FetchService wireFetch() {
         var fetch =
                 new FetchService(
@@ -357,7 +381,8 @@ public final class ServiceWiring implements AutoCloseable {
                         budgets.subscriptions(),
                         workers,
                         timers,
-                        streams);
+                        streams,
+                        decoders());
         serveOnBothListeners(StreamMarshallerBindings.bind(new FetchGrpcHandler(fetch, resources)));
         return fetch;
     }
@@ -427,7 +452,8 @@ public final class ServiceWiring implements AutoCloseable {
                         resources,
                         streams,
                         Clock.SYSTEM,
-                        dependencies.groups().sessionTimeoutMs());
+                        dependencies.groups().sessionTimeoutMs(),
+                        decoders());
         serveOnBothListeners(
                 new GroupGrpcHandler(groups, calls("group"), streams, consume).bindService());
         internalServices.add(
@@ -441,7 +467,14 @@ public final class ServiceWiring implements AutoCloseable {
                 new ShareWiring(
                         dependencies,
                         new ShareWiring.Collaborators(
-                                groups, fetch, produce, resolver, peers, resources, configs));
+                                groups,
+                                fetch,
+                                produce,
+                                resolver,
+                                peers,
+                                resources,
+                                configs,
+                                decoders()));
         internalServices.add(wiring.start(this::subscribe, calls("share"), streams));
         var receive =
                 new ReceiveService(
@@ -451,7 +484,8 @@ public final class ServiceWiring implements AutoCloseable {
                         resources,
                         streams,
                         Clock.SYSTEM,
-                        dependencies.groups().sessionTimeoutMs());
+                        dependencies.groups().sessionTimeoutMs(),
+                        decoders());
         serveOnBothListeners(
                 new ShareGrpcHandler(wiring.services(), receive, calls("share")).bindService());
         return wiring;
@@ -655,6 +689,10 @@ public final class ServiceWiring implements AutoCloseable {
         return transactions.service();
     }
 
+    SchemaWiring schemas() {
+        return schemas;
+    }
+
     ShareServices shares() {
         return shares;
     }
@@ -684,6 +722,7 @@ public final class ServiceWiring implements AutoCloseable {
     public void close() {
         inProcessServer.close();
         transactions.close();
+        schemas.close();
         subscriptions.forEach(ImageSubscription::close);
         timers.close();
         workers.shutdown();

@@ -13,6 +13,7 @@ import dev.weir.broker.service.admin.EffectiveConfigs;
 import dev.weir.broker.service.fetch.FetchService;
 import dev.weir.broker.service.group.GroupService;
 import dev.weir.broker.service.produce.ProduceService;
+import dev.weir.broker.service.schema.decode.SchemaDecoders;
 import dev.weir.broker.service.share.DefaultShareAdminService;
 import dev.weir.broker.service.share.DefaultShareService;
 import dev.weir.broker.service.share.ShareBacklogReader;
@@ -48,7 +49,8 @@ final class ShareWiring {
             RequestPartitionResolver resolver,
             PeerClient peers,
             RequestResources resources,
-            EffectiveConfigs configs) {}
+            EffectiveConfigs configs,
+            SchemaDecoders decoders) {}
 
     private final ServiceWiring.Dependencies dependencies;
     private final Collaborators others;
@@ -147,7 +149,8 @@ final class ShareWiring {
                         leaders,
                         router.peers(),
                         others.resources(),
-                        dependencies.node().budgets().subscriptions());
+                        dependencies.node().budgets().subscriptions(),
+                        others.decoders());
         var tasks = new ShareTaskRunner(others.groups(), scans, services.deadLetters(), waits);
         coordinator.setShareTaskHandler(
                 task -> {

@@ -98,6 +98,7 @@ final class GrpcConsumeStream implements StreamObserver<ConsumeRequest>, Consume
                 .maxRecords(start.getMaxRecords())
                 .maxDeliveries(start.getMaxDeliveries())
                 .untilEnd(start.getUntilEnd())
+                .decode(start.getDecode())
                 .processingTimeoutMs(start.getProcessingTimeoutMs())
                 .build();
     }

@@ -89,7 +89,8 @@ final class GrpcReceiveStream implements StreamObserver<ReceiveRequest>, Receive
                         start.getTopicsList(),
                         start.getMaxUnacknowledged(),
                         start.getClientId(),
-                        start.getProcessingTimeoutMs());
+                        start.getProcessingTimeoutMs(),
+                        start.getDecode());
         // A client does not read the next deliveries while it processes one.
         activity.allowUnreadResponses(true);
         var stream = service.start(caller, options, silence, this);

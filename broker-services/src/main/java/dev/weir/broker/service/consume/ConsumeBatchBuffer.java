@@ -2,6 +2,8 @@
 package dev.weir.broker.service.consume;
 
 import dev.weir.broker.service.fetch.model.RecordCopies;
+import dev.weir.broker.service.fetch.model.ResponseRecord;
+import dev.weir.broker.service.schema.decode.DecodedParts;
 import dev.weir.client.ClientException;
 import dev.weir.client.FetchedBatch;
 import dev.weir.client.TopicPartition;
@@ -41,15 +43,16 @@ final class ConsumeBatchBuffer implements AutoCloseable {
     interface Selector {
         Selector ALL = new Selector() {};
 
-        /// Returns whether to deliver a record, which is valid only during the call.
-        default boolean accepts(Record record) {
+        /// Returns whether to examine a record now. If not, it must wait for the next delivery.
+        default boolean isReady(Record record) {
             return true;
         }
 
-        /// Returns whether the remaining records must wait for the next delivery. Must be false
-        /// before the first record.
-        default boolean isExhausted() {
-            return false;
+        /// Returns the decoded data to deliver with a record, or null to leave the record out. The
+        /// record is valid only during the call. If it does not fit, the next delivery repeats the
+        /// call.
+        default @Nullable DecodedParts select(Record record) {
+            return DecodedParts.NONE;
         }
     }
 
@@ -57,7 +60,7 @@ final class ConsumeBatchBuffer implements AutoCloseable {
     ///
     /// @param records empty if the batches contained nothing to deliver
     /// @param nextOffset the offset to commit once the records are processed
-    record DeliveryChunk(TopicPartition partition, List<Record> records, long nextOffset) {}
+    record DeliveryChunk(TopicPartition partition, List<ResponseRecord> records, long nextOffset) {}
 
     private final boolean skipCorrupt;
     private final ArrayDeque<FetchedBatch> batches = new ArrayDeque<>();
@@ -78,6 +81,11 @@ final class ConsumeBatchBuffer implements AutoCloseable {
 
     boolean isEmpty() {
         return batches.isEmpty();
+    }
+
+    /// Returns the topic of the next delivery. The buffer must not be empty.
+    String nextTopic() {
+        return batches.getFirst().partition().topic();
     }
 
     void add(FetchedBatch batch) {
@@ -126,24 +134,18 @@ final class ConsumeBatchBuffer implements AutoCloseable {
     /// Like [#next(int)], but removes the records that `selector` rejects without returning them.
     DeliveryChunk next(int maxRecords, Selector selector) {
         var partition = batches.getFirst().partition();
-        var records = new ArrayList<Record>();
-        long bytes = 0;
+        var delivery = new DeliveryRecords(maxRecords, selector);
+        var records = delivery.records;
         long nextOffset = batches.getFirst().fromOffset();
         while (!batches.isEmpty() && batches.getFirst().partition().equals(partition)) {
             var fetched = batches.getFirst();
             try {
                 var batch = open(fetched);
                 for (var record = batch.peek(); record != null; record = batch.peek()) {
-                    long size = RecordCopies.sizeOf(record);
-                    boolean isFull = records.size() >= maxRecords || bytes + size > MAX_BYTES;
-                    if ((isFull && !records.isEmpty()) || selector.isExhausted()) {
+                    if (!delivery.tryAdd(record)) {
                         decodingBytes = batch.memoryBytes();
                         stopAt(nextOffset);
                         return new DeliveryChunk(partition, records, nextOffset);
-                    }
-                    if (selector.accepts(record)) {
-                        records.add(RecordCopies.copy(record, Integer.MAX_VALUE));
-                        bytes += size;
                     }
                     nextOffset = record.offset() + 1;
                     batch.advance();
@@ -242,6 +244,41 @@ final class ConsumeBatchBuffer implements AutoCloseable {
         if (reader != null) {
             reader.close();
             reader = null;
+        }
+    }
+
+    /// Collects the records of one delivery, up to its limits.
+    private static final class DeliveryRecords {
+        private final int maxRecords;
+        private final Selector selector;
+        private final List<ResponseRecord> records = new ArrayList<>();
+        private long bytes;
+
+        DeliveryRecords(int maxRecords, Selector selector) {
+            this.maxRecords = maxRecords;
+            this.selector = selector;
+        }
+
+        /// Adds a record or leaves it out. Returns false if the delivery must end before it.
+        boolean tryAdd(Record record) {
+            if (!fits(RecordCopies.sizeOf(record)) || !selector.isReady(record)) {
+                return false;
+            }
+            var decoded = selector.select(record);
+            if (decoded != null) {
+                var copy = ResponseRecord.copyOf(record, decoded);
+                long size = copy.sizeBytes();
+                if (!fits(size)) {
+                    return false;
+                }
+                records.add(copy);
+                bytes += size;
+            }
+            return true;
+        }
+
+        private boolean fits(long size) {
+            return records.isEmpty() || (records.size() < maxRecords && bytes + size <= MAX_BYTES);
         }
     }
 

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.service.consume;
 
+import dev.weir.broker.service.fetch.model.ResponseRecord;
 import dev.weir.client.TopicPartition;
-import dev.weir.record.Record;
 
 import java.util.List;
 
@@ -17,6 +17,6 @@ import java.util.List;
 public record ConsumeDelivery(
         long id,
         TopicPartition partition,
-        List<Record> records,
+        List<ResponseRecord> records,
         List<Long> undecodableOffsets,
         List<Long> tooExpensiveOffsets) {}

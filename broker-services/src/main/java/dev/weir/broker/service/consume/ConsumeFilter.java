@@ -4,8 +4,13 @@ package dev.weir.broker.service.consume;
 import dev.weir.broker.foundation.error.ApiException;
 import dev.weir.broker.foundation.limits.memory.MemoryBudget;
 import dev.weir.broker.foundation.limits.quota.Throttle;
+import dev.weir.broker.foundation.security.RequestContext;
 import dev.weir.broker.service.fetch.filter.FilterSpec;
 import dev.weir.broker.service.fetch.filter.RecordMatcher;
+import dev.weir.broker.service.schema.decode.DecodeScope;
+import dev.weir.broker.service.schema.decode.DecodedParts;
+import dev.weir.broker.service.schema.decode.SchemaDecoder;
+import dev.weir.broker.service.schema.decode.SchemaDecoders;
 import dev.weir.record.Record;
 
 import org.jspecify.annotations.Nullable;
@@ -19,11 +24,12 @@ import java.util.concurrent.Executor;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
-/// Applies a consumer group's filter to the records that one [ConsumeStream] is about to deliver.
+/// Applies a consumer group's filter to the records that one [ConsumeStream] is about to deliver,
+/// and decodes them with their schemas as far as the filter and the client need it.
 ///
 /// The group commits past every record that is left out, and never reads it again. A record is
 /// therefore left out only if it is known not to match. One that the filter cannot evaluate is
-/// delivered and marked.
+/// delivered and marked. While a record's schema cannot be loaded, the stream waits before it.
 ///
 /// The stream's virtual thread waits while a thread pool does the work. Virtual threads are not
 /// preempted, so an expensive filter would otherwise delay the streams of all other groups. The
@@ -45,18 +51,32 @@ final class ConsumeFilter implements AutoCloseable {
     private final Executor threads;
     private final Throttle byteQuota;
     private final Throttle timeQuota;
+    private final SchemaDecoders decoders;
+    private final SchemaDecoder decoder;
+    private final DecodeScope deliveryScope;
 
-    /// Null if the group has no filter, and before [#compile].
+    /// Null if the group has no filter and nothing is decoded, and before [#compile].
     private @Nullable RecordMatcher matcher;
 
     /// @param expression empty to select all records
     /// @param byteQuota is charged for the records that are left out, which the node has also read
     /// @param timeQuota is charged for the evaluation; closed with this filter
-    ConsumeFilter(String expression, Executor threads, Throttle byteQuota, Throttle timeQuota) {
+    /// @param decodes whether deliveries include the JSON
+    ConsumeFilter(
+            String expression,
+            Executor threads,
+            Throttle byteQuota,
+            Throttle timeQuota,
+            SchemaDecoders decoders,
+            RequestContext caller,
+            boolean decodes) {
         this.expression = expression;
         this.threads = threads;
         this.byteQuota = byteQuota;
         this.timeQuota = timeQuota;
+        this.decoders = decoders;
+        this.decoder = decoders.open(caller);
+        this.deliveryScope = decodes ? DecodeScope.ALL : DecodeScope.NONE;
     }
 
     String expression() {
@@ -72,16 +92,26 @@ final class ConsumeFilter implements AutoCloseable {
         if (!expression.isEmpty()) {
             var spec = new FilterSpec(FilterSpec.Mode.EXPRESSION, expression);
             matcher = callOnPool(() -> RecordMatcher.compile(spec, memory));
+        } else if (deliveryScope.equals(DecodeScope.ALL)) {
+            matcher = RecordMatcher.compile(FilterSpec.NONE);
         }
     }
 
-    /// Returns whether the client's quota allows more evaluation; see [Throttle#tryAdmit].
+    /// Returns whether the client's quota allows more evaluation, and no schema is missing.
+    ///
+    /// @param onResume called on any thread when that may have changed
     boolean tryAdmit(Runnable onResume) {
-        return matcher == null || timeQuota.tryAdmit(onResume);
+        return matcher == null
+                || (timeQuota.tryAdmit(onResume) && decoder.lookups().tryResolve(onResume));
+    }
+
+    /// Discards the schema lookups, which apply only to the records that were buffered before them.
+    void clearSchemaLookups() {
+        decoder.lookups().clear();
     }
 
     /// Takes the next delivery from `buffer`; see [ConsumeBatchBuffer#next(int)]. Blocks if the
-    /// group has a filter or a batch is compressed.
+    /// group has a filter, records are decoded, or a batch is compressed.
     ///
     /// @param isEnding tells whether the stream is ending; called on the pool's thread
     /// @return empty if the stream began to end while it waited for that thread
@@ -93,7 +123,7 @@ final class ConsumeFilter implements AutoCloseable {
                             : buffer.next(maxRecords);
             return Optional.of(new Selection(chunk, List.of(), List.of()));
         }
-        var selector = new MatchSelector(matcher);
+        var selector = new MatchSelector(matcher, buffer.nextTopic());
         try {
             return callOnPool(
                     () -> {
@@ -101,6 +131,9 @@ final class ConsumeFilter implements AutoCloseable {
                             return Optional.empty();
                         }
                         var chunk = buffer.next(maxRecords, selector);
+                        // The last record that was tested may not have fitted.
+                        selector.undecodable.removeIf(offset -> offset >= chunk.nextOffset());
+                        selector.tooExpensive.removeIf(offset -> offset >= chunk.nextOffset());
                         return Optional.of(
                                 new Selection(chunk, selector.undecodable, selector.tooExpensive));
                     });
@@ -118,20 +151,35 @@ final class ConsumeFilter implements AutoCloseable {
         }
     }
 
-    private static final class MatchSelector implements ConsumeBatchBuffer.Selector {
+    private final class MatchSelector implements ConsumeBatchBuffer.Selector {
         private final RecordMatcher matcher;
+        private final DecodeScope filterScope;
         private final List<Long> undecodable = new ArrayList<>();
         private final List<Long> tooExpensive = new ArrayList<>();
         private long skippedBytes;
         private long steps;
 
-        MatchSelector(RecordMatcher matcher) {
+        MatchSelector(RecordMatcher matcher, String topic) {
             this.matcher = matcher;
+            this.filterScope = decoders.groupFilterScope(matcher.usedParts(), topic);
         }
 
         @Override
-        public boolean accepts(Record record) {
-            var evaluation = matcher.evaluate(record);
+        public boolean isReady(Record record) {
+            return steps < MAX_STEPS_PER_DELIVERY
+                    && decoder.isReady(record, filterScope)
+                    && decoder.isReady(record, deliveryScope);
+        }
+
+        @Override
+        public @Nullable DecodedParts select(Record record) {
+            var selected = accepts(record) ? decoder.decode(record, deliveryScope) : null;
+            steps += decoder.takeSteps();
+            return selected;
+        }
+
+        private boolean accepts(Record record) {
+            var evaluation = matcher.evaluate(record, decoder.decode(record, filterScope));
             steps += evaluation.steps();
             switch (evaluation.result()) {
                 case NO_MATCH, INAPPLICABLE -> {
@@ -143,11 +191,6 @@ final class ConsumeFilter implements AutoCloseable {
                 case MATCH -> {}
             }
             return true;
-        }
-
-        @Override
-        public boolean isExhausted() {
-            return steps >= MAX_STEPS_PER_DELIVERY;
         }
     }
 

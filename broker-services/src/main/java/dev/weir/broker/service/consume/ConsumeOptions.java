@@ -30,6 +30,7 @@ public final class ConsumeOptions {
     private final int maxRecords;
     private final int maxDeliveries;
     private final boolean untilEnd;
+    private final boolean decodes;
     private final int processingTimeoutMs;
 
     private ConsumeOptions(Builder builder) {
@@ -37,6 +38,7 @@ public final class ConsumeOptions {
         maxRecords = builder.maxRecords;
         maxDeliveries = builder.maxDeliveries;
         untilEnd = builder.untilEnd;
+        decodes = builder.decodes;
         processingTimeoutMs = builder.processingTimeoutMs;
     }
 
@@ -67,6 +69,10 @@ public final class ConsumeOptions {
         return processingTimeoutMs;
     }
 
+    boolean decodes() {
+        return decodes;
+    }
+
     boolean untilEnd() {
         return untilEnd;
     }
@@ -86,6 +92,7 @@ public final class ConsumeOptions {
         private int maxRecords = DEFAULT_RECORDS;
         private int maxDeliveries = DEFAULT_DELIVERIES;
         private boolean untilEnd;
+        private boolean decodes;
         private int processingTimeoutMs = MemberLiveness.processingTimeoutMs(0);
 
         private Builder(String group, GroupSubscription subscription) {
@@ -160,6 +167,13 @@ public final class ConsumeOptions {
         /// the stream starts. By default, it waits for new records.
         public Builder untilEnd(boolean isEnabled) {
             untilEnd = isEnabled;
+            return this;
+        }
+
+        /// Sets whether deliveries include the JSON of the keys and values that have a schema. By
+        /// default, they do not.
+        public Builder decode(boolean isEnabled) {
+            decodes = isEnabled;
             return this;
         }
 

@@ -10,6 +10,7 @@ import dev.weir.broker.foundation.limits.memory.MemoryBudget;
 import dev.weir.broker.foundation.limits.request.FairThreadPool;
 import dev.weir.broker.foundation.limits.request.RequestResources;
 import dev.weir.broker.foundation.security.RequestContext;
+import dev.weir.broker.service.schema.decode.SchemaDecoders;
 import dev.weir.broker.service.transaction.session.ResultCommitter;
 import dev.weir.broker.service.transaction.session.TransactService;
 import dev.weir.time.Clock;
@@ -48,6 +49,7 @@ public final class ConsumeService {
                     "decompress",
                     Math.min(Runtime.getRuntime().availableProcessors(), HeapScale.of(4)),
                     2);
+    final SchemaDecoders decoders;
     final Clock clock;
     final long sessionTimeoutMs;
 
@@ -72,7 +74,8 @@ public final class ConsumeService {
             RequestResources resources,
             OpenStreamRegistry streams,
             Clock clock,
-            long sessionTimeoutMs) {
+            long sessionTimeoutMs,
+            SchemaDecoders decoders) {
         this.backends = backends;
         this.committers = committers;
         this.groupFilters = groupFilters;
@@ -83,6 +86,7 @@ public final class ConsumeService {
         this.streams = streams;
         this.clock = clock;
         this.sessionTimeoutMs = sessionTimeoutMs;
+        this.decoders = decoders;
     }
 
     /// Creates a stream, which holds no resources until [ConsumeStream#start].

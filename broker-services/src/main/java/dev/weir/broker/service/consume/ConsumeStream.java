@@ -189,11 +189,14 @@ public final class ConsumeStream implements OpenStreamRegistry.Stream {
         this.filter =
                 new ConsumeFilter(
                         expression,
-                        expression.isEmpty()
+                        expression.isEmpty() && !options.decodes()
                                 ? service.decompressionThreads.forWaitingOwner(caller.owner())
                                 : FilterThreads.forStream(caller.owner()),
                         throttle,
-                        quotas.throttle(QuotaKey.REQUEST_PERCENTAGE, caller, clientId));
+                        quotas.throttle(QuotaKey.REQUEST_PERCENTAGE, caller, clientId),
+                        service.decoders,
+                        caller,
+                        options.decodes());
         this.results =
                 new ConsumeResults(
                         () ->
@@ -446,21 +449,25 @@ public final class ConsumeStream implements OpenStreamRegistry.Stream {
             if (responder.isReady()) {
                 unsent.onSent();
             }
-            if (canDeliver() && !buffered.isEmpty()) {
+            if (buffered.isEmpty()) {
+                filter.clearSchemaLookups();
+            }
+            boolean canDeliver = canDeliver();
+            if (canDeliver && !buffered.isEmpty()) {
                 deliverNext();
                 var _ = reserveOrDropReadAhead(member);
                 // A filter can take long to empty the buffer, without ever waiting for the client.
-                if (!filter.expression().isEmpty()
+                if ((options.decodes() || !filter.expression().isEmpty())
                         && service.clock.monotonicMs() - lastPollMs >= MAX_POLL_INTERVAL_MS) {
                     pollPaused(member, Duration.ZERO);
                 }
-            } else if (canDeliver() && !memory.isWaiting()) {
+            } else if (canDeliver && !memory.isWaiting()) {
                 isPaused = false;
                 member.resume(
                         endOffsets == null ? member.assignment() : endOffsets.readable(member));
                 pollBatches(member);
             } else if (memory.isWaiting() || !awaitSignal()) {
-                // The client is slow or throttled, or memory is short.
+                // The client is slow or throttled, memory is short, or a schema is missing.
                 pollPaused(member, pollTimeout());
             }
             countSkips(member);
@@ -510,6 +517,9 @@ public final class ConsumeStream implements OpenStreamRegistry.Stream {
 
     private Optional<FetchedBatch> poll(ConsumeMember member, Duration timeout) {
         var polled = member.pollBatch(timeout);
+        if (polled.isPresent()) {
+            filter.clearSchemaLookups();
+        }
         lastPollMs = service.clock.monotonicMs();
         return polled.filter(batch -> endOffsets == null || endOffsets.admit(member, batch));
     }

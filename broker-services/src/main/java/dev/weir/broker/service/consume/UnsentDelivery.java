@@ -2,8 +2,7 @@
 package dev.weir.broker.service.consume;
 
 import dev.weir.broker.foundation.limits.memory.FetchMemoryLimiter;
-import dev.weir.broker.service.fetch.model.RecordCopies;
-import dev.weir.record.Record;
+import dev.weir.broker.service.fetch.model.ResponseRecord;
 
 import java.util.List;
 
@@ -26,9 +25,9 @@ final class UnsentDelivery implements AutoCloseable {
     ///
     /// @param onReserved if the delivery does not fit, run when it should be built again
     /// @return whether it fits
-    boolean tryReserve(List<Record> records, Runnable onReserved) {
+    boolean tryReserve(List<ResponseRecord> records, Runnable onReserved) {
         onSent();
-        long bytes = records.stream().mapToLong(RecordCopies::sizeOf).sum();
+        long bytes = records.stream().mapToLong(ResponseRecord::sizeBytes).sum();
         if (bytes <= 2L * ConsumeOptions.CREDIT_BYTES) {
             uncountedBytes = bytes;
         } else if (!memory.tryAdd(bytes)) {

@@ -47,6 +47,7 @@ final class PartitionScan {
     private final ScanQuery query;
     private final ResourceOwner owner;
     private final CompiledFilterCache filters;
+    private final ScanDecoding decoding;
     private final ScanQuotas quotas;
     private final FetchMemoryLimiter memory;
     private final OptionalInt knownEpoch;
@@ -65,6 +66,7 @@ final class PartitionScan {
             ScanQuery query,
             ResourceOwner owner,
             CompiledFilterCache filters,
+            ScanDecoding decoding,
             ScanQuotas quotas,
             FetchMemoryLimiter memory) {
         this.replica = replica;
@@ -72,6 +74,7 @@ final class PartitionScan {
         this.query = query;
         this.owner = owner;
         this.filters = filters;
+        this.decoding = decoding;
         this.quotas = quotas;
         this.memory = memory;
         this.knownEpoch =
@@ -243,7 +246,7 @@ final class PartitionScan {
             long first = Math.max(offset, data.logStartOffset());
             Function<RecordMatcher, ScanOutcome> work =
                     filter ->
-                            new ScanSummarizer(query, first, filter)
+                            decoding.newSummarizer(query, first, filter)
                                     .summarize(batches, data.logStartOffset(), version);
             if (!ScanSummarizer.needsDecoding(query, batches)) {
                 return quotas.runTimed(
@@ -253,10 +256,13 @@ final class PartitionScan {
                 throw new ApiException(errors.of(new FetchOutcome.Overloaded("fetch memory")));
             }
             // This wait has no deadline, because the slice must outlive the task.
-            return CompletableFuture.supplyAsync(
-                            () -> result.isDone() ? result.join() : decode(work),
-                            FilterThreads.forCall(owner))
-                    .join();
+            return decoding.summarize(
+                    first,
+                    () ->
+                            CompletableFuture.supplyAsync(
+                                            () -> result.isDone() ? result.join() : decode(work),
+                                            FilterThreads.forCall(owner))
+                                    .join());
         } catch (RuntimeException e) {
             if (Failures.unwrap(e) instanceof RecordFormatException corrupt) {
                 throw new ApiException(

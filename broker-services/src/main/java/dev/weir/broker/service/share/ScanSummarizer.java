@@ -6,6 +6,8 @@ import dev.weir.broker.service.group.share.core.LogVersion;
 import dev.weir.broker.service.group.share.core.ScanOutcome;
 import dev.weir.broker.service.group.share.core.ScanQuery;
 import dev.weir.broker.service.group.share.core.ShareLimits;
+import dev.weir.broker.service.schema.decode.DecodeScope;
+import dev.weir.broker.service.schema.decode.SchemaDecoder;
 import dev.weir.record.Record;
 import dev.weir.record.RecordBatch;
 import dev.weir.record.RecordBatches;
@@ -25,7 +27,8 @@ import java.util.zip.CRC32C;
 /// sizes and, for order per key, the hashes of their keys.
 ///
 /// The group never returns to an offset that a summary leaves out. A record that the filter cannot
-/// evaluate is therefore included, and a summary ends before a corrupt record.
+/// evaluate is therefore included, and a summary ends before a record that is corrupt or whose
+/// schema is not loaded yet.
 ///
 /// Not thread-safe; summarizes one read.
 final class ScanSummarizer {
@@ -35,16 +38,26 @@ final class ScanSummarizer {
 
     private final ScanQuery query;
     private final RecordMatcher filter;
+    private final SchemaDecoder decoder;
+    private final DecodeScope scope;
     private final List<ScanOutcome.Run> runs = new ArrayList<>();
     private long nextOffset;
     private int recordCount;
     private long steps;
 
     /// @param offset the first offset to examine
-    ScanSummarizer(ScanQuery query, long offset, RecordMatcher filter) {
+    /// @param scope the parts to decode for the filter
+    ScanSummarizer(
+            ScanQuery query,
+            long offset,
+            RecordMatcher filter,
+            SchemaDecoder decoder,
+            DecodeScope scope) {
         this.query = query;
         this.nextOffset = offset;
         this.filter = filter;
+        this.decoder = decoder;
+        this.scope = scope;
     }
 
     /// Returns whether the headers of the batches are not enough for a summary.
@@ -111,7 +124,9 @@ final class ScanSummarizer {
     }
 
     private boolean isExhausted() {
-        return recordCount >= ShareLimits.MAX_RECORDS || steps >= MAX_STEPS;
+        return recordCount >= ShareLimits.MAX_RECORDS
+                || steps >= MAX_STEPS
+                || decoder.lookups().hasMissing();
     }
 
     private void add(RecordBatch batch) {
@@ -138,6 +153,9 @@ final class ScanSummarizer {
         try (var reader = RecordReader.open(batch)) {
             while (reader.hasNext() && !isExhausted()) {
                 var record = reader.next();
+                if (record.offset() >= nextOffset && !decoder.isReady(record, scope)) {
+                    return;
+                }
                 if (record.offset() >= nextOffset && isSelected(record)) {
                     if (record.offset() != first + hashes.size()) {
                         addRun(batch, first, hashes.size(), false, hashes);
@@ -158,8 +176,8 @@ final class ScanSummarizer {
     }
 
     private boolean isSelected(Record record) {
-        var evaluation = filter.evaluate(record);
-        steps += evaluation.steps();
+        var evaluation = filter.evaluate(record, decoder.decode(record, scope));
+        steps += evaluation.steps() + decoder.takeSteps();
         return switch (evaluation.result()) {
             case NO_MATCH, INAPPLICABLE -> false;
             case MATCH, UNDECODABLE, TOO_EXPENSIVE -> true;

@@ -17,6 +17,7 @@ import dev.weir.broker.foundation.security.RequestContext;
 import dev.weir.broker.foundation.security.RequestedTopic;
 import dev.weir.broker.service.group.share.core.ScanOutcome;
 import dev.weir.broker.service.group.share.core.ScanQuery;
+import dev.weir.broker.service.schema.decode.SchemaDecoders;
 import dev.weir.broker.service.share.wire.SharePeerClient;
 import dev.weir.common.limits.ResourceOwner;
 
@@ -37,6 +38,7 @@ public final class ShareScanService {
     private final RequestResources resources;
     private final CompiledFilterCache filters;
     private final ScanQuotas quotas;
+    private final SchemaDecoders decoders;
 
     /// @param filterMemory is charged for compiled filters
     public ShareScanService(
@@ -45,12 +47,14 @@ public final class ShareScanService {
             LeaderRouter router,
             SharePeerClient peers,
             RequestResources resources,
-            MemoryBudget filterMemory) {
+            MemoryBudget filterMemory,
+            SchemaDecoders decoders) {
         this.resolver = resolver;
         this.access = access;
         this.router = router;
         this.peers = peers;
         this.resources = resources;
+        this.decoders = decoders;
         this.quotas = new ScanQuotas(resources.quotas());
         this.filters = new CompiledFilterCache(filterMemory, router.scheduler());
     }
@@ -84,6 +88,8 @@ public final class ShareScanService {
                                                     query,
                                                     owner,
                                                     filters,
+                                                    new ScanDecoding(
+                                                            decoders, topic.name(), owner, caller),
                                                     quotas,
                                                     memory)
                                             .start(),

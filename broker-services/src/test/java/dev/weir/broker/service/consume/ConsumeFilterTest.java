@@ -3,6 +3,8 @@ package dev.weir.broker.service.consume;
 
 import static dev.weir.broker.service.consume.ConsumeFixture.P0;
 import static dev.weir.broker.service.consume.ConsumeFixture.options;
+import static dev.weir.broker.service.schema.decode.InMemorySchemas.number;
+import static dev.weir.testkit.Await.await;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -10,6 +12,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.weir.broker.foundation.limits.quota.TestQuotas;
 import dev.weir.broker.foundation.security.TestCallers;
+import dev.weir.broker.service.schema.decode.InMemorySchemas;
 import dev.weir.client.FetchedBatch;
 import dev.weir.common.security.QuotaKey;
 import dev.weir.record.Compression;
@@ -17,6 +20,7 @@ import dev.weir.record.RecordBatch;
 import dev.weir.record.RecordBatchBuilder;
 
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import java.time.Duration;
@@ -124,7 +128,15 @@ class ConsumeFilterTest {
                 fixture.resources
                         .quotas()
                         .throttle(QuotaKey.REQUEST_PERCENTAGE, TestCallers.ANONYMOUS, "");
-        try (var filter = new ConsumeFilter("true", Runnable::run, quota, quota);
+        try (var filter =
+                        new ConsumeFilter(
+                                "true",
+                                Runnable::run,
+                                quota,
+                                quota,
+                                fixture.schemas.decoders(),
+                                TestCallers.ANONYMOUS,
+                                false);
                 var buffer = new ConsumeBatchBuffer(false)) {
             filter.compile(fixture.filterMemory);
             buffer.add(FetchedBatch.of(P0, 0, InMemoryConsumeBackend.batch(1, 1)));
@@ -169,6 +181,40 @@ class ConsumeFilterTest {
 
         assertThat(fixture.awaitEnd()).startsWith("NODE_OVERLOADED");
         assertThat(backend.hasJoined).isFalse();
+    }
+
+    @Test
+    @Tag("long")
+    void unavailableRegistryDelaysTheStreamWithoutSkippingARecord() {
+        fixture.schemas.register(1, "t-value", InMemorySchemas.NUMBER);
+        fixture.schemas.isAvailable = false;
+        appendBytes(OTHER.getBytes(UTF_8), number(1, 1), number(1, 2));
+
+        fixture.start(options(), P0);
+        await("a failed lookup").until(() -> fixture.schemas.loads.get() > 0);
+        assertThat(fixture.deliveries).isEmpty();
+        assertThat(backend.committed).isEqualTo(Map.of(P0, 1L));
+
+        fixture.schemas.isAvailable = true;
+        await("a delivery").until(() -> !fixture.deliveries.isEmpty());
+        assertThat(fixture.deliveries).containsExactly("1: t-0 [1]");
+    }
+
+    @Test
+    void schemaThatWasUnknownIsLookedUpAgainForNewerRecords() {
+        appendBytes(number(1, 2));
+        fixture.start(options(), P0);
+        await("a delivery").until(() -> fixture.deliveries.size() == 1);
+
+        fixture.schemas.register(1, "t-value", InMemorySchemas.NUMBER);
+        appendBytes(number(1, 2), number(1, 1));
+
+        await("a delivery").until(() -> fixture.deliveries.size() == 2);
+        assertThat(fixture.deliveries).containsExactly("1: t-0 [0]", "2: t-0 [2]");
+    }
+
+    private void appendBytes(byte[]... values) {
+        backend.append(P0, RecordBatch.at(InMemorySchemas.batch(values), 0));
     }
 
     private void append(String... values) {

@@ -15,11 +15,12 @@ import dev.weir.broker.foundation.limits.memory.MemoryBudget;
 import dev.weir.broker.foundation.limits.request.RequestResources;
 import dev.weir.broker.foundation.metrics.RequestMeters;
 import dev.weir.broker.foundation.security.TestCallers;
+import dev.weir.broker.service.fetch.model.ResponseRecord;
 import dev.weir.broker.service.group.core.AssignmentStrategy;
 import dev.weir.broker.service.group.core.GroupSubscription;
+import dev.weir.broker.service.schema.decode.InMemorySchemas;
 import dev.weir.broker.service.transaction.session.ScriptedTransactions;
 import dev.weir.client.TopicPartition;
-import dev.weir.record.Record;
 
 import org.jspecify.annotations.Nullable;
 
@@ -48,6 +49,7 @@ final class ConsumeFixture implements AutoCloseable {
     static final int DELIVERY_BYTES = 1_000;
 
     final InMemoryConsumeBackend backend = new InMemoryConsumeBackend();
+    final InMemorySchemas schemas = new InMemorySchemas();
     final ScriptedTransactions transactions = new ScriptedTransactions();
     final MemoryBudget readAheadMemory = new MemoryBudget(MEMORY_BYTES);
     final MemoryBudget filterMemory = new MemoryBudget(MEMORY_BYTES);
@@ -104,7 +106,8 @@ final class ConsumeFixture implements AutoCloseable {
                         resources,
                         streams,
                         backend,
-                        SESSION_TIMEOUT_MS);
+                        SESSION_TIMEOUT_MS,
+                        schemas.decoders());
         return service.openStream(
                 TestCallers.ANONYMOUS,
                 options.build(),
@@ -195,7 +198,7 @@ final class ConsumeFixture implements AutoCloseable {
             if (!isClientReading) {
                 isTransportReady = false;
             }
-            var offsets = delivery.records().stream().map(Record::offset).toList();
+            var offsets = delivery.records().stream().map(ResponseRecord::offset).toList();
             deliveries.add(delivery.id() + ": " + delivery.partition() + " " + offsets);
         }
 

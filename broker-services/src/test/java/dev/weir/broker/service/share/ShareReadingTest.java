@@ -12,6 +12,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.weir.broker.cluster.routing.ManualScheduler;
 import dev.weir.broker.foundation.limits.memory.FetchMemoryLimiter;
+import dev.weir.broker.foundation.security.TestCallers;
 import dev.weir.broker.service.fetch.filter.FilterSpec;
 import dev.weir.broker.service.fetch.filter.RecordMatcher;
 import dev.weir.broker.service.group.share.core.Acknowledgement;
@@ -20,6 +21,8 @@ import dev.weir.broker.service.group.share.core.LogVersion;
 import dev.weir.broker.service.group.share.core.ScanOutcome;
 import dev.weir.broker.service.group.share.core.ScanQuery;
 import dev.weir.broker.service.group.share.core.ShareResult;
+import dev.weir.broker.service.schema.decode.DecodeScope;
+import dev.weir.broker.service.schema.decode.InMemorySchemas;
 import dev.weir.broker.service.share.model.PartitionBatches;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.record.Compression;
@@ -157,7 +160,12 @@ class ShareReadingTest {
             log.put(batch.bytes());
         }
         var filter = RecordMatcher.compile(new FilterSpec(FilterSpec.Mode.WORDS, words));
-        return new ScanSummarizer(query, offset, filter)
+        return new ScanSummarizer(
+                        query,
+                        offset,
+                        filter,
+                        new InMemorySchemas().decoders().open(TestCallers.ANONYMOUS),
+                        DecodeScope.NONE)
                 .summarize(RecordBatches.in(log.flip()), 0, query.log());
     }
 

@@ -2,8 +2,12 @@
 package dev.weir.broker.service.share.receive;
 
 import dev.weir.broker.service.fetch.model.RecordCopies;
+import dev.weir.broker.service.fetch.model.ResponseRecord;
 import dev.weir.broker.service.group.share.core.Acknowledgement;
 import dev.weir.broker.service.group.share.core.AcquiredRange;
+import dev.weir.broker.service.schema.decode.DecodeScope;
+import dev.weir.broker.service.schema.decode.DecodedParts;
+import dev.weir.broker.service.schema.decode.SchemaDecoder;
 import dev.weir.broker.service.share.model.ShareSession;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.record.Compression;
@@ -11,6 +15,8 @@ import dev.weir.record.Record;
 import dev.weir.record.RecordBatch;
 import dev.weir.record.RecordFormatException;
 import dev.weir.record.RecordReader;
+
+import org.jspecify.annotations.Nullable;
 
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
@@ -25,6 +31,8 @@ import java.util.List;
 /// this delivery does not count for them. Every locked offset ends up in either [#entries] or
 /// [#omitted].
 ///
+/// The response also ends before a record whose schema is not loaded yet.
+///
 /// Not thread-safe.
 final class AcquiredRecords {
 
@@ -34,6 +42,9 @@ final class AcquiredRecords {
     /// No further batch is opened after this many bytes, including those of skipped records.
     private static final int MAX_DECODED_BYTES = 16 * MAX_BYTES;
 
+    /// No further record is converted to JSON after this work; see [SchemaDecoder#takeSteps].
+    private static final long MAX_STEPS = 4_000_000;
+
     /// The approximate heap of the objects for one record or header, and for its message.
     private static final int OBJECT_BYTES = 256;
 
@@ -41,28 +52,36 @@ final class AcquiredRecords {
     private static final int ENVELOPE_BYTES = 32;
 
     /// A record to deliver, which shares no memory with its batch.
-    record Entry(String topic, TopicIdPartition partition, Record record, int deliveryCount) {}
+    record Entry(
+            String topic, TopicIdPartition partition, ResponseRecord record, int deliveryCount) {}
 
     private final List<Entry> entries = new ArrayList<>();
     private final List<Acknowledgement> omitted = new ArrayList<>();
+    private final @Nullable SchemaDecoder decoder;
+    private long steps;
     private long responseBytes;
     private long objectBytes;
     private long decodedBytes;
     private boolean isFull;
 
-    private AcquiredRecords(List<ShareSession.Delivery> fetched, boolean isFull) {
+    private AcquiredRecords(
+            List<ShareSession.Delivery> fetched, @Nullable SchemaDecoder decoder, boolean isFull) {
+        this.decoder = decoder;
         this.isFull = isFull;
         fetched.forEach(partition -> new PartitionDecoder(partition).decode());
     }
 
     /// Decodes the partitions in the given order.
-    static AcquiredRecords decode(List<ShareSession.Delivery> fetched) {
-        return new AcquiredRecords(fetched, false);
+    ///
+    /// @param decoder null if the client has not asked for JSON
+    static AcquiredRecords decode(
+            List<ShareSession.Delivery> fetched, @Nullable SchemaDecoder decoder) {
+        return new AcquiredRecords(fetched, decoder, false);
     }
 
     /// Returns all records to the group without decoding them.
     static AcquiredRecords omitAll(List<ShareSession.Delivery> fetched) {
-        return new AcquiredRecords(fetched, true);
+        return new AcquiredRecords(fetched, null, true);
     }
 
     static boolean hasCompressedBatch(List<ShareSession.Delivery> fetched) {
@@ -142,16 +161,33 @@ final class AcquiredRecords {
             if (!hasOffsetBelow(record.offset() + 1)) {
                 return;
             }
-            if (entries.isEmpty() || responseBytes + bytes <= MAX_BYTES) {
-                int deliveryCount = removeBelow(record.offset() + 1).deliveryCount();
-                var copy = RecordCopies.copy(record, Integer.MAX_VALUE);
-                entries.add(new Entry(fetched.topic(), fetched.partition(), copy, deliveryCount));
-                responseBytes += bytes;
-                objectBytes += (1L + record.headers().size()) * OBJECT_BYTES;
-                isFull = responseBytes >= MAX_BYTES;
-            } else {
+            var copy = fits(bytes) ? copyIfReady(record) : null;
+            bytes += copy == null ? 0 : copy.decoded().sizeBytes();
+            if (copy == null || !fits(bytes)) {
                 isFull = true;
+                return;
             }
+            int deliveryCount = removeBelow(record.offset() + 1).deliveryCount();
+            entries.add(new Entry(fetched.topic(), fetched.partition(), copy, deliveryCount));
+            responseBytes += bytes;
+            objectBytes += (1L + record.headers().size()) * OBJECT_BYTES;
+            isFull = responseBytes >= MAX_BYTES || steps >= MAX_STEPS;
+        }
+
+        private boolean fits(long bytes) {
+            return entries.isEmpty() || responseBytes + bytes <= MAX_BYTES;
+        }
+
+        private @Nullable ResponseRecord copyIfReady(Record record) {
+            if (decoder == null) {
+                return ResponseRecord.copyOf(record, DecodedParts.NONE);
+            }
+            if (!decoder.isReady(record, DecodeScope.ALL)) {
+                return null;
+            }
+            var decoded = decoder.decode(record, DecodeScope.ALL);
+            steps += decoder.takeSteps();
+            return ResponseRecord.copyOf(record, decoded);
         }
 
         private boolean hasOffsetBelow(long endOffset) {

@@ -15,12 +15,14 @@ import java.util.List;
 /// @param maxUnacknowledged the most deliveries that are not accepted, released or rejected yet; 0
 ///   is replaced by 1
 /// @param processingTimeoutMs see [MemberLiveness#processingTimeoutMs]
+/// @param decodes whether to add the JSON of the keys and values that have a schema
 public record ReceiveOptions(
         String group,
         List<String> topics,
         int maxUnacknowledged,
         String clientId,
-        int processingTimeoutMs) {
+        int processingTimeoutMs,
+        boolean decodes) {
 
     /// Applies the defaults.
     ///

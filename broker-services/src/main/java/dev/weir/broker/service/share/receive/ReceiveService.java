@@ -10,6 +10,7 @@ import dev.weir.broker.foundation.limits.memory.FetchMemoryLimiter;
 import dev.weir.broker.foundation.limits.memory.MemoryBudget;
 import dev.weir.broker.foundation.limits.request.RequestResources;
 import dev.weir.broker.foundation.security.RequestContext;
+import dev.weir.broker.service.schema.decode.SchemaDecoders;
 import dev.weir.broker.service.share.model.ShareService;
 import dev.weir.time.Clock;
 
@@ -30,6 +31,7 @@ public final class ReceiveService {
     final ShareService members;
     final FetchMemoryLimiter batchMemory;
     final RequestResources resources;
+    final SchemaDecoders decoders;
     final Clock clock;
     final long sessionTimeoutMs;
 
@@ -48,7 +50,8 @@ public final class ReceiveService {
             RequestResources resources,
             OpenStreamRegistry streams,
             Clock clock,
-            long sessionTimeoutMs) {
+            long sessionTimeoutMs,
+            SchemaDecoders decoders) {
         this.members = members;
         this.subscriptions = subscriptions;
         this.batchMemory = batchMemory;
@@ -56,6 +59,7 @@ public final class ReceiveService {
         this.streams = streams;
         this.clock = clock;
         this.sessionTimeoutMs = sessionTimeoutMs;
+        this.decoders = decoders;
     }
 
     /// Starts a stream.

@@ -99,6 +99,7 @@ public final class ReceiveStream implements OpenStreamRegistry.Stream {
     private volatile boolean isCancelled;
 
     // Confined to the stream's thread.
+    private final ReceiveDecoding decoding;
     private List<Acknowledgement> omitted = List.of();
     private @Nullable Fetch inFlight;
     private int lockDurationMs;
@@ -128,6 +129,7 @@ public final class ReceiveStream implements OpenStreamRegistry.Stream {
         this.membership =
                 new ReceiveMembership(
                         service.members, options, caller, this::nowMs, this::wake, this::fail);
+        this.decoding = new ReceiveDecoding(service.decoders.open(caller), options.decodes());
     }
 
     /// Queues an acknowledgement, unless the stream is ending. Call [#onRequestEnd] after the last
@@ -332,6 +334,10 @@ public final class ReceiveStream implements OpenStreamRegistry.Stream {
         if (capacity == 0 || topics.isEmpty() || !wantsRecords() || !allowance.tryAdmit()) {
             return ShareDemand.NONE;
         }
+        if (!decoding.tryAdmit(this::wake, nowMs())) {
+            decoding.takeFailure().ifPresent(responder::sendUnavailable);
+            return ShareDemand.NONE;
+        }
         return new ShareDemand(
                 topics, Collections.emptySortedSet(), capacity, allowance.maxFetchBytes(), false);
     }
@@ -386,13 +392,17 @@ public final class ReceiveStream implements OpenStreamRegistry.Stream {
 
     private void deliver(List<ShareSession.Delivery> fetched) {
         window.invalidateReacquired(fetched);
-        var records = wantsRecords() ? allowance.decode(fetched) : AcquiredRecords.omitAll(fetched);
+        var records =
+                wantsRecords()
+                        ? allowance.decode(fetched, decoding.decoderForFetch(nowMs()))
+                        : AcquiredRecords.omitAll(fetched);
         if (!wantsRecords()) {
             // The stream may also have begun to end while it waited for a decompression thread.
             records = AcquiredRecords.omitAll(fetched);
         }
         omitted = records.omitted();
         if (!records.entries().isEmpty()) {
+            decoding.onDelivered();
             var deliveries = window.add(records.entries());
             liveness.onDelivery(deliveries.getLast().id(), options.processingTimeoutMs());
             // A record of the maximum size leaves no space for errors within gRPC's message limit.

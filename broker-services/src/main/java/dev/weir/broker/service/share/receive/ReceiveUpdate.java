@@ -2,7 +2,7 @@
 package dev.weir.broker.service.share.receive;
 
 import dev.weir.broker.foundation.error.ApiError;
-import dev.weir.record.Record;
+import dev.weir.broker.service.fetch.model.ResponseRecord;
 
 import org.jspecify.annotations.Nullable;
 
@@ -18,7 +18,7 @@ public record ReceiveUpdate(List<Delivery> deliveries, List<Outcome> outcomes, i
     /// @param id numbered from 1 on each stream
     /// @param record shares no memory with its batch
     public record Delivery(
-            long id, String topic, int partition, Record record, int deliveryCount) {}
+            long id, String topic, int partition, ResponseRecord record, int deliveryCount) {}
 
     /// The result of an acknowledgement.
     ///

@@ -6,8 +6,11 @@ import dev.weir.broker.foundation.limits.quota.Throttle;
 import dev.weir.broker.foundation.limits.request.RequestResources;
 import dev.weir.broker.foundation.security.RequestContext;
 import dev.weir.broker.service.fetch.filter.FilterThreads;
+import dev.weir.broker.service.schema.decode.SchemaDecoder;
 import dev.weir.broker.service.share.model.ShareSession;
 import dev.weir.common.security.QuotaKey;
+
+import org.jspecify.annotations.Nullable;
 
 import java.util.ArrayList;
 import java.util.Collections;
@@ -66,18 +69,22 @@ final class ResponseAllowance implements AutoCloseable {
     }
 
     /// Decodes the records for the next response, and counts their memory. Blocks if a batch is
-    /// compressed: a thread pool limits how many streams hold uncounted decompressed records.
-    AcquiredRecords decode(List<ShareSession.Delivery> fetched) {
+    /// compressed or there is a `decoder`: a thread pool limits how many streams hold uncounted
+    /// records.
+    AcquiredRecords decode(List<ShareSession.Delivery> fetched, @Nullable SchemaDecoder decoder) {
         var rotated = new ArrayList<>(fetched);
         Collections.rotate(rotated, rotation++);
         Executor threads =
-                AcquiredRecords.hasCompressedBatch(fetched) ? decompressionThreads : Runnable::run;
+                decoder != null || AcquiredRecords.hasCompressedBatch(fetched)
+                        ? decompressionThreads
+                        : Runnable::run;
         Executor timed = task -> threads.execute(() -> timeQuota.runTimed(task));
-        return CompletableFuture.supplyAsync(() -> decodeAndCount(rotated), timed).join();
+        return CompletableFuture.supplyAsync(() -> decodeAndCount(rotated, decoder), timed).join();
     }
 
-    private AcquiredRecords decodeAndCount(List<ShareSession.Delivery> fetched) {
-        var records = AcquiredRecords.decode(fetched);
+    private AcquiredRecords decodeAndCount(
+            List<ShareSession.Delivery> fetched, @Nullable SchemaDecoder decoder) {
+        var records = AcquiredRecords.decode(fetched, decoder);
         // Adding at least one byte ends a reservation for which no records are left.
         long bytes = Math.max(records.memoryBytes(), hasAwaitedMemory ? 1 : 0);
         hasAwaitedMemory = !memory.tryAdd(bytes);

@@ -23,6 +23,8 @@ import dev.weir.broker.service.group.share.core.AcquiredRange;
 import dev.weir.broker.service.group.share.core.ShareDemand;
 import dev.weir.broker.service.group.share.core.ShareEvent;
 import dev.weir.broker.service.group.share.core.ShareResult;
+import dev.weir.broker.service.schema.decode.DecodedData;
+import dev.weir.broker.service.schema.decode.InMemorySchemas;
 import dev.weir.broker.service.share.model.ShareService;
 import dev.weir.broker.service.share.model.ShareSession;
 import dev.weir.common.TopicIdPartition;
@@ -32,6 +34,7 @@ import dev.weir.time.Clock;
 
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import java.util.List;
@@ -63,6 +66,8 @@ class ReceiveStreamTest {
     private final ManualScheduler timers = new ManualScheduler();
     private final ScriptedSession session = new ScriptedSession();
     private final Transport transport = new Transport();
+    private final InMemorySchemas schemas = new InMemorySchemas();
+    private boolean decodes;
     private ReceiveStream stream;
 
     @AfterEach
@@ -214,6 +219,31 @@ class ReceiveStreamTest {
         await("further heartbeats").until(() -> session.heartbeats.get() >= earlier + 3);
     }
 
+    @Test
+    @Tag("long")
+    void unavailableRegistryUsesUpNoDeliveryAttempt() throws Exception {
+        schemas.register(1, "t-value", InMemorySchemas.NUMBER);
+        schemas.isAvailable = false;
+        decodes = true;
+        var batch = InMemorySchemas.batch(InMemorySchemas.number(1, 7));
+        var fetched =
+                new ShareSession.Delivery(
+                        "t", PARTITION, List.of(batch), List.of(new AcquiredRange(0, 0, 1)));
+        start(1);
+
+        next(session.fetches).respond(fetched);
+        var returning = next(session.fetches);
+        assertThat(returning.acknowledgements()).containsExactly("UNDELIVERED 0-0");
+        assertThat(returning.request.demand().maxRecords()).isZero();
+        returning.respond();
+        assertThat(next(transport.unavailable).message()).isEqualTo("registry is down");
+
+        schemas.isAvailable = true;
+        next(session.fetches).respond(fetched);
+        var record = next(transport.updates).deliveries().getFirst().record();
+        assertThat(record.decoded().value()).extracting(DecodedData::json).isEqualTo("{\"n\":7}");
+    }
+
     private void start(int maxUnacknowledged) {
         var service =
                 new ReceiveService(
@@ -223,8 +253,9 @@ class ReceiveStreamTest {
                         resources,
                         streams,
                         Clock.SYSTEM,
-                        15_000);
-        var options = new ReceiveOptions("g", List.of("t"), maxUnacknowledged, "", 0);
+                        15_000,
+                        schemas.decoders());
+        var options = new ReceiveOptions("g", List.of("t"), maxUnacknowledged, "", 0, decodes);
         stream =
                 service.start(
                         TestCallers.ANONYMOUS,
@@ -338,6 +369,7 @@ class ReceiveStreamTest {
     private static final class Transport implements ReceiveStream.Responder {
         final BlockingQueue<ReceiveUpdate> updates = new LinkedBlockingQueue<>();
         final BlockingQueue<Optional<ApiError>> ends = new LinkedBlockingQueue<>();
+        final BlockingQueue<ApiError> unavailable = new LinkedBlockingQueue<>();
         volatile boolean isReading = true;
         private volatile boolean isReady = true;
 
@@ -360,7 +392,9 @@ class ReceiveStreamTest {
         public void sendDrained() {}
 
         @Override
-        public void sendUnavailable(ApiError cause) {}
+        public void sendUnavailable(ApiError cause) {
+            unavailable.add(cause);
+        }
 
         @Override
         public void reset() {}
