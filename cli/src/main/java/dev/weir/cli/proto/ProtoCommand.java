@@ -47,6 +47,7 @@ public final class ProtoCommand implements Callable<Integer> {
                     "weir/v1/metadata.proto",
                     "weir/v1/produce.proto",
                     "weir/v1/reassignment.proto",
+                    "weir/v1/schema.proto",
                     "weir/v1/security.proto",
                     "weir/v1/share.proto",
                     "weir/v1/transaction.proto");

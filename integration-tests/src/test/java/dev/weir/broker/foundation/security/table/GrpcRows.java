@@ -18,6 +18,7 @@ import dev.weir.api.v1.GroupServiceGrpc;
 import dev.weir.api.v1.MetadataServiceGrpc;
 import dev.weir.api.v1.ProduceServiceGrpc;
 import dev.weir.api.v1.ReassignmentServiceGrpc;
+import dev.weir.api.v1.SchemaServiceGrpc;
 import dev.weir.api.v1.SecurityServiceGrpc;
 import dev.weir.api.v1.ShareGroupServiceGrpc;
 import dev.weir.api.v1.TransactionServiceGrpc;
@@ -53,6 +54,7 @@ record GrpcRows(SecretTopicCluster cluster) {
                         metadata(),
                         produce(),
                         reassignment(),
+                        schema(),
                         security(),
                         transactionAdmin(),
                         internal())
@@ -117,6 +119,45 @@ record GrpcRows(SecretTopicCluster cluster) {
                 request(AdminServiceGrpc.getFinalizeUpgradeMethod(), "validate_only: true"));
     }
 
+    private List<Row> schema() {
+        return rows(
+                request(
+                        SchemaServiceGrpc.getRegisterSchemaMethod(),
+                        "subject: '{topic}-value' definition { text: '[\"int\"]' }"),
+                request(
+                        SchemaServiceGrpc.getRegisterSchemaMethod(),
+                        "subject: 'imported' origin { id: 5000 } definition { text: '[\"int\"]' }"),
+                request(
+                        SchemaServiceGrpc.getLookupSchemaMethod(),
+                        "subject: '{topic}-value' definition { text: '[\"int\"]' }"),
+                request(
+                        SchemaServiceGrpc.getCheckSchemaCompatibilityMethod(),
+                        "subject: '{topic}-value' definition { text: '[\"int\"]' }"),
+                request(SchemaServiceGrpc.getGetSchemaMethod(), "id: 1 include_details: true")
+                        .with(LISTS_TOPICS),
+                request(SchemaServiceGrpc.getGetSchemaMethod(), "id: 1").with(LISTS_TOPICS),
+                request(SchemaServiceGrpc.getGetSchemaVersionMethod(), "subject: '{topic}-value'"),
+                request(SchemaServiceGrpc.getListSubjectsMethod(), "include_inactive: true")
+                        .with(LISTS_TOPICS),
+                request(SchemaServiceGrpc.getListSchemaVersionsMethod(), "").with(LISTS_TOPICS),
+                request(
+                        SchemaServiceGrpc.getListSchemaVersionsMethod(),
+                        "subject: '{topic}-value' exact: true"),
+                request(
+                        SchemaServiceGrpc.getListSchemaReferrersMethod(),
+                        "subject: '{topic}-value'"),
+                request(
+                        SchemaServiceGrpc.getDeleteSchemaVersionsMethod(),
+                        "subject: '{topic}-value' version: 99"),
+                request(SchemaServiceGrpc.getGetSchemaSettingsMethod(), "subject: '{topic}-value'"),
+                request(
+                        SchemaServiceGrpc.getAlterSchemaSettingsMethod(),
+                        "subject: '{topic}-value' clear_config: true"),
+                request(SchemaServiceGrpc.getAlterSchemaSettingsMethod(), "clear_mode: true"),
+                request(SchemaServiceGrpc.getDescribeSchemaRegistryMethod(), ""),
+                request(SchemaServiceGrpc.getRaiseNextSchemaIdMethod(), "next_id: 1"));
+    }
+
     private List<Row> clusterStatus() {
         return rows(
                 request(AuditServiceGrpc.getListAuditEventsMethod(), ""),
@@ -167,6 +208,7 @@ record GrpcRows(SecretTopicCluster cluster) {
                                 FetchServiceGrpc.getListOffsetsMethod(),
                                 "topic {ref} position { latest: true }")
                         .with(ROUTED),
+                request(FetchServiceGrpc.getDecodeMethod(), "group_filter_topic {ref}"),
                 request(FetchServiceGrpc.getSearchMethod(), "topic {ref}").with(ROUTED));
     }
 
@@ -291,6 +333,9 @@ record GrpcRows(SecretTopicCluster cluster) {
                                 ProduceServiceGrpc.getAppendMethod(),
                                 "topic {ref} records { records { value: 'a' } }")
                         .with(ROUTED),
+                request(
+                        ProduceServiceGrpc.getEncodeMethod(),
+                        "value_schema { subject: '{topic}-value' }"),
                 request(ProduceServiceGrpc.getInitProducerMethod(), ""));
     }
 

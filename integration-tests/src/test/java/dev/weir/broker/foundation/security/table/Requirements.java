@@ -36,6 +36,7 @@ final class Requirements {
         return Stream.of(
                         grpcRecords(),
                         grpcShareGroups(),
+                        grpcSchemas(),
                         grpcStatus(),
                         grpcAdmin(),
                         grpcReassignment(),
@@ -55,12 +56,20 @@ final class Requirements {
                 grpc("ProduceService/Append", "WRITE topic", "WRITE transactional_id")
                         .variant("in a transaction", "transactional_id")
                         .note("The same applies to `Produce`."),
+                grpc("ProduceService/Encode", "DESCRIBE topic")
+                        .note(
+                                "The topic is the subject without `-key` or `-value`. The same"
+                                    + " applies to the schemas of a `RecordSet`."),
                 grpc("ProduceService/InitProducer", "IDEMPOTENT_WRITE cluster or WRITE topic")
                         .note(ANY_TOPIC),
                 grpc("FetchService/Fetch", "READ topic")
                         .note("Checked for every response on the stream."),
                 grpc("FetchService/Read", "READ topic"),
                 grpc("FetchService/Search", "READ topic"),
+                grpc("FetchService/Decode", "READ topic")
+                        .note(
+                                "Only for `group_filter_topic`. Without it, a schema is used if the"
+                                    + " caller has `DESCRIBE` on one of its subjects."),
                 grpc("FetchService/ListOffsets", "DESCRIBE topic"),
                 grpc("GroupService/Consume", "READ group", "READ topic")
                         .note(PATTERN + " The outputs of a result need `WRITE` on their topics."),
@@ -104,6 +113,38 @@ final class Requirements {
                         .note(
                                 "Also needs `READ` on the dead-letter topic, and `WRITE` on the"
                                         + " source topics."));
+    }
+
+    private static List<Requirement> grpcSchemas() {
+        return List.of(
+                grpc("SchemaService/RegisterSchema", "WRITE topic")
+                        .note(
+                                "The topic of a subject is its name without a final `-key` or"
+                                    + " `-value`. References need `DESCRIBE`."),
+                grpc("SchemaService/RegisterSchema", "ALTER_CONFIGS cluster")
+                        .variant("import", "origin"),
+                grpc("SchemaService/LookupSchema", "DESCRIBE topic"),
+                grpc("SchemaService/CheckSchemaCompatibility", "DESCRIBE topic"),
+                grpc("SchemaService/GetSchema")
+                        .note(
+                                "A schema is reported as unknown without `DESCRIBE` on one of its"
+                                    + " subjects."),
+                grpc("SchemaService/GetSchemaVersion", "DESCRIBE topic"),
+                grpc("SchemaService/ListSubjects").note("Shows only subjects with `DESCRIBE`."),
+                grpc("SchemaService/ListSchemaVersions")
+                        .note("Shows only subjects with `DESCRIBE`."),
+                grpc("SchemaService/ListSchemaVersions", "DESCRIBE topic")
+                        .variant("one subject", "exact"),
+                grpc("SchemaService/ListSchemaReferrers", "DESCRIBE topic"),
+                grpc("SchemaService/DeleteSchemaVersions", "DELETE topic"),
+                grpc("SchemaService/GetSchemaSettings", "DESCRIBE topic")
+                        .note("The registry's settings need no permission."),
+                grpc("SchemaService/AlterSchemaSettings", "ALTER_CONFIGS topic")
+                        .variant("subject", "subject"),
+                grpc("SchemaService/AlterSchemaSettings", "ALTER_CONFIGS cluster")
+                        .variant("registry, or the mode `IMPORT`", "clear_mode"),
+                grpc("SchemaService/DescribeSchemaRegistry", "DESCRIBE cluster"),
+                grpc("SchemaService/RaiseNextSchemaId", "ALTER_CONFIGS cluster"));
     }
 
     private static List<Requirement> grpcStatus() {

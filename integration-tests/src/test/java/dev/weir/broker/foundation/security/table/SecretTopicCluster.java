@@ -20,6 +20,8 @@ import dev.weir.api.v1.MetadataServiceGrpc;
 import dev.weir.api.v1.ProduceServiceGrpc;
 import dev.weir.api.v1.ReassignPartitionsRequest;
 import dev.weir.api.v1.ReassignmentServiceGrpc;
+import dev.weir.api.v1.RegisterSchemaRequest;
+import dev.weir.api.v1.SchemaServiceGrpc;
 import dev.weir.api.v1.TopicRef;
 import dev.weir.broker.TestCluster;
 import dev.weir.broker.TestTransactionalProducer;
@@ -149,6 +151,7 @@ final class SecretTopicCluster implements AutoCloseable {
         nodes.deleteTopic("secret-deleted");
         // The health report names a topic that has a single replica.
         var _ = createTopic("secret-unreplicated", List.of(1));
+        registerSecretSchema();
         append(OPEN, "text");
         append(SECRET, SECRET_TEXT.repeat(50_000));
         // Only now, because a node closes a connection that stays silent after it opens.
@@ -241,6 +244,14 @@ final class SecretTopicCluster implements AutoCloseable {
                 return name;
             }
         }
+    }
+
+    /// Registers the first schema, which gets the id 1.
+    private void registerSecretSchema() {
+        var request = RegisterSchemaRequest.newBuilder().setSubject(SECRET + "-value");
+        request.getDefinitionBuilder()
+                .setText("{\"type\":\"fixed\",\"name\":\"secret\",\"size\":1}");
+        var _ = SchemaServiceGrpc.newBlockingStub(nodes.channel(1)).registerSchema(request.build());
     }
 
     private static TopicRef ref(String topic) {
