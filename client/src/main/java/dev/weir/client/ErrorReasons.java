@@ -27,6 +27,8 @@ public final class ErrorReasons {
 
     /// The sender of an acknowledgement does not hold the lock of the record. The lock has expired,
     /// or the delivery was already acknowledged. Nothing was changed.
+    public static final String INCOMPATIBLE_SCHEMA = "INCOMPATIBLE_SCHEMA";
+
     public static final String INVALID_RECORD_STATE = "INVALID_RECORD_STATE";
 
     /// The request is for a share group but the ID belongs to a consumer group, or the reverse.
@@ -44,6 +46,7 @@ public final class ErrorReasons {
     public static final String INVALID_REPLICATION_FACTOR = "INVALID_REPLICATION_FACTOR";
     public static final String INVALID_REPLICA_ASSIGNMENT = "INVALID_REPLICA_ASSIGNMENT";
     public static final String INVALID_REQUEST = "INVALID_REQUEST";
+    public static final String INVALID_SCHEMA = "INVALID_SCHEMA";
     public static final String INVALID_TIMESTAMP = "INVALID_TIMESTAMP";
     public static final String INVALID_TOPIC_NAME = "INVALID_TOPIC_NAME";
     public static final String INVALID_TRANSACTION_STATE = "INVALID_TRANSACTION_STATE";
@@ -77,6 +80,10 @@ public final class ErrorReasons {
     public static final String REBALANCE_TIMED_OUT = "REBALANCE_TIMED_OUT";
     public static final String SALVAGE_FAILED = "SALVAGE_FAILED";
     public static final String SALVAGE_REQUIRED = "SALVAGE_REQUIRED";
+    public static final String SCHEMA_CONFLICT = "SCHEMA_CONFLICT";
+    public static final String SCHEMA_NOT_FOUND = "SCHEMA_NOT_FOUND";
+    public static final String SCHEMA_REGISTRY_FULL = "SCHEMA_REGISTRY_FULL";
+    public static final String SCHEMA_REGISTRY_UNAVAILABLE = "SCHEMA_REGISTRY_UNAVAILABLE";
     public static final String SESSION_TIMED_OUT = "SESSION_TIMED_OUT";
     public static final String STORED_BATCH_CORRUPT = "STORED_BATCH_CORRUPT";
     public static final String SUBSCRIPTION_LIMIT = "SUBSCRIPTION_LIMIT";

@@ -99,6 +99,10 @@ public interface WeirClient extends AutoCloseable {
     /// Returns an admin client. It shares this client's connections and does not need to be closed.
     Admin admin();
 
+    /// Returns a client for the schema registry. It shares this client's connections and does not
+    /// need to be closed.
+    Schemas schemas();
+
     /// Returns the last error of a call, reader or consumer that is still retrying, to help
     /// diagnose a stalled client. A request without a response for over a second is also reported.
     /// Returns empty otherwise. For producers, use [Producer#lastFailure].

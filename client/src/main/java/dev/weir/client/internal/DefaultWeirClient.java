@@ -14,6 +14,7 @@ import dev.weir.client.Producer;
 import dev.weir.client.ProducerConfig;
 import dev.weir.client.Reader;
 import dev.weir.client.ReaderConfig;
+import dev.weir.client.Schemas;
 import dev.weir.client.StoredBatchReader;
 import dev.weir.client.TopicPartition;
 import dev.weir.client.TransactionConfig;
@@ -22,6 +23,7 @@ import dev.weir.client.WeirClient;
 import dev.weir.client.Worker;
 import dev.weir.client.WorkerConfig;
 import dev.weir.client.internal.admin.DefaultAdmin;
+import dev.weir.client.internal.admin.DefaultSchemas;
 import dev.weir.client.internal.connection.ClasspathCheck;
 import dev.weir.client.internal.connection.NodeConnections;
 import dev.weir.client.internal.connection.ReachabilityProbe;
@@ -142,6 +144,11 @@ final class DefaultWeirClient implements WeirClient {
     @Override
     public Admin admin() {
         return new DefaultAdmin(config, nodes);
+    }
+
+    @Override
+    public Schemas schemas() {
+        return new DefaultSchemas(new RetryingRpcClient(nodes, config.requestTimeout()));
     }
 
     @Override
