@@ -26,6 +26,7 @@ import dev.weir.cli.queue.QueueCommand;
 import dev.weir.cli.recovery.DiscardHistoryCommand;
 import dev.weir.cli.recovery.RecoverQuorumCommand;
 import dev.weir.cli.resend.ResendCommand;
+import dev.weir.cli.schema.SchemaCommand;
 import dev.weir.cli.security.AclCommand;
 import dev.weir.cli.security.QuotaCommand;
 import dev.weir.cli.security.UserCommand;
@@ -106,6 +107,7 @@ final class CommandCatalog {
                         "queue",
                         "Manages work queues, also called share groups.",
                         QueueCommand::new),
+                new Entry("schema", "Registers, compares and imports schemas.", SchemaCommand::new),
                 new Entry(
                         "transaction", "Shows and aborts transactions.", TransactionCommand::new));
     }

@@ -254,6 +254,12 @@ public abstract class ClientCommand implements Callable<Integer> {
                             ": '%s list' lists the groups".formatted(groupCommand());
                     case ErrorReasons.GROUP_TYPE_MISMATCH ->
                             ": use 'weir queue' for share groups, and 'weir group' for others";
+                    case ErrorReasons.SCHEMA_NOT_FOUND ->
+                            ": 'weir schema list --deleted' lists the subjects";
+                    case ErrorReasons.INCOMPATIBLE_SCHEMA ->
+                            ": 'weir schema check' lists all incompatibilities";
+                    case ErrorReasons.SCHEMA_REGISTRY_UNAVAILABLE ->
+                            ": 'weir cluster health' shows the cause";
                     case ErrorReasons.UNKNOWN_TRANSACTIONAL_ID ->
                             ": 'weir transaction list' lists the ids";
                     case ErrorReasons.GROUP_NOT_EMPTY ->

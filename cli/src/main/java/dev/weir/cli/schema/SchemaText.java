@@ -1,0 +1,84 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.cli.schema;
+
+import com.google.gson.GsonBuilder;
+import com.google.gson.JsonParseException;
+import com.google.gson.JsonParser;
+
+import dev.weir.api.v1.GetSchemaSettingsResponse;
+import dev.weir.api.v1.SchemaDefinition;
+import dev.weir.api.v1.SchemaType;
+import dev.weir.common.text.TextEscaper;
+
+import java.io.PrintWriter;
+import java.util.ArrayList;
+import java.util.List;
+
+/// Formats schemas and their settings for a terminal.
+final class SchemaText {
+    private SchemaText() {}
+
+    /// Returns the name of a type, level or mode without its prefix; empty if it is unspecified.
+    static String name(Enum<?> value) {
+        return value.name().replaceFirst("^SCHEMA_[A-Z]+_(UNSPECIFIED)?", "");
+    }
+
+    /// Returns the lines of a schema, with JSON indented and control characters escaped.
+    static List<String> lines(SchemaDefinition definition) {
+        var text =
+                definition.getType() == SchemaType.SCHEMA_TYPE_PROTOBUF
+                        ? definition.getText()
+                        : indented(definition.getText());
+        return text.replace("\t", "    ").lines().map(TextEscaper::controls).toList();
+    }
+
+    private static String indented(String json) {
+        try {
+            return new GsonBuilder()
+                    .setPrettyPrinting()
+                    .serializeNulls()
+                    .disableHtmlEscaping()
+                    .create()
+                    .toJson(JsonParser.parseString(json));
+        } catch (JsonParseException _) {
+            // An imported schema need not be valid.
+            return json;
+        }
+    }
+
+    /// Returns one line for each part of a definition other than its text.
+    static List<String> attributes(SchemaDefinition definition) {
+        var lines = new ArrayList<String>();
+        lines.add("type: " + name(definition.getType()));
+        for (var each : definition.getReferencesList()) {
+            lines.add(
+                    "reference: %s=%s:%d"
+                            .formatted(each.getName(), each.getSubject(), each.getVersion()));
+        }
+        if (!definition.getMetadataJson().isEmpty()) {
+            lines.add("metadata: " + definition.getMetadataJson());
+        }
+        if (!definition.getRuleSetJson().isEmpty()) {
+            lines.add("rule set: " + definition.getRuleSetJson());
+        }
+        return lines.stream().map(TextEscaper::controls).toList();
+    }
+
+    static void print(PrintWriter out, GetSchemaSettingsResponse settings) {
+        var own = settings.getOwn();
+        var effective = settings.getEffective();
+        out.println(
+                "compatibility: "
+                        + name(effective.getCompatibility())
+                        + origin(own.getCompatibility() == effective.getCompatibility()));
+        out.println(
+                "mode: "
+                        + name(effective.getMode())
+                        + origin(own.getMode() == effective.getMode()));
+        out.println("normalize: " + effective.getNormalize() + origin(own.hasNormalize()));
+    }
+
+    private static String origin(boolean isOwn) {
+        return isOwn ? "" : " (default)";
+    }
+}

@@ -1,0 +1,239 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.cli.schema.copy;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.google.gson.JsonArray;
+import com.google.gson.JsonElement;
+import com.google.gson.JsonObject;
+import com.google.gson.JsonParseException;
+
+import dev.weir.api.v1.SchemaCompatibility;
+import dev.weir.api.v1.SchemaDefinition;
+import dev.weir.api.v1.SchemaMode;
+import dev.weir.api.v1.SchemaSettings;
+import dev.weir.api.v1.SchemaType;
+import dev.weir.api.v1.SchemaVersion;
+import dev.weir.cli.command.CommandFailedException;
+import dev.weir.common.text.TextEscaper;
+
+import java.net.HttpURLConnection;
+import java.net.URLEncoder;
+import java.util.HashMap;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Consumer;
+
+/// Exports another schema registry through Confluent's REST API, without changing it. Thread-safe.
+public final class SourceRegistry {
+    private static final Set<Integer> ABSENT_STATUSES =
+            Set.of(
+                    HttpURLConnection.HTTP_NOT_FOUND,
+                    HttpURLConnection.HTTP_BAD_METHOD,
+                    HttpURLConnection.HTTP_NOT_IMPLEMENTED);
+
+    private static final String NOT_RETURNED =
+            " is not copied, because the source lists it but does not return it";
+
+    private final RegistryHttpClient http;
+
+    SourceRegistry(RegistryHttpClient http) {
+        this.http = http;
+    }
+
+    /// Reads all versions and settings of the default context.
+    ///
+    /// @param warnings receives the subjects and settings that Weir does not support
+    /// @throws CommandFailedException if the registry cannot be read
+    public RegistryExport export(Consumer<String> warnings) {
+        try {
+            return read(warnings);
+        } catch (JsonParseException
+                | IllegalStateException
+                | IllegalArgumentException
+                | UnsupportedOperationException e) {
+            // Gson reports a value of an unexpected type with any of these exceptions.
+            throw new CommandFailedException(
+                    "the source registry sent an unexpected response, %s: specify the URL that its clients have as schema.registry.url"
+                            .formatted(TextEscaper.quote(String.valueOf(e.getMessage()))),
+                    e);
+        }
+    }
+
+    private RegistryExport read(Consumer<String> warnings) {
+        var subjects = http.get("/subjects?deleted=true").json().getAsJsonArray();
+        var versions = new VersionCollector();
+        var settings = new HashMap<String, SchemaSettings>();
+        // A registry is often made read-only for a migration, and its subjects may then report that
+        // mode.
+        boolean copiesModes = !mode("").startsWith("READONLY");
+        for (var element : subjects) {
+            var subject = element.getAsString();
+            if (subject.startsWith(":.")) {
+                warnings.accept(
+                        SchemaImporter.scope(subject)
+                                + " is not copied, because Weir does not support contexts");
+                continue;
+            }
+            readSubject(subject, versions, warnings);
+            var own = config(subject, warnings);
+            if (copiesModes && mode(subject).equals("READONLY")) {
+                own.setMode(SchemaMode.SCHEMA_MODE_READONLY);
+            }
+            settings.put(subject, own.build());
+        }
+        var global = config("", warnings);
+        if (global.getCompatibility() == SchemaCompatibility.SCHEMA_COMPATIBILITY_BACKWARD) {
+            global.clearCompatibility();
+        }
+        settings.put("", global.build());
+        return new RegistryExport(
+                versions.inDependencyOrder(key -> version(key, numbers(key.subject(), ""))),
+                settings,
+                0);
+    }
+
+    private void readSubject(String subject, VersionCollector versions, Consumer<String> warnings) {
+        // In this order, a version that is registered meanwhile does not appear deleted.
+        var all = numbers(subject, "?deleted=true");
+        var live = numbers(subject, "");
+        all.addAll(live);
+        if (all.isEmpty()) {
+            warnings.accept(SchemaImporter.scope(subject) + NOT_RETURNED);
+        }
+        for (int number : all) {
+            var key = new VersionKey(subject, number);
+            version(key, live)
+                    .ifPresentOrElse(versions::add, () -> warnings.accept(key + NOT_RETURNED));
+        }
+    }
+
+    private Set<Integer> numbers(String subject, String query) {
+        var response = http.get("/subjects" + segment(subject) + "/versions" + query);
+        var numbers = new TreeSet<Integer>();
+        if (!response.isNotFound()) {
+            response.json().getAsJsonArray().forEach(each -> numbers.add(each.getAsInt()));
+        }
+        return numbers;
+    }
+
+    private Optional<SchemaVersion> version(VersionKey key, Set<Integer> live) {
+        var response =
+                http.get(
+                        "/subjects"
+                                + segment(key.subject())
+                                + "/versions/"
+                                + key.version()
+                                + "?deleted=true");
+        boolean isLive = live.contains(key.version());
+        if (response.isNotFound() && !isLive) {
+            return Optional.empty();
+        }
+        var json = canonical(response.json()).getAsJsonObject();
+        return Optional.of(
+                SchemaVersion.newBuilder()
+                        .setSubject(key.subject())
+                        .setVersion(key.version())
+                        .setId(required(json, "id").getAsInt())
+                        .setGuid(text(json, "guid", "").toLowerCase(Locale.ROOT))
+                        .setDefinition(definition(json))
+                        .setDeleted(!isLive)
+                        .build());
+    }
+
+    private static SchemaDefinition definition(JsonObject json) {
+        var definition =
+                SchemaDefinition.newBuilder()
+                        .setType(
+                                SchemaType.valueOf(
+                                        "SCHEMA_TYPE_" + text(json, "schemaType", "AVRO")))
+                        .setText(required(json, "schema").getAsString())
+                        .setMetadataJson(objectText(json, "metadata"))
+                        .setRuleSetJson(objectText(json, "ruleSet"));
+        if (json.get("references") instanceof JsonArray references) {
+            for (var each : references) {
+                var reference = each.getAsJsonObject();
+                definition
+                        .addReferencesBuilder()
+                        .setName(required(reference, "name").getAsString())
+                        .setSubject(
+                                required(reference, "subject")
+                                        .getAsString()
+                                        .replaceFirst("^:\\.:", ""))
+                        .setVersion(required(reference, "version").getAsInt());
+            }
+        }
+        return definition.build();
+    }
+
+    private SchemaSettings.Builder config(String subject, Consumer<String> warnings) {
+        var settings = SchemaSettings.newBuilder();
+        for (var member : optionalObject("/config" + segment(subject)).entrySet()) {
+            var value = member.getValue();
+            switch (member.getKey()) {
+                case "compatibilityLevel", "compatibility" ->
+                        settings.setCompatibility(
+                                SchemaCompatibility.valueOf(
+                                        "SCHEMA_COMPATIBILITY_" + value.getAsString()));
+                case "normalize" -> settings.setNormalize(value.getAsBoolean());
+                default ->
+                        warnings.accept(
+                                "the setting %s of %s is not copied, because Weir does not support it"
+                                        .formatted(
+                                                TextEscaper.quote(member.getKey()),
+                                                SchemaImporter.scope(subject)));
+            }
+        }
+        return settings;
+    }
+
+    private String mode(String subject) {
+        return text(optionalObject("/mode" + segment(subject)), "mode", "");
+    }
+
+    /// Returns an empty object for a setting that is not set, or that the registry does not have.
+    private JsonObject optionalObject(String path) {
+        var response = http.get(path);
+        return ABSENT_STATUSES.contains(response.status())
+                ? new JsonObject()
+                : canonical(response.json()).getAsJsonObject();
+    }
+
+    private static String segment(String subject) {
+        return subject.isEmpty() ? "" : "/" + URLEncoder.encode(subject, UTF_8).replace("+", "%20");
+    }
+
+    private static JsonElement required(JsonObject json, String name) {
+        if (!json.has(name)) {
+            throw new JsonParseException("the member " + name + " is missing");
+        }
+        return json.get(name);
+    }
+
+    private static String text(JsonObject json, String name, String fallback) {
+        return json.has(name) ? json.get(name).getAsString() : fallback;
+    }
+
+    private static String objectText(JsonObject json, String name) {
+        return json.get(name) instanceof JsonObject object ? object.toString() : "";
+    }
+
+    /// Sorts members and drops those that are null, as a node does with a REST request. Otherwise a
+    /// client would not find an imported schema that has `metadata` or a `ruleSet`.
+    private static JsonElement canonical(JsonElement value) {
+        if (value instanceof JsonArray array) {
+            array.asList().replaceAll(SourceRegistry::canonical);
+        }
+        if (!(value instanceof JsonObject object)) {
+            return value;
+        }
+        var members = new TreeMap<>(object.asMap());
+        members.values().removeIf(JsonElement::isJsonNull);
+        var sorted = new JsonObject();
+        members.forEach((name, member) -> sorted.add(name, canonical(member)));
+        return sorted;
+    }
+}
