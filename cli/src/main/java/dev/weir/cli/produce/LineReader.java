@@ -68,6 +68,16 @@ public final class LineReader {
         }
     }
 
+    /// Returns whether [#next] can return a line without waiting for input.
+    boolean hasBufferedLine() {
+        for (int i = position; i < limit; i++) {
+            if (buffer[i] == delimiter) {
+                return true;
+            }
+        }
+        return false;
+    }
+
     /// Returns the number of lines read so far.
     long lines() {
         return lines;

@@ -27,6 +27,7 @@ import org.jspecify.annotations.Nullable;
 
 import picocli.CommandLine.ArgGroup;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -56,6 +57,7 @@ import java.util.stream.Stream;
             "  printf 'k1:v1\\nk2:v2\\n' | weir produce orders --key-separator : --verbose",
             "  weir produce prices prices.tsv --key-separator '\\t' --null-value NULL",
             "  weir produce documents a.json b.json --whole-file --header type=json",
+            "  weir produce orders orders.jsonl --schema orders-value",
             "  weir produce prices --delete-key banana"
         })
 public final class ProduceCommand extends ClientCommand {
@@ -83,6 +85,8 @@ public final class ProduceCommand extends ClientCommand {
     private List<Path> files = List.of();
 
     @ArgGroup private @Nullable KeyOptions keys;
+
+    @Mixin private EncodingOptions encoding = new EncodingOptions();
 
     @Option(
             names = "--null-value",
@@ -228,7 +232,7 @@ public final class ProduceCommand extends ClientCommand {
             var condition = conditionOptions.condition();
             var writer = client.conditionalWriter(conditionalPartition(description));
             var batch = readBatch(parser, inputFormat);
-            var receipts = writer.append(condition, batch.records());
+            var receipts = writer.append(condition, encode(client, batch.records()));
             if (verbose) {
                 receipts.forEach(this::print);
             }
@@ -243,14 +247,17 @@ public final class ProduceCommand extends ClientCommand {
         try (var producer = client.producer(config);
                 var input = new ProduceInputReader(files, inputFormat, err())) {
             var tracker = new ProduceDeliveryTracker(producer, verbose ? this::print : _ -> {});
+            var encoder =
+                    new RecordEncoder(
+                            client.schemas(), encoding.toRequest(), input::location, tracker::send);
             deliveries = tracker;
             Runtime.getRuntime()
                     .addShutdownHook(new Thread(() -> stop(producer, tracker), "stop-producing"));
             try {
                 bytes =
                         keys == null || keys.deleted.isEmpty()
-                                ? sendAll(input, parser, tracker, progress)
-                                : delete(keys.deleted, parser, tracker);
+                                ? sendAll(input, parser, encoder, tracker, progress)
+                                : delete(keys.deleted, parser, encoder);
             } catch (CommandFailedException | ClientException e) {
                 throw earlyFailure(e, input, producer, tracker);
             }
@@ -278,6 +285,19 @@ public final class ProduceCommand extends ClientCommand {
                             + " has several: specify --partition");
         }
         return new TopicPartition(topic, partition == null ? 0 : partition);
+    }
+
+    private List<ProducerRecord> encode(WeirClient client, List<ProducerRecord> records) {
+        var encoded = new ArrayList<ProducerRecord>();
+        var encoder =
+                new RecordEncoder(
+                        client.schemas(),
+                        encoding.toRequest(),
+                        number -> "record " + number,
+                        encoded::add);
+        records.forEach(encoder::add);
+        encoder.flush();
+        return encoded;
     }
 
     /// All records of a conditional append, and the size of their input.
@@ -371,6 +391,7 @@ public final class ProduceCommand extends ClientCommand {
     private long sendAll(
             ProduceInputReader input,
             RecordParser parser,
+            RecordEncoder encoder,
             ProduceDeliveryTracker tracker,
             ProgressLine progress)
             throws IOException {
@@ -379,7 +400,16 @@ public final class ProduceCommand extends ClientCommand {
         for (var next = input.next();
                 next != null && tracker.failure() == null && !isStopping;
                 next = input.next()) {
-            tracker.send(parser.parse(next, location));
+            try {
+                encoder.add(parser.parse(next, location));
+            } catch (CommandFailedException e) {
+                // The lines before a malformed one are still sent.
+                encoder.flush();
+                throw e;
+            }
+            if (encoder.hasPending() && !input.hasBufferedRecord()) {
+                encoder.flush();
+            }
             bytes += next.length;
             progress.update(
                     () ->
@@ -389,11 +419,11 @@ public final class ProduceCommand extends ClientCommand {
         return bytes;
     }
 
-    private static long delete(
-            List<String> deleted, RecordParser parser, ProduceDeliveryTracker tracker) {
+    private static long delete(List<String> deleted, RecordParser parser, RecordEncoder encoder) {
         for (var key : deleted) {
-            tracker.send(parser.tombstone(key));
+            encoder.add(parser.tombstone(key));
         }
+        encoder.flush();
         return 0;
     }
 
@@ -411,7 +441,10 @@ public final class ProduceCommand extends ClientCommand {
         }
         producer.flush(FLUSH_TIMEOUT);
         // Errors for a line that is too long or has no key already include the location.
-        var location = e instanceof CommandFailedException ? "" : input.location() + ": ";
+        var location =
+                e instanceof CommandFailedException
+                        ? ""
+                        : input.location(tracker.sent() + 1) + ": ";
         var sent = tracker.sent();
         var stored =
                 sent == 0

@@ -83,6 +83,11 @@ final class ProduceInputReader implements AutoCloseable {
         }
     }
 
+    /// Returns whether [#next] can return a record without waiting for input.
+    boolean hasBufferedRecord() {
+        return lines != null && lines.hasBufferedLine();
+    }
+
     private byte @Nullable [] read() throws IOException {
         try {
             return format.isWholeFile() ? readWholeFile() : readLine();
