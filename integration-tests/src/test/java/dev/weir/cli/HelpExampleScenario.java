@@ -103,6 +103,14 @@ final class HelpExampleScenario implements AutoCloseable {
             prepareSecurity();
             return;
         }
+        if (page.name().startsWith("schema")) {
+            startCluster(1);
+            registerSchemas();
+            if (page.name().equals("schema import")) {
+                startCluster(1);
+            }
+            return;
+        }
         if (page.name().startsWith("queue")) {
             prepareShareGroup();
             return;
@@ -126,6 +134,7 @@ final class HelpExampleScenario implements AutoCloseable {
             case "transaction describe", "transaction abort" -> openTransaction();
             case "quarantine export", "quarantine restore", "quarantine discard" -> quarantine();
             case "log restore" -> replacements.put("/var/lib/weir/\\S+", createLog().toString());
+            case "produce" -> registerSchemas();
             case "cluster history" -> replacements.put("--at 1199", "--at 12");
             default -> {}
         }
@@ -227,6 +236,23 @@ final class HelpExampleScenario implements AutoCloseable {
                 page.name().equals("user unblock") ? "user block alice" : "user unblock alice");
     }
 
+    /// Writes the schema files, and registers two versions of `orders-value`.
+    private void registerSchemas() throws IOException {
+        for (var type : List.of("int", "long")) {
+            var schema =
+                    "{'type':'record','name':'Order','fields':[{'name':'id','type':'%s'}]}"
+                            .formatted(type);
+            write("order.avsc", schema.replace('\'', '"'));
+            run("schema register orders-value " + home.resolve("order.avsc"));
+        }
+        write("orders.jsonl", "{\"id\":1}\n");
+        write("money.proto", "syntax = 'proto3'; message Money { int64 cents = 1; }");
+        write(
+                "price.proto",
+                "syntax = 'proto3'; import 'money.proto'; message Price { Money net = 1; }");
+        replacements.put("registry:8081", cluster().bootstrap());
+    }
+
     /// Starts a node with the share group `shipping`, for which all records of `orders` are
     /// waiting.
     private void prepareShareGroup() {
@@ -246,6 +272,9 @@ final class HelpExampleScenario implements AutoCloseable {
         createTopic("audit-1");
         replacements.put("kafka-\\d:909\\d", cluster().bootstrap());
         replacements.put("weir-data/node-1/data", operator.dataDir(1).toString());
+        if (page.name().equals("migrate")) {
+            registerSchemas();
+        }
         if (page.name().startsWith("log")) {
             cluster().stopAll();
         }

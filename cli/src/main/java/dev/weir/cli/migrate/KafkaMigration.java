@@ -46,10 +46,16 @@ public final class KafkaMigration implements AutoCloseable {
     /// @param weir closed by the caller
     /// @throws MigrationException if the keys or credentials of `config` cannot be loaded
     public KafkaMigration(SourceClientConfig config, WeirClient weir) {
+        this(config, weir, /* copiesSchemas= */ false);
+    }
+
+    /// @param copiesSchemas whether the caller imports the schemas, so that topics can keep
+    ///   validating them
+    KafkaMigration(SourceClientConfig config, WeirClient weir, boolean copiesSchemas) {
         this.config = config;
         this.weir = weir;
         this.source = new SourceClusterClient(config, SourceClusterClient.DEFAULT_RETRY_TIMEOUT);
-        this.planner = new TopicMigrationPlanner(weir, source);
+        this.planner = new TopicMigrationPlanner(weir, source, copiesSchemas);
     }
 
     /// Returns the plan for the source topics that match `filter`, without changing anything.

@@ -10,15 +10,19 @@ import dev.weir.cli.output.JsonBuilder;
 import dev.weir.cli.output.ProgressLine;
 import dev.weir.cli.output.TextTable;
 import dev.weir.cli.output.WaitReasonPrinter;
+import dev.weir.cli.schema.copy.SourceRegistryOptions;
 import dev.weir.client.WeirClient;
 import dev.weir.common.text.TextEscaper;
 
 import org.jspecify.annotations.Nullable;
 
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
+import java.io.IOException;
 import java.nio.file.Path;
+import java.security.GeneralSecurityException;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
@@ -46,6 +50,7 @@ import java.util.concurrent.locks.LockSupport;
             "",
             "Examples:",
             "  weir migrate --from kafka-1:9092,kafka-2:9092 --topic orders --topic 'audit-*'",
+            "  weir migrate --from kafka-1:9092 --schema-registry http://registry:8081 --cutover",
             "  weir migrate --from kafka-1:9093 --from-config client.properties --exclude 'tmp-*'"
         })
 public final class MigrateCommand extends ClientCommand {
@@ -68,6 +73,16 @@ public final class MigrateCommand extends ClientCommand {
                     "A client properties file for the source, as for Kafka's --command-config. TLS"
                             + " and the SASL mechanisms PLAIN, SCRAM and GSSAPI are supported.")
     private @Nullable Path fromConfig;
+
+    @Option(
+            names = "--schema-registry",
+            paramLabel = "URL",
+            description =
+                    "Also copy the schemas of this registry, with their ids, as 'weir schema"
+                        + " import' does.")
+    private @Nullable String registryUrl;
+
+    @Mixin private SourceRegistryOptions registry = new SourceRegistryOptions();
 
     @Option(
             names = "--topic",
@@ -112,10 +127,19 @@ public final class MigrateCommand extends ClientCommand {
     }
 
     @Override
-    protected void run(WeirClient client) {
+    protected void run(WeirClient client) throws IOException, GeneralSecurityException {
+        var schemas =
+                registryUrl == null
+                        ? Optional.<SchemaMigration>empty()
+                        : Optional.of(
+                                new SchemaMigration(
+                                        registry.open(registryUrl), client, this::printStatus));
         var brokers = Arrays.stream(from.split(",", -1)).map(MigrateCommand::broker).toList();
         try (var migration =
-                new KafkaMigration(SourceClientConfig.read(brokers, fromConfig), client)) {
+                new KafkaMigration(
+                        SourceClientConfig.read(brokers, fromConfig),
+                        client,
+                        schemas.isPresent())) {
             var plan = migration.plan(topicFilter());
             hasSourceResponded = true;
             var missing =
@@ -130,11 +154,16 @@ public final class MigrateCommand extends ClientCommand {
             }
             printPlan(plan);
             if (isDryRun) {
+                schemas.ifPresent(SchemaMigration::plan);
                 err().println("dry run: nothing was copied");
                 return;
             }
+            schemas.ifPresent(SchemaMigration::sync);
             migration.start(plan);
-            copy(migration);
+            copy(migration, schemas);
+            // Once no more records are copied, the source registry has the schemas of all of them.
+            migration.stop();
+            schemas.ifPresent(SchemaMigration::sync);
             cutOver(migration);
         }
     }
@@ -153,6 +182,15 @@ public final class MigrateCommand extends ClientCommand {
     }
 
     private void printPlan(List<TopicMigrationPlan> plan) {
+        for (var topic : plan) {
+            if (!topic.omittedValidation().isEmpty()) {
+                printStatus(
+                        "warning: %s: these settings are copied only with --schema-registry: %s"
+                                .formatted(
+                                        topic.name(),
+                                        String.join(", ", topic.omittedValidation())));
+            }
+        }
         if (isJsonOutput()) {
             return;
         }
@@ -192,7 +230,7 @@ public final class MigrateCommand extends ClientCommand {
 
     /// Monitors the copy and reports progress periodically. Returns only with `--cutover`, once the
     /// copy has caught up and the source is idle.
-    private void copy(KafkaMigration migration) {
+    private void copy(KafkaMigration migration, Optional<SchemaMigration> schemas) {
         var progress = new ProgressLine(err());
         long nextReportNs = System.nanoTime() + REPORT_INTERVAL_NS;
         while (!isCutover || !migration.isQuiet() || !syncTopics(migration, progress)) {
@@ -202,6 +240,7 @@ public final class MigrateCommand extends ClientCommand {
                 progress.done();
                 printStatus(state(migration));
                 var _ = syncTopics(migration, progress);
+                schemas.ifPresent(SchemaMigration::syncIfDue);
                 nextReportNs = System.nanoTime() + REPORT_INTERVAL_NS;
             }
             LockSupport.parkNanos(POLL_INTERVAL_NS);
@@ -233,7 +272,6 @@ public final class MigrateCommand extends ClientCommand {
     }
 
     private void cutOver(KafkaMigration migration) {
-        migration.stop();
         for (var topic : migration.deletedTopics()) {
             printStatus(
                     "warning: "

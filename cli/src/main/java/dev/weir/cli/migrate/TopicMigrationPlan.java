@@ -13,13 +13,16 @@ import java.util.SortedMap;
 /// @param settings the configuration to apply in Weir: the topic's own settings, and the inherited
 ///   broker settings that affect retention
 /// @param unsupportedConfigs the settings that Weir does not support, as `key=value`
+/// @param omittedValidation the settings for schema validation that are left out because the
+///   schemas are not copied, as `key=value`. They would make Weir reject all new records
 public record TopicMigrationPlan(
         String name,
         int partitions,
         int targetPartitions,
         long records,
         SortedMap<String, String> settings,
-        List<String> unsupportedConfigs) {
+        List<String> unsupportedConfigs,
+        List<String> omittedValidation) {
 
     /// Returns whether the topic must be created, as opposed to resuming an earlier copy.
     public boolean isNew() {

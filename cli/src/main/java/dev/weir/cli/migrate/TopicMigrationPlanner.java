@@ -12,6 +12,7 @@ import dev.weir.client.StartPosition;
 import dev.weir.client.TopicChange;
 import dev.weir.client.TopicPartition;
 import dev.weir.client.WeirClient;
+import dev.weir.common.config.SchemaConfigKeys;
 
 import org.apache.kafka.common.Uuid;
 
@@ -33,8 +34,10 @@ final class TopicMigrationPlanner {
     private final WeirClient weir;
     private final SourceClusterClient source;
     private final SourceTopicReader topics;
+    private final boolean copiesSchemas;
 
-    TopicMigrationPlanner(WeirClient weir, SourceClusterClient source) {
+    TopicMigrationPlanner(WeirClient weir, SourceClusterClient source, boolean copiesSchemas) {
+        this.copiesSchemas = copiesSchemas;
         this.weir = weir;
         this.source = source;
         this.topics = new SourceTopicReader(source);
@@ -78,9 +81,12 @@ final class TopicMigrationPlanner {
         configs.putAll(topic.settings());
         var settings = new TreeMap<String, String>();
         var unsupported = new ArrayList<String>();
+        var omittedValidation = new ArrayList<String>();
         configs.forEach(
                 (key, value) -> {
-                    if (isSupported(topic, targetPartitions > 0, Map.of(key, value))) {
+                    if (!copiesSchemas && SchemaConfigKeys.contains(key)) {
+                        omittedValidation.add(key + "=" + value);
+                    } else if (isSupported(topic, targetPartitions > 0, Map.of(key, value))) {
                         settings.put(key, value);
                     } else {
                         unsupported.add(key + "=" + value);
@@ -92,7 +98,13 @@ final class TopicMigrationPlanner {
                         .mapToLong(bounds -> bounds.end() - bounds.start())
                         .sum();
         return new TopicMigrationPlan(
-                topic.name(), topic.partitions(), targetPartitions, records, settings, unsupported);
+                topic.name(),
+                topic.partitions(),
+                targetPartitions,
+                records,
+                settings,
+                unsupported,
+                omittedValidation);
     }
 
     /// Rejects an existing target topic that another client has written to.
