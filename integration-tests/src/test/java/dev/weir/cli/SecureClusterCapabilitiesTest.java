@@ -246,6 +246,21 @@ class SecureClusterCapabilitiesTest {
     }
 
     @Test
+    void backupRestoresDeletedSchemaWithItsId(@TempDir Path files) throws IOException {
+        var schema = Files.writeString(files.resolve("id.avsc"), "\"long\"");
+        var get = "schema get restored-ids --output json";
+        change("schema register restored-ids " + schema);
+        var registered = operator.run(get).succeeded();
+        change("backup create " + files.resolve("backup") + " --skip-security --exclude *");
+        change("schema delete restored-ids");
+        change("schema delete restored-ids --permanent --yes");
+
+        change("backup restore " + files.resolve("backup"));
+
+        assertThat(operator.run(get).succeeded()).isEqualTo(registered);
+    }
+
+    @Test
     void backupRestoresDeletedTopic(@TempDir Path backup) {
         createTopic("restored", 3);
         produce(admin, "restored", "a", "b");

@@ -200,6 +200,34 @@ class SecurityCommandsTest {
     }
 
     @Test
+    void importLogsInAndBackupDoesNotTreatHiddenSchemasAsDeleted() throws IOException {
+        var schema = Files.writeString(directory.resolve("id.avsc"), "\"long\"");
+        var password = Files.writeString(directory.resolve("password"), "a:secret");
+        var credentials = Files.writeString(directory.resolve("credentials"), "sam:a:secret\n");
+        var sam = AUTHORITY.user(directory.resolve("sam"), "sam");
+        var backup = directory.resolve("backup");
+        var create = "backup create " + backup + " --skip-security --exclude *";
+        admin("schema register sams-value " + schema).succeeded();
+        admin("user create sam --password-file " + password).succeeded();
+        admin("acl grant sam --read sams").succeeded();
+
+        var dryRun =
+                "schema import --dry-run --from https://" + node.address() + " --registry-tls-dir ";
+        var trustOnly = AUTHORITY.trustOnly(directory.resolve("ca"));
+        assertFails(admin(dryRun + trustOnly), 1, "status 401", "--registry-credentials");
+        assertThat(admin(dryRun + sam).succeeded()).contains("schema versions: 1,");
+        assertThat(admin(dryRun + trustOnly + " --registry-credentials " + credentials).succeeded())
+                .contains("schema versions: 1,");
+        admin("user delete sam").succeeded();
+
+        assertThat(as(sam, create).succeeded()).contains("schema versions: 1");
+        admin("acl revoke sam --read sams").succeeded();
+        assertFails(as(sam, create), 1, "the schemas could not be read", "ACL_DENIED");
+        assertFails(admin("backup restore " + backup), 1, "--allow-incomplete");
+        assertThat(as(sam, create + " --skip-schemas").succeeded()).contains("schema versions: 1");
+    }
+
+    @Test
     void backupCarriesAclsAndQuotasOrSaysWhyNot() {
         var backup = directory.resolve("backup");
         var frank = AUTHORITY.user(directory.resolve("frank"), "frank");

@@ -12,7 +12,9 @@ import java.util.List;
 @Command(
         name = "backup",
         mixinStandardHelpOptions = true,
-        description = "Backs up topics, groups, ACLs and quotas to a directory, and restores them.",
+        description =
+                "Backs up topics, groups, schemas, ACLs and quotas to a directory, and restores"
+                    + " them.",
         footer = {
             "",
             "Examples:",

@@ -19,8 +19,8 @@ import java.util.Set;
         name = "create",
         description = {
             "Backs up a running cluster to a directory: the topics' configuration, every record at"
-                + " its offset, the consumer groups' offsets and configuration, and the ACLs and"
-                + " quotas. It does not back up passwords.",
+                + " its offset, the consumer groups' offsets and configuration, the schemas, and"
+                + " the ACLs and quotas. It does not back up passwords.",
             "If the directory holds a backup of this cluster, only new records are added, and"
                 + " records that the cluster has deleted are dropped. The command can be stopped or"
                 + " killed at any time: the previous backup stays intact, and the next run"
@@ -68,7 +68,8 @@ final class BackupCreateCommand extends ClientCommand {
                                             options.filter(),
                                             prunes,
                                             Set.copyOf(discarded),
-                                            options.skipsSecurity()));
+                                            options.skipsSecurity(),
+                                            options.skipsSchemas()));
             shortfall = BackupShortfall.of(result.manifest());
             shortfall.describe().forEach(progress::onWarning);
         }
@@ -80,6 +81,7 @@ final class BackupCreateCommand extends ClientCommand {
                             BackupShortfallText.addTo(
                                             SecurityBackupText.json(manifest.security()), shortfall)
                                     .put("run", manifest.run())
+                                    .put("schemaVersions", manifest.schemaVersions())
                                     .put("topics", topics)
                                     .put("formerTopics", manifest.topics().size() - topics)
                                     .put("groups", manifest.groups().size())
@@ -87,6 +89,9 @@ final class BackupCreateCommand extends ClientCommand {
                                     .put("copiedBytes", result.copiedBytes()));
         } else {
             SecurityBackupText.print(out(), manifest.security());
+            if (manifest.schemaVersions() > 0) {
+                out().println("schema versions: " + manifest.schemaVersions());
+            }
             out().println(
                             "backup %s (run: %d, topics: %d, groups: %d, size: %s, copied in this run: %s)"
                                     .formatted(

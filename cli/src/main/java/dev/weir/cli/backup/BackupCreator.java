@@ -179,6 +179,10 @@ public final class BackupCreator {
         position = source.requireDescent(position);
         directory.begin(previous, resumed.withPosition(position));
         copy(unfinished);
+        var schemas =
+                options.skipsSchemas()
+                        ? SchemaCopier.keep(previous, null)
+                        : new SchemaCopier(client, directory, retrier).save(previous);
         // A cluster that was formed again during a long run would report every topic as deleted.
         position = source.requireDescent(position);
 
@@ -199,7 +203,8 @@ public final class BackupCreator {
                         groupConfigs,
                         security == null ? previous.security() : security,
                         selection.held(),
-                        position);
+                        position,
+                        schemas);
         var uncommitted = new ArrayList<>(diverged(unfinished));
         unfinished.currentTopics().stream()
                 .filter(each -> options.filter().test(each.name()) && isDeleted(each))
@@ -339,7 +344,7 @@ public final class BackupCreator {
                 .ifPresent(
                         cause ->
                                 listener.onWarning(
-                                        "%s: the backup has only the topics and groups that it may describe"
+                                        "%s: the backup has only the topics and groups that it may describe, and likewise for schemas"
                                                 .formatted(cause)));
         return security;
     }

@@ -7,6 +7,8 @@ import static java.nio.file.StandardOpenOption.WRITE;
 
 import dev.weir.cli.backup.core.BackupManifest;
 import dev.weir.cli.backup.core.BackupSegment;
+import dev.weir.cli.backup.core.SchemaBackup;
+import dev.weir.cli.schema.copy.RegistryExport;
 import dev.weir.common.checksum.ChecksummedFrame;
 import dev.weir.file.DurableFiles;
 import dev.weir.file.PrivateDirectories;
@@ -28,9 +30,10 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /// Gives the `weir backup` commands access to the files of a backup, and locks their directory
-/// while it is open. There are three kinds of file:
+/// while it is open. There are four kinds of file:
 ///
 /// - *Segments* hold the record batches.
+/// - The *schema file* holds the contents of the schema registry.
 /// - The *manifest* describes the last completed backup and refers to its segments.
 /// - The *checkpoint* records the progress of an unfinished backup.
 ///
@@ -206,6 +209,7 @@ public final class BackupDirectory implements AutoCloseable {
         try {
             var _ = Files.deleteIfExists(root.resolve(CHECKPOINT));
             deleteSegmentsExcept(manifest.files());
+            deleteSchemasExcept(manifest.schemas());
         } catch (IOException e) {
             throw BackupException.cannotWrite(root, e);
         }
@@ -257,6 +261,58 @@ public final class BackupDirectory implements AutoCloseable {
             channel.close();
             throw e;
         }
+    }
+
+    /// Durably writes a schema file, which becomes part of the backup with the next [#commit].
+    SchemaBackup writeSchemas(RegistryExport export) {
+        try {
+            var bytes = SchemaFileCodec.encode(export);
+            var sha256 = SchemaFileCodec.sha256(bytes);
+            DurableFiles.replace(
+                    schemaFile(sha256), bytes, PrivateDirectories.fileAttributes(root));
+            return new SchemaBackup(sha256, export.versions().size(), null);
+        } catch (IOException e) {
+            throw BackupException.cannotWrite(root, e);
+        }
+    }
+
+    /// Reads the schemas of a backup.
+    ///
+    /// @throws BackupException if their file is missing or corrupt
+    RegistryExport readSchemas(BackupManifest manifest) {
+        var schemas = manifest.schemas();
+        var sha256 = schemas == null ? null : schemas.sha256();
+        if (sha256 == null) {
+            return RegistryExport.EMPTY;
+        }
+        var file = schemaFile(sha256);
+        try {
+            var bytes = Files.readAllBytes(file);
+            if (!SchemaFileCodec.sha256(bytes).equals(sha256)) {
+                throw BackupException.damaged(file, "its checksum does not match");
+            }
+            return SchemaFileCodec.decode(bytes);
+        } catch (NoSuchFileException _) {
+            throw BackupException.damaged(file, "the file is missing");
+        } catch (IOException e) {
+            throw BackupException.cannotRead(file, e);
+        }
+    }
+
+    private void deleteSchemasExcept(@Nullable SchemaBackup used) throws IOException {
+        var sha256 = used == null ? null : used.sha256();
+        try (var files =
+                Files.newDirectoryStream(root, "schemas-" + "[0-9a-f]".repeat(64) + ".gz{,.tmp}")) {
+            for (var file : files) {
+                if (sha256 == null || !file.equals(schemaFile(sha256))) {
+                    Files.delete(file);
+                }
+            }
+        }
+    }
+
+    private Path schemaFile(String sha256) {
+        return root.resolve("schemas-" + sha256 + ".gz");
     }
 
     /// Durably saves [FormerSettings] of one kind.

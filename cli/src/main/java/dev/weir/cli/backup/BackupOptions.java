@@ -48,6 +48,17 @@ final class BackupOptions {
             description = "Leave out the ACLs and quotas, which need permissions on the cluster.")
     private boolean skipsSecurity;
 
+    @Option(
+            names = "--skip-schemas",
+            description =
+                    "Leave out the schema registry. Records that were written with a schema cannot"
+                        + " be decoded without it.")
+    private boolean skipsSchemas;
+
+    boolean skipsSchemas() {
+        return skipsSchemas;
+    }
+
     boolean skipsSecurity() {
         return skipsSecurity;
     }

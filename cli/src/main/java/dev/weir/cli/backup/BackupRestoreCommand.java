@@ -27,7 +27,7 @@ import java.util.TreeMap;
         description = {
             "Restores a backup into a running cluster: the topics with their configuration, every"
                     + " record at its original offset, the consumer groups' offsets and"
-                    + " configuration, and the ACLs and quotas.",
+                    + " configuration, the schemas, and the ACLs and quotas.",
             "It verifies the backup before it changes anything. The topics must be missing or"
                     + " empty, and the groups must have no members. The command can be stopped or"
                     + " killed at any time, and resumes when run again."
@@ -101,6 +101,7 @@ final class BackupRestoreCommand extends ClientCommand {
                         configs,
                         options.retryTimeout(),
                         options.skipsSecurity(),
+                        options.skipsSchemas(),
                         allowsIncomplete,
                         Optional.ofNullable(newName),
                         settingsRun == null ? OptionalInt.empty() : OptionalInt.of(settingsRun));
@@ -122,6 +123,9 @@ final class BackupRestoreCommand extends ClientCommand {
                                             SecurityBackupText.json(plan.security()),
                                             plan.shortfall())
                                     .put("dryRun", isDryRun)
+                                    .put(
+                                            "schemaVersions",
+                                            plan.schemas().source().versions().size())
                                     .put(
                                             "topics",
                                             plan.topics().stream()
@@ -163,6 +167,9 @@ final class BackupRestoreCommand extends ClientCommand {
         }
         table.print(out());
         SecurityBackupText.print(out(), plan.security());
+        if (!plan.schemas().source().versions().isEmpty()) {
+            out().println(plan.schemas().summary());
+        }
         out().flush();
     }
 

@@ -86,6 +86,8 @@ public final class BackupRestorer {
     /// @return the size of the batches that this run wrote, in bytes
     /// @throws BackupException if the restore fails; another run resumes it
     public long restore(RestorePlan plan) {
+        // The schemas come first, so that no restored record has an id of another schema.
+        new SchemaCopier(client, directory, retrier).restore(plan.schemas(), listener);
         var markers = new RestoreMarkers(admin);
         var incomplete =
                 plan.topics().stream().filter(each -> each.action() != Action.CONFIGURE).toList();

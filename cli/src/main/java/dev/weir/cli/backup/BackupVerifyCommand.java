@@ -55,6 +55,7 @@ final class BackupVerifyCommand implements Callable<Integer> {
         try (var directory = BackupDirectory.openForReading(path);
                 var progress = new BackupProgressPrinter(spec.commandLine().getErr())) {
             manifest = directory.requireManifest();
+            var _ = directory.readSchemas(manifest);
             topics = new BackupVerifier(directory, progress).verify(manifest.topics());
             settingsRuns = List.copyOf(new FormerSettings(directory).runs());
             shortfall = BackupShortfall.of(manifest);
@@ -68,6 +69,7 @@ final class BackupVerifyCommand implements Callable<Integer> {
                             .put("formerSettings", settingsRuns)
                             .put("clusterId", manifest.clusterId())
                             .put("run", manifest.run())
+                            .put("schemaVersions", manifest.schemaVersions())
                             .put("createdAtMs", manifest.createdAtMs())
                             .put(
                                     "topics",
@@ -102,6 +104,9 @@ final class BackupVerifyCommand implements Callable<Integer> {
         }
         table.print(out);
         SecurityBackupText.print(out, manifest.security());
+        if (manifest.schemaVersions() > 0) {
+            out.println("schema versions: " + manifest.schemaVersions());
+        }
         topics.stream()
                 .map(VerifiedTopic::topic)
                 .filter(TopicBackup::isDiverged)

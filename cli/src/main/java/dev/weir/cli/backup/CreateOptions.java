@@ -14,5 +14,10 @@ import java.util.Set;
 /// @param discarded the older copies of topics to remove from the backup. For example, `orders@3`
 ///   names the copy of `orders` that the third run of the command wrote.
 /// @param skipsSecurity whether to skip updating the backup's ACLs and quotas
+/// @param skipsSchemas whether to skip updating the backup's schemas
 public record CreateOptions(
-        TopicFilter filter, boolean prunes, Set<String> discarded, boolean skipsSecurity) {}
+        TopicFilter filter,
+        boolean prunes,
+        Set<String> discarded,
+        boolean skipsSecurity,
+        boolean skipsSchemas) {}

@@ -20,7 +20,10 @@ final class ManifestCodec {
     private static final String KIND = "BKUP";
 
     /// The format version of the whole backup, including its segment files.
-    private static final int VERSION = 5;
+    private static final int VERSION = 6;
+
+    /// The version of a backup without schemas, which older releases would drop.
+    private static final int VERSION_WITHOUT_SCHEMAS = 5;
 
     /// The version of a backup without share groups, which older releases would restore as consumer
     /// groups.
@@ -48,8 +51,11 @@ final class ManifestCodec {
                     "the manifest would have %d bytes, and the limit is %d: back up the topics into several directories with --topic"
                             .formatted(json.length, ChecksummedFrame.MAX_PAYLOAD_BYTES));
         }
-        if (manifest.hasShareGroups()) {
+        if (manifest.schemas() != null) {
             return ChecksummedFrame.encode(KIND, VERSION, json);
+        }
+        if (manifest.hasShareGroups()) {
+            return ChecksummedFrame.encode(KIND, VERSION_WITHOUT_SCHEMAS, json);
         }
         if (BackupShortfall.of(manifest, manifest.topics()).isIncomplete()
                 || manifest.topics().stream().anyMatch(TopicBackup::isDiverged)) {

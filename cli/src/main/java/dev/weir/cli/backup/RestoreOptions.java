@@ -18,6 +18,7 @@ import java.util.OptionalInt;
 /// @param configs configuration values that replace those in the backup, for all selected topics
 /// @param retryTimeout how long a failing operation is retried before the restore fails
 /// @param skipsSecurity whether to leave out the ACLs and quotas
+/// @param skipsSchemas whether to leave out the schemas
 /// @param allowsIncomplete whether to restore a topic even if its backup lacks some records or
 ///   group offsets
 /// @param newName a different name for the restored topic; requires that only one topic is selected
@@ -30,6 +31,7 @@ public record RestoreOptions(
         Map<String, String> configs,
         Duration retryTimeout,
         boolean skipsSecurity,
+        boolean skipsSchemas,
         boolean allowsIncomplete,
         Optional<String> newName,
         OptionalInt settingsRun) {}

@@ -4,6 +4,7 @@ package dev.weir.cli.backup;
 import dev.weir.cli.backup.core.BackupShortfall;
 import dev.weir.cli.backup.core.SecurityBackup;
 import dev.weir.cli.backup.core.TopicBackup;
+import dev.weir.cli.schema.copy.SchemaImportPlan;
 import dev.weir.common.config.ConfigKeys;
 import dev.weir.record.RecordBatchFormat;
 
@@ -19,11 +20,13 @@ import java.util.TreeSet;
 /// @param topics the topics to restore, sorted by name
 /// @param groupConfigs the configuration overrides to set, by group
 /// @param security the ACLs to add and the quotas to set
+/// @param schemas the changes to the schema registry
 /// @param shortfall the records and group offsets that are missing from the backup of these topics
 public record RestorePlan(
         List<Topic> topics,
         Map<String, Map<String, String>> groupConfigs,
         SecurityBackup security,
+        SchemaImportPlan schemas,
         BackupShortfall shortfall) {
 
     /// The way in which a topic is restored.

@@ -69,6 +69,10 @@ final class RestorePlanner {
         var shortfall = checkShortfall(manifest, selected);
         var verified = new BackupVerifier(directory, listener).verify(rename(selected));
         var topics = verified.stream().map(VerifiedTopic::topic).toList();
+        var schemas =
+                new SchemaCopier(client, directory, retrier)
+                        .plan(manifest, !options.filter().included().isEmpty());
+        warnings.addAll(schemas.warnings());
         var existing =
                 admin.listTopics(false).getTopicsList().stream()
                         .collect(Collectors.toMap(TopicListing::getName, each -> each));
@@ -108,7 +112,8 @@ final class RestorePlanner {
                 planned,
                 retrier.call(
                         "read the free disk space", () -> admin.describeNodes().getNodesList()));
-        var plan = new RestorePlan(planned, groupConfigs, planSecurity(manifest), shortfall);
+        var plan =
+                new RestorePlan(planned, groupConfigs, planSecurity(manifest), schemas, shortfall);
         warnAboutRemainingFilters(plan);
         return plan;
     }
@@ -162,7 +167,8 @@ final class RestorePlanner {
     }
 
     private BackupManifest readManifest() {
-        var manifest = directory.requireManifest();
+        var stored = directory.requireManifest();
+        var manifest = options.skipsSchemas() ? stored.withoutSchemas() : stored;
         return options.settingsRun().isEmpty()
                 ? manifest
                 : new FormerSettings(directory).applyTo(manifest, options.settingsRun().getAsInt());

@@ -27,6 +27,7 @@ public final class CopyErrors {
                     ErrorReasons.INVALID_TIMESTAMP,
                     ErrorReasons.MESSAGE_TOO_LARGE,
                     ErrorReasons.PARTITION_LIMIT,
+                    ErrorReasons.SCHEMA_REGISTRY_FULL,
                     ErrorReasons.STORED_BATCH_CORRUPT,
                     ErrorReasons.UNSUPPORTED);
 

@@ -779,6 +779,7 @@ class BackupCommandTest {
                                     Duration.ofSeconds(30),
                                     false,
                                     false,
+                                    false,
                                     Optional.empty(),
                                     OptionalInt.empty()),
                             new BackupProgressPrinter(new PrintWriter(new StringWriter())));

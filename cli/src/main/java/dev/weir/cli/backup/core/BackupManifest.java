@@ -33,6 +33,7 @@ import java.util.stream.Collectors;
 /// @param position identifies the state of the source cluster's metadata at the time of the backup,
 ///   so that a later run can detect that the cluster was recreated or rolled back; null if the
 ///   cluster did not provide it
+/// @param schemas the copy of the schema registry; null if the registry was unused or skipped
 public record BackupManifest(
         String clusterId,
         int run,
@@ -41,7 +42,8 @@ public record BackupManifest(
         Map<String, Map<String, String>> groupConfigs,
         @Nullable SecurityBackup security,
         @Nullable HeldOffsets heldOffsets,
-        @Nullable String position) {
+        @Nullable String position,
+        @Nullable SchemaBackup schemas) {
     /// Creates a manifest without ACLs and quotas.
     public BackupManifest(
             String clusterId,
@@ -49,7 +51,7 @@ public record BackupManifest(
             long createdAtMs,
             List<TopicBackup> topics,
             Map<String, Map<String, String>> groupConfigs) {
-        this(clusterId, run, createdAtMs, topics, groupConfigs, null, null, null);
+        this(clusterId, run, createdAtMs, topics, groupConfigs, null, null, null, null);
     }
 
     public BackupManifest {
@@ -71,7 +73,34 @@ public record BackupManifest(
     /// Returns this manifest with another position.
     public BackupManifest withPosition(@Nullable String next) {
         return new BackupManifest(
-                clusterId, run, createdAtMs, topics, groupConfigs, security, heldOffsets, next);
+                clusterId,
+                run,
+                createdAtMs,
+                topics,
+                groupConfigs,
+                security,
+                heldOffsets,
+                next,
+                schemas);
+    }
+
+    /// Returns a copy without schemas.
+    public BackupManifest withoutSchemas() {
+        return new BackupManifest(
+                clusterId,
+                run,
+                createdAtMs,
+                topics,
+                groupConfigs,
+                security,
+                heldOffsets,
+                position,
+                null);
+    }
+
+    /// Returns the number of schema versions in the backup.
+    public int schemaVersions() {
+        return schemas == null ? 0 : schemas.versions();
     }
 
     /// Returns the latest version of each topic, by topic ID.
@@ -130,7 +159,8 @@ public record BackupManifest(
                 groupConfigs,
                 security,
                 heldOffsets,
-                position);
+                position,
+                schemas);
     }
 
     /// Returns a copy with another group configuration, and other ACLs and quotas.
@@ -145,6 +175,7 @@ public record BackupManifest(
                 newGroupConfigs,
                 newSecurity,
                 heldOffsets,
-                position);
+                position,
+                schemas);
     }
 }

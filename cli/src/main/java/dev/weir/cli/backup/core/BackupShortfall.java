@@ -19,8 +19,12 @@ import java.util.List;
 /// @param offsetsAheadOf the names of incompletely copied topics whose copies may be older than the
 ///   stored group offsets. If an application writes its results to such a topic, a restore could
 ///   mark its input as consumed although the results are missing
+/// @param schemaFailure why the last run could not read the schema registry; otherwise null
 public record BackupShortfall(
-        List<Entry> missing, @Nullable HeldOffsets heldOffsets, List<String> offsetsAheadOf) {
+        List<Entry> missing,
+        @Nullable HeldOffsets heldOffsets,
+        List<String> offsetsAheadOf,
+        @Nullable String schemaFailure) {
     private static final int MAX_DESCRIBED_RANGES = 20;
 
     /// A missing range of one partition.
@@ -59,20 +63,23 @@ public record BackupShortfall(
         }
         missing.sort(Comparator.comparing(each -> !each.range.isFailure()));
         var held = manifest.heldOffsets();
+        var schemas = manifest.schemas();
         return new BackupShortfall(
                 List.copyOf(missing),
                 topics.stream().allMatch(TopicBackup::isFormer) ? null : held,
                 topics.stream()
                         .filter(each -> held != null && held.mayBeAheadOf(each))
                         .map(TopicBackup::name)
-                        .toList());
+                        .toList(),
+                schemas == null ? null : schemas.failure());
     }
 
-    /// Returns whether a failure kept records or group offsets out of the backup, or the group
-    /// offsets may be ahead of its records.
+    /// Returns whether a failure kept records, schemas or group offsets out of the backup, or the
+    /// group offsets may be ahead of its records.
     public boolean isIncomplete() {
         return missing.stream().anyMatch(each -> each.range.isFailure())
                 || !offsetsAheadOf.isEmpty()
+                || schemaFailure != null
                 || (heldOffsets != null && heldOffsets.failure() != null);
     }
 
@@ -88,6 +95,11 @@ public record BackupShortfall(
     /// Returns one line for each of the first missing ranges, and the state of the group offsets.
     public List<String> describe() {
         var lines = new ArrayList<String>();
+        if (schemaFailure != null) {
+            lines.add(
+                    "the schemas could not be read, so restored records may not decode: "
+                            + schemaFailure);
+        }
         if (heldOffsets != null && heldOffsets.failure() != null) {
             lines.add("the group offsets could not be read: " + heldOffsets.failure());
         }

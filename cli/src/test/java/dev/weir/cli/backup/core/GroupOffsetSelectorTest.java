@@ -71,6 +71,7 @@ class GroupOffsetSelectorTest {
                         Map.of(),
                         null,
                         selection.held(),
+                        null,
                         null);
         return manifest.topics().getFirst().groups().get("job").get(0).offset();
     }

@@ -1,0 +1,134 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.cli.backup;
+
+import dev.weir.api.v1.GetSchemaSettingsRequest;
+import dev.weir.cli.backup.core.BackupManifest;
+import dev.weir.cli.backup.core.SchemaBackup;
+import dev.weir.cli.command.CommandFailedException;
+import dev.weir.cli.schema.copy.RegistryExport;
+import dev.weir.cli.schema.copy.RegistryExporter;
+import dev.weir.cli.schema.copy.SchemaImportPlan;
+import dev.weir.cli.schema.copy.SchemaImportPlan.Purpose;
+import dev.weir.cli.schema.copy.SchemaImporter;
+import dev.weir.client.ClientException;
+import dev.weir.client.ErrorReasons;
+import dev.weir.client.WeirClient;
+
+import org.jspecify.annotations.Nullable;
+
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.atomic.AtomicReference;
+
+/// Copies a cluster's schema registry into a backup, and back into a cluster. Records that were
+/// written with a schema cannot be decoded without it, so a backup never drops a schema. Not
+/// thread-safe.
+final class SchemaCopier {
+    private static final String ALTERNATIVE = "leave out the schemas with --skip-schemas";
+
+    private final WeirClient client;
+    private final BackupDirectory directory;
+    private final ClusterRetrier retrier;
+
+    SchemaCopier(WeirClient client, BackupDirectory directory, ClusterRetrier retrier) {
+        this.client = client;
+        this.directory = directory;
+        this.retrier =
+                retrier.withRemedy("correct this and run the command again, or " + ALTERNATIVE);
+    }
+
+    /// Writes the schema file of a run. Must follow the copying of records, so that the file has
+    /// the schemas of all of them. If the registry cannot be read, the result has the cause.
+    @Nullable SchemaBackup save(BackupManifest previous) {
+        var earlier = directory.readSchemas(previous);
+        var export = new AtomicReference<>(earlier);
+        var failure =
+                retrier.tryRun("read the schemas", () -> 0, () -> export.set(update(earlier)));
+        if (failure.isPresent()) {
+            return keep(previous, ClusterRetrier.describe(failure.get()));
+        }
+        var updated = Objects.requireNonNull(export.get());
+        return updated.equals(earlier) ? keep(previous, null) : directory.writeSchemas(updated);
+    }
+
+    /// Returns the manifest's entry for a run that keeps the previous schema file, if there is one.
+    static @Nullable SchemaBackup keep(BackupManifest previous, @Nullable String failure) {
+        var schemas = previous.schemas();
+        var sha256 = schemas == null ? null : schemas.sha256();
+        return sha256 == null && failure == null
+                ? null
+                : new SchemaBackup(sha256, previous.schemaVersions(), failure);
+    }
+
+    private RegistryExport update(RegistryExport earlier) {
+        RegistryExport current;
+        try {
+            current = new RegistryExporter(client.schemas()).export();
+        } catch (ClientException.Rejected e) {
+            if (e.reason().equals(ErrorReasons.UNIMPLEMENTED)
+                    || e.reason().equals(ErrorReasons.UNSUPPORTED)) {
+                // The node is older than the registry, or uses an external one.
+                return earlier;
+            }
+            throw e;
+        }
+        var vanished = activeSubjects(earlier);
+        vanished.removeAll(activeSubjects(current));
+        for (var subject : vanished) {
+            // A list omits hidden subjects like deleted ones, but this request fails for them.
+            var _ =
+                    client.schemas()
+                            .getSchemaSettings(
+                                    GetSchemaSettingsRequest.newBuilder()
+                                            .setSubject(subject)
+                                            .build());
+        }
+        return current.withRemovedVersionsOf(earlier);
+    }
+
+    private static Set<String> activeSubjects(RegistryExport export) {
+        var subjects = new TreeSet<>(export.settings().keySet());
+        export.versions().stream()
+                .filter(each -> !each.getDeleted())
+                .forEach(each -> subjects.add(each.getSubject()));
+        return subjects;
+    }
+
+    /// Checks the backup's schemas against the cluster's, without changing anything.
+    ///
+    /// @param selectsTopics whether only some topics are restored. In the original cluster, that
+    ///   must not bring back settings which were removed since the backup
+    SchemaImportPlan plan(BackupManifest manifest, boolean selectsTopics) {
+        boolean isInPlace = client.admin().serverInfo().getClusterId().equals(manifest.clusterId());
+        var stored = directory.readSchemas(manifest);
+        var export = isInPlace && selectsTopics ? stored.withoutSettings() : stored;
+        var purpose = isInPlace ? Purpose.RESTORE_IN_PLACE : Purpose.RESTORE;
+        try {
+            return retrier.call(
+                    "compare the schemas", () -> new SchemaImporter(client).plan(export, purpose));
+        } catch (CommandFailedException e) {
+            throw withAlternative(e);
+        }
+    }
+
+    /// Carries out the result of [#plan].
+    void restore(SchemaImportPlan plan, BackupListener listener) {
+        listener.onProgress("restoring the schemas");
+        try {
+            retrier.run(
+                    "restore the schemas",
+                    () -> new SchemaImporter(client).apply(plan, listener::onWarning));
+        } catch (CommandFailedException e) {
+            throw withAlternative(e);
+        }
+    }
+
+    private static BackupException withAlternative(CommandFailedException conflict) {
+        return new BackupException(
+                conflict.getMessage()
+                        + "; if the cluster has all schemas of the restored records, "
+                        + ALTERNATIVE,
+                conflict);
+    }
+}
