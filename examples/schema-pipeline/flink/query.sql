@@ -1,0 +1,1 @@
+SELECT customer, orders, total FROM customer_totals;
