@@ -136,7 +136,10 @@ final class RecordVariables implements CelVariableResolver {
     private Object value() throws IOException {
         var part = parts.value();
         var text = part != null && part.json() != null ? part.json() : text(record.value());
-        return text instanceof String json ? parse(json) : NullValue.NULL_VALUE;
+        var value = text instanceof String json ? parse(json) : NullValue.NULL_VALUE;
+        // If the schema id is in a header, short binary data can look like a JSON number or string.
+        hasUsedRawText |= part != null && part.json() == null && !(value instanceof Map);
+        return value;
     }
 
     /// Removes the quotes of a JSON string, so that `key == "a"` also matches a key with a schema.

@@ -102,9 +102,11 @@ public final class SchemaDecoder {
         }
         var schema = lookups.get(part.query);
         if (schema == null) {
-            // The lookup has confirmed the metadata. Without a registry, filters use the raw bytes.
+            // Without a registry, filters use the raw bytes.
             boolean isForGroupFilter = part.query.subject() != null;
-            return isForGroupFilter && !lookups.hasRegistry() ? null : unknown(part.query.key());
+            return isForGroupFilter && lookups.isRegistryAbsent()
+                    ? null
+                    : unknown(part.query.key());
         }
         var type = schema.parsed().type();
         int sizeBytes = part.payload.remaining();

@@ -32,6 +32,11 @@ import java.util.concurrent.TimeUnit;
 /// Unknown schemas are remembered, because many records can name the same one. Such a schema can be
 /// registered at any time, so a stream must call [#clear] when it reads newer records.
 ///
+/// Binary data such as a timestamp can look like a different schema id in each record. In a cluster
+/// without a registry, one load therefore applies to all ids. That load needs the controller; if it
+/// fails, a group's filter treats the ids as unknown, so that the group continues and skips
+/// nothing.
+///
 /// Not thread-safe.
 public final class SchemaLookups {
 
@@ -52,7 +57,17 @@ public final class SchemaLookups {
     ///   it
     record Query(SchemaKey key, @Nullable String subject) {}
 
-    private record Completed(Query query, Optional<ResolvedSchema> schema, long steps) {}
+    /// The existence of a registry, as of the latest load.
+    private enum Registry {
+        MAY_EXIST,
+        /// The controller has confirmed that there is none.
+        ABSENT,
+        /// This node knows of none, but its metadata may be out of date.
+        PROBABLY_ABSENT
+    }
+
+    private record Completed(
+            Query query, Optional<ResolvedSchema> schema, Registry registry, long steps) {}
 
     private final SchemaResolver resolver;
     private final RequestContext caller;
@@ -61,6 +76,7 @@ public final class SchemaLookups {
     private final SequencedMap<Query, ResolvedSchema> found = new LinkedHashMap<>(8, 0.75f, true);
     private final SequencedSet<Query> unusable = new LinkedHashSet<>();
 
+    private Registry registry = Registry.MAY_EXIST;
     private @Nullable Query missing;
     private @Nullable CompletableFuture<Completed> load;
     private @Nullable CompletableFuture<Boolean> retryDelay;
@@ -83,7 +99,7 @@ public final class SchemaLookups {
         // The cached subjects can be out of date, so only a load proves that a schema is unusable.
         if (cached != null && isUsable(query, cached)) {
             remember(query, cached);
-        } else if (unusable.contains(query)) {
+        } else if (unusable.contains(query) || needsNoLoad(query)) {
             remember(query, null);
         } else {
             missing = query;
@@ -97,8 +113,17 @@ public final class SchemaLookups {
         return found.get(query);
     }
 
-    boolean hasRegistry() {
-        return resolver.isInUse();
+    /// Returns whether a load has confirmed that the cluster has no registry.
+    boolean isRegistryAbsent() {
+        return registry == Registry.ABSENT;
+    }
+
+    private boolean needsNoLoad(Query query) {
+        return switch (registry) {
+            case MAY_EXIST -> false;
+            case ABSENT -> !resolver.isInUse();
+            case PROBABLY_ABSENT -> query.subject != null;
+        };
     }
 
     /// Returns whether the reader has stopped at a record whose schema is not loaded yet.
@@ -115,19 +140,30 @@ public final class SchemaLookups {
         long startMs = Clock.SYSTEM.monotonicMs();
         var started =
                 resolver.load(caller, query.key)
-                        .exceptionally(SchemaLookups::emptyIfInvalid)
-                        .thenApply(schema -> new Completed(query, schema, loadSteps(startMs)));
+                        .handle(
+                                (schema, cause) ->
+                                        cause == null
+                                                ? onLoaded(query, schema, startMs)
+                                                : onFailed(query, cause, startMs));
         load = started;
         return started;
     }
 
-    /// The parser's message is dropped, because the caller may not be allowed to see the schema.
-    private static Optional<ResolvedSchema> emptyIfInvalid(Throwable cause) {
+    private Completed onLoaded(Query query, Optional<ResolvedSchema> schema, long startMs) {
+        var state = schema.isPresent() || resolver.isInUse() ? Registry.MAY_EXIST : Registry.ABSENT;
+        return new Completed(query, schema, state, loadSteps(startMs));
+    }
+
+    private Completed onFailed(Query query, Throwable cause, long startMs) {
         var error = Failures.toError("a schema lookup", cause);
-        if (error.reason() != ErrorReason.INVALID_SCHEMA) {
+        if (error.reason() == ErrorReason.INVALID_SCHEMA) {
+            // The parser's message can quote a schema that the caller is not allowed to see.
+            return new Completed(query, Optional.empty(), Registry.MAY_EXIST, loadSteps(startMs));
+        }
+        if (query.subject == null || resolver.isInUse()) {
             throw new ApiException(error);
         }
-        return Optional.empty();
+        return new Completed(query, Optional.empty(), Registry.PROBABLY_ABSENT, loadSteps(startMs));
     }
 
     private static long loadSteps(long startMs) {
@@ -167,6 +203,7 @@ public final class SchemaLookups {
     public void clearResults() {
         found.clear();
         unusable.clear();
+        registry = Registry.MAY_EXIST;
     }
 
     /// Like [#clearResults], and also stops waiting for the missing schema.
@@ -189,6 +226,7 @@ public final class SchemaLookups {
             remember(
                     completed.query,
                     completed.schema.filter(each -> isUsable(completed.query, each)).orElse(null));
+            registry = completed.registry;
             steps += completed.steps;
             missing = null;
             load = null;

@@ -16,6 +16,7 @@ import dev.weir.broker.service.fetch.wire.RecordProtos;
 import dev.weir.broker.service.schema.model.SchemaEnvelope;
 import dev.weir.common.feature.FeatureLevels;
 import dev.weir.record.Record;
+import dev.weir.record.RecordHeader;
 import dev.weir.schema.SchemaType;
 
 import org.jspecify.annotations.Nullable;
@@ -132,6 +133,43 @@ class SchemaDecoderTest {
         schemas.featureLevel = FeatureLevels.SCHEMA_REGISTRY_LEVEL - 1;
         assertThat(schemas.decoders().groupFilterScope(DecodeScope.ALL, "t"))
                 .isEqualTo(DecodeScope.NONE);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"true, NO_MATCH", "false, UNDECODABLE"})
+    void groupFilterWithoutARegistryNeedsOneLoadWhichMayFail(
+            boolean hasController, RecordMatcher.Result expected) {
+        schemas.isAvailable = hasController;
+        var matcher =
+                RecordMatcher.compile(new FilterSpec(FilterSpec.Mode.EXPRESSION, "key == 'a'"));
+        var decoder = schemas.decoders().open(TestCallers.ANONYMOUS);
+        var first = record(number(1, 0), new byte[0]);
+        var second = record(number(2, 0), new byte[0]);
+        assertThat(decoder.isReady(first, GROUP)).isFalse();
+
+        decoder.lookups().loadMissing().join();
+
+        assertThat(decoder.isReady(second, GROUP)).isTrue();
+        assertThat(matcher.evaluate(second, decoder.decode(second, GROUP)).result())
+                .isEqualTo(expected);
+        decoder.lookups().clear();
+        assertThat(decoder.isReady(second, GROUP)).isFalse();
+    }
+
+    @Test
+    void undecodableAvroThatLooksLikeAJsonNumberIsNotSkipped() {
+        schemas.register(1, "other-value", NUMBER);
+        var matcher =
+                RecordMatcher.compile(new FilterSpec(FilterSpec.Mode.EXPRESSION, "value.n == 25"));
+        var header =
+                new RecordHeader(
+                        SchemaEnvelope.VALUE_HEADER,
+                        ByteBuffer.wrap(SchemaEnvelope.encode(1, new byte[0])));
+        // Avro encodes 25 as the character 2.
+        var record = new Record(0, 0, null, UTF_8.encode("2"), List.of(header));
+
+        assertThat(matcher.evaluate(record, decode(record, GROUP)).result())
+                .isEqualTo(RecordMatcher.Result.UNDECODABLE);
     }
 
     private DecodedParts decode(Record record, DecodeScope scope) {
