@@ -16,6 +16,7 @@ import dev.weir.broker.foundation.security.authn.AuthenticationService;
 import dev.weir.broker.foundation.security.tls.NodeTls;
 import dev.weir.broker.grpc.InProcessGrpcServer;
 import dev.weir.broker.service.catalog.MetadataReadService;
+import dev.weir.broker.service.schema.decode.SchemaDecoders;
 
 import io.grpc.ManagedChannel;
 import io.grpc.ServerServiceDefinition;
@@ -60,6 +61,7 @@ record EmbeddedConsole(
             List<ServerServiceDefinition> services,
             MetadataReadService metadata,
             MemoryBudget filterMemory,
+            SchemaDecoders decoders,
             NodeReadiness state,
             AuthenticationService authentication,
             @Nullable NodeTls tls,
@@ -73,7 +75,6 @@ record EmbeddedConsole(
         var inProcessServer = new InProcessGrpcServer(services, RequestContext.Source.CLIENT);
         var channel = inProcessServer.connect();
         try {
-            var registry = config.find(BrokerConfigKey.SCHEMA_REGISTRY_URL);
             var dependencies =
                     new ConsoleServer.Dependencies(
                             services,
@@ -81,9 +82,9 @@ record EmbeddedConsole(
                             inProcessServer::client,
                             metadata,
                             filterMemory,
+                            decoders,
                             state,
-                            new ConsoleLogin(authentication, loginSettings(config, isHttps)),
-                            registry);
+                            new ConsoleLogin(authentication, loginSettings(config, isHttps)));
             var server =
                     new ConsoleServer(
                             address.toSocketAddress(),
@@ -108,7 +109,7 @@ record EmbeddedConsole(
     }
 
     /// Returns the DNS names in the certificate that browsers see, such as that of a load balancer.
-    private static List<String> certificateNames(@Nullable NodeTls tls) {
+    static List<String> certificateNames(@Nullable NodeTls tls) {
         var certificate =
                 tls == null ? null : tls.clientFacing().material().certificate().orElse(null);
         try {

@@ -101,6 +101,7 @@ final class ConsoleEventStream {
         return TopicTail.open(
                 client,
                 new TopicTail.Request(
+                        caller.context(),
                         topic,
                         query.get("partition"),
                         FilterParameters.parse(query.get("mode"), query.get("filter"))),
@@ -108,7 +109,8 @@ final class ConsoleEventStream {
                         ? lastEventId.substring(lastEventId.indexOf('/') + 1)
                         : "",
                 partition -> hasLeader(topic, partition),
-                dependencies.filterMemory().forOwner(caller.context().owner()));
+                dependencies.filterMemory().forOwner(caller.context().owner()),
+                dependencies.decoders());
     }
 
     private MetadataView view() {

@@ -12,8 +12,8 @@ import dev.weir.broker.foundation.limits.memory.MemoryBudget;
 import dev.weir.broker.foundation.net.ContextHeader;
 import dev.weir.broker.foundation.security.RequestContext;
 import dev.weir.broker.service.catalog.MetadataReadService;
+import dev.weir.broker.service.schema.decode.SchemaDecoders;
 import dev.weir.client.WeirClient;
-import dev.weir.common.config.Secret;
 import dev.weir.time.Clock;
 
 import io.grpc.Channel;
@@ -21,16 +21,14 @@ import io.grpc.ClientInterceptors;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;
 
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 import java.io.IOException;
 import java.net.InetSocketAddress;
-import java.net.URI;
 import java.util.List;
+import java.util.Set;
 import java.util.function.Function;
-import java.util.regex.Pattern;
 
 /// The HTTP server of the web console. It serves the static pages, the gRPC API as JSON, and
 /// server-sent events.
@@ -42,7 +40,6 @@ import java.util.regex.Pattern;
 /// POST /weir.v1.SERVICE/METHOD      a unary API call, with JSON request and response
 /// POST /resend                      one step of copying matching records to another topic
 /// GET  /events                      metadata changes and new records, as server-sent events
-/// GET  /schemas/ID                  a schema from the configured schema registry
 /// ```
 ///
 /// Everything but the login page requires the credentials that [ConsoleLogin] asks for, and runs as
@@ -61,8 +58,7 @@ public final class ConsoleServer implements AutoCloseable {
             "default-src 'self'; object-src 'none'; base-uri 'none'; form-action 'none';"
                     + " frame-ancestors 'none'";
 
-    private static final Pattern QUERY_PATH =
-            Pattern.compile("/(session|events|schemas/\\d{1,10})");
+    private static final Set<String> QUERY_PATHS = Set.of("/session", "/events");
 
     private final HttpListener listener;
     private final HttpCallLimiter calls = new HttpCallLimiter();
@@ -72,7 +68,6 @@ public final class ConsoleServer implements AutoCloseable {
     private final ConsoleLogin login;
     private final StaticFileHandler staticFiles = new StaticFileHandler();
     private final JsonGrpcBridge bridge;
-    private final SchemaRegistryClient schemas;
     private final ResendHandler resender;
 
     /// The node components that the console uses.
@@ -82,17 +77,17 @@ public final class ConsoleServer implements AutoCloseable {
     /// @param clients creates an in-process client that tails or resends records for one caller
     /// @param metadata the source of change notifications
     /// @param filterMemory is charged for the compiled filters of tails and resends
+    /// @param decoders decodes the records of tails
     /// @param state determines whether calls are accepted
-    /// @param schemaRegistry the schema registry's URL, or null if there is none
     public record Dependencies(
             List<ServerServiceDefinition> services,
             Channel channel,
             Function<RequestContext, WeirClient> clients,
             MetadataReadService metadata,
             MemoryBudget filterMemory,
+            SchemaDecoders decoders,
             NodeReadiness state,
-            ConsoleLogin login,
-            @Nullable Secret<URI> schemaRegistry) {}
+            ConsoleLogin login) {}
 
     /// Binds the address and starts serving.
     ///
@@ -108,11 +103,6 @@ public final class ConsoleServer implements AutoCloseable {
         this.dependencies = dependencies;
         this.login = dependencies.login;
         this.bridge = new JsonGrpcBridge(dependencies.services);
-        this.schemas =
-                new SchemaRegistryClient(
-                        dependencies.schemaRegistry == null
-                                ? null
-                                : dependencies.schemaRegistry.reveal());
         this.resender = new ResendHandler(dependencies.clients, dependencies.filterMemory);
         listener = listeners.open(address, this::handle);
     }
@@ -123,7 +113,7 @@ public final class ConsoleServer implements AutoCloseable {
         resender.close();
     }
 
-    /// Serves one request, from this server or from [BrowserProtocol].
+    /// Serves one request, from this server or from [ClientPortConsole].
     void handle(HttpExchange exchange) throws IOException {
         try (exchange) {
             addSecurityHeaders(exchange.getResponseHeaders());
@@ -154,7 +144,7 @@ public final class ConsoleServer implements AutoCloseable {
     private void route(HttpExchange exchange) throws IOException {
         var path = exchange.getRequestURI().getPath();
         var headers = exchange.getRequestHeaders();
-        boolean isQuery = QUERY_PATH.matcher(path).matches();
+        boolean isQuery = QUERY_PATHS.contains(path);
         var rejection =
                 exchange.getRequestMethod().equals("POST")
                         ? originValidator.checkCall(headers)
@@ -207,13 +197,10 @@ public final class ConsoleServer implements AutoCloseable {
 
     private void query(HttpExchange exchange, String path, ConsoleCaller caller)
             throws IOException {
-        switch (path) {
-            case "/session" -> ConsoleLogin.describe(caller).send(exchange);
-            case "/events" -> streamEvents(exchange, caller);
-            default -> {
-                dependencies.metadata.requireSchemaAccess(caller.context());
-                schemas.find(path.substring(path.lastIndexOf('/') + 1)).send(exchange);
-            }
+        if (path.equals("/session")) {
+            ConsoleLogin.describe(caller).send(exchange);
+        } else {
+            streamEvents(exchange, caller);
         }
     }
 

@@ -25,6 +25,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import java.util.regex.Pattern;
 
 /// Exposes the node's unary gRPC methods as JSON calls, for browsers and `curl`. Streaming methods
 /// are not available.
@@ -34,6 +35,13 @@ import java.util.concurrent.TimeUnit;
 final class JsonGrpcBridge {
 
     private static final long DEADLINE_S = 30;
+
+    /// The deadline of [#REGISTRY_READ] calls. Pages repeat them anyway, and calls that wait long
+    /// for an unavailable schema registry would take all slots of [HttpCallLimiter].
+    private static final long REGISTRY_READ_DEADLINE_S = 5;
+
+    private static final Pattern REGISTRY_READ =
+            Pattern.compile("weir\\.v1\\.SchemaService/(Get|List|Describe)\\w+");
 
     private final Map<String, UnaryMethod> methods = new HashMap<>();
 
@@ -105,7 +113,10 @@ final class JsonGrpcBridge {
     }
 
     private static Message invoke(UnaryMethod method, Message request, Channel channel) {
-        var options = CallOptions.DEFAULT.withDeadlineAfter(DEADLINE_S, TimeUnit.SECONDS);
+        boolean isRegistryRead =
+                REGISTRY_READ.matcher(method.descriptor.getFullMethodName()).matches();
+        long deadlineS = isRegistryRead ? REGISTRY_READ_DEADLINE_S : DEADLINE_S;
+        var options = CallOptions.DEFAULT.withDeadlineAfter(deadlineS, TimeUnit.SECONDS);
         return ClientCalls.blockingUnaryCall(channel, method.descriptor, options, request);
     }
 }

@@ -1,20 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.console;
 
-import com.google.protobuf.InvalidProtocolBufferException;
-import com.google.protobuf.util.JsonFormat;
-
-import dev.weir.api.v1.SearchResponse;
 import dev.weir.broker.foundation.error.ApiError;
 import dev.weir.broker.foundation.error.ApiException;
 import dev.weir.broker.foundation.limits.memory.MemoryBudget;
+import dev.weir.broker.foundation.security.RequestContext;
 import dev.weir.broker.service.fetch.filter.FilterSpec;
 import dev.weir.broker.service.fetch.filter.RecordMatcher;
-import dev.weir.broker.service.fetch.model.FilterCounts;
-import dev.weir.broker.service.fetch.model.RecordCopies;
-import dev.weir.broker.service.fetch.model.RecordSelector;
-import dev.weir.broker.service.fetch.model.TimeRange;
-import dev.weir.broker.service.fetch.wire.RecordProtos;
+import dev.weir.broker.service.schema.decode.SchemaDecoder;
+import dev.weir.broker.service.schema.decode.SchemaDecoders;
 import dev.weir.client.FetchedBatch;
 import dev.weir.client.Reader;
 import dev.weir.client.ReaderConfig;
@@ -28,56 +22,46 @@ import dev.weir.time.Clock;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
 import java.util.function.IntPredicate;
 import java.util.stream.Collectors;
 
 /// Tails a topic for the console's live view. Each poll returns a limited number of new records
-/// that match a filter, and a count of the further matches. Not thread-safe.
+/// that match a filter, and a count of the further matches. While the schema registry is
+/// unavailable, it continues without decoding. Not thread-safe.
 final class TopicTail implements AutoCloseable {
 
-    /// Further matches are only counted.
-    private static final int MAX_RECORDS_PER_EVENT = 50;
-
-    private static final int MAX_VALUE_BYTES = 2_000;
+    /// After a schema could not be loaded, no load delays the tail for this time.
+    private static final long LOAD_PAUSE_MS = 10_000;
 
     private static final ReaderConfig READER_CONFIG =
             new ReaderConfig(512 * 1024, 256 * 1024).withSkipCorrupt(true);
 
-    private static final JsonFormat.Printer PRINTER =
-            JsonFormat.printer().omittingInsignificantWhitespace();
-
     private final String topic;
     private final RecordMatcher filter;
     private final Reader reader;
+    private final SchemaDecoders decoders;
+    private final SchemaDecoder decoder;
 
     /// The next offset of each partition.
     private final TreeMap<Integer, Long> positions = new TreeMap<>();
 
-    /// Counts of the event that is being collected.
-    private static final class Counts {
-        final RecordSelector selector;
-        int matches;
-
-        /// Records that were not tested, because earlier ones took all the work of this event.
-        int skipped;
-
-        Counts(RecordMatcher filter) {
-            selector = new RecordSelector(filter, TimeRange.ALL);
-        }
-    }
+    private long nextLoadMs = Long.MIN_VALUE;
 
     /// The records to tail.
     ///
     /// @param partition the partition number, or an empty string for all partitions
-    record Request(String topic, String partition, FilterSpec filter) {}
+    record Request(RequestContext caller, String topic, String partition, FilterSpec filter) {}
 
-    private TopicTail(String topic, RecordMatcher filter, Reader reader) {
-        this.topic = topic;
+    private TopicTail(
+            Request request, RecordMatcher filter, Reader reader, SchemaDecoders decoders) {
+        this.topic = request.topic;
+        this.decoders = decoders;
+        this.decoder = decoders.open(request.caller);
         this.filter = filter;
         this.reader = reader;
     }
@@ -94,10 +78,11 @@ final class TopicTail implements AutoCloseable {
             Request request,
             String resumePositions,
             IntPredicate hasLeader,
-            MemoryBudget memory) {
+            MemoryBudget memory,
+            SchemaDecoders decoders) {
         var filter = RecordMatcher.compile(request.filter, memory);
         try {
-            return openCompiled(client, request, resumePositions, hasLeader, filter);
+            return openCompiled(client, request, resumePositions, hasLeader, filter, decoders);
         } catch (RuntimeException e) {
             filter.release();
             throw e;
@@ -109,7 +94,8 @@ final class TopicTail implements AutoCloseable {
             Request request,
             String resumePositions,
             IntPredicate hasLeader,
-            RecordMatcher filter) {
+            RecordMatcher filter,
+            SchemaDecoders decoders) {
         var partitions =
                 client.admin().partitionsFor(request.topic).stream()
                         .filter(
@@ -124,7 +110,7 @@ final class TopicTail implements AutoCloseable {
                             "partition",
                             "topic " + request.topic + " has no partition " + request.partition));
         }
-        var tail = new TopicTail(request.topic, filter, client.reader(READER_CONFIG));
+        var tail = new TopicTail(request, filter, client.reader(READER_CONFIG), decoders);
         try {
             tail.assignPartitions(partitions, resumePositions, hasLeader);
         } catch (RuntimeException e) {
@@ -175,84 +161,62 @@ final class TopicTail implements AutoCloseable {
                 .collect(Collectors.joining(","));
     }
 
-    /// Reads for `timeoutMs` and returns the matches as JSON:
-    /// `{"partitions":[{"partition":0,"found":SearchResponse}],"more":0,"skipped":0}`, with the
-    /// further field `filterCounts`. Returns empty if there are no matches and all counts are 0.
+    /// Reads for `timeoutMs`, or longer while schemas load, and returns [TailEvent#toJson].
     ///
-    /// @param filterThreads evaluates the filter, because a virtual thread would not be preempted
+    /// @param filterThreads filters and decodes, because a virtual thread would not be preempted
     Optional<String> poll(long timeoutMs, Executor filterThreads) {
         long endMs = Clock.SYSTEM.monotonicMs() + timeoutMs;
-        var found = new TreeMap<Integer, SearchResponse.Builder>();
-        var counts = new Counts(filter);
+        var event = new TailEvent(filter, decoder);
         for (long remainingMs = timeoutMs;
                 remainingMs > 0;
                 remainingMs = endMs - Clock.SYSTEM.monotonicMs()) {
-            var batch = reader.pollBatch(Duration.ofMillis(remainingMs));
-            batch.ifPresent(
-                    each ->
-                            CompletableFuture.runAsync(
-                                            () -> collectMatches(each, found, counts),
-                                            filterThreads)
-                                    .join());
+            reader.pollBatch(Duration.ofMillis(remainingMs))
+                    .ifPresent(batch -> addBatch(batch, event, filterThreads));
         }
-        var filterCounts = counts.selector.counts();
-        if (found.isEmpty() && counts.skipped == 0 && filterCounts.equals(FilterCounts.ZERO)) {
-            return Optional.empty();
-        }
-        var partitions = new ArrayList<String>();
-        found.forEach(
-                (partition, records) ->
-                        partitions.add(
-                                "{\"partition\":"
-                                        + partition
-                                        + ",\"found\":"
-                                        + json(records)
-                                        + "}"));
-        return Optional.of(
-                "{\"partitions\":["
-                        + String.join(",", partitions)
-                        + "],\"more\":"
-                        + Math.max(0, counts.matches - MAX_RECORDS_PER_EVENT)
-                        + ",\"skipped\":"
-                        + counts.skipped
-                        + ",\"filterCounts\":"
-                        + FilterParameters.json(filterCounts)
-                        + "}");
+        return event.toJson();
     }
 
-    private void collectMatches(
-            FetchedBatch fetched, Map<Integer, SearchResponse.Builder> found, Counts counts) {
+    private void addBatch(FetchedBatch fetched, TailEvent event, Executor filterThreads) {
+        long endOffset = fetched.batch().nextOffset();
+        positions.merge(fetched.partition().partition(), endOffset, Math::max);
+        decoder.lookups().clear();
+        long offset = fetched.fromOffset();
+        while (offset < endOffset) {
+            long fromOffset = offset;
+            offset =
+                    CompletableFuture.supplyAsync(
+                                    () -> addRecords(fetched, fromOffset, event), filterThreads)
+                            .join();
+            if (offset < endOffset) {
+                loadMissingSchema();
+            }
+        }
+    }
+
+    /// Returns the offset of the first record that must wait for its schema, or the batch's end.
+    private long addRecords(FetchedBatch fetched, long fromOffset, TailEvent event) {
         int partition = fetched.partition().partition();
-        var batch = fetched.batch();
-        positions.merge(partition, batch.nextOffset(), Math::max);
-        try (var records = RecordReader.open(batch)) {
+        var filterScope = decoders.filterScope(filter.usedParts());
+        boolean canLoad = Clock.SYSTEM.monotonicMs() >= nextLoadMs;
+        try (var records = RecordReader.open(fetched.batch())) {
             while (records.hasNext()) {
                 var record = records.next();
-                if (record.offset() < fetched.fromOffset()) {
-                    continue;
-                }
-                if (counts.selector.isExhausted()) {
-                    counts.skipped++;
-                } else if (counts.selector.select(record)) {
-                    counts.matches++;
-                    if (counts.matches <= MAX_RECORDS_PER_EVENT) {
-                        found.computeIfAbsent(partition, _ -> SearchResponse.newBuilder())
-                                .addRecords(
-                                        RecordProtos.of(
-                                                RecordCopies.preview(record, MAX_VALUE_BYTES)));
-                    }
+                if (record.offset() >= fromOffset
+                        && !event.tryAdd(partition, record, filterScope, canLoad)) {
+                    return record.offset();
                 }
             }
         } catch (RecordFormatException corrupt) {
             // Skip the rest of the corrupt batch and keep tailing.
         }
+        return fetched.batch().nextOffset();
     }
 
-    private static String json(SearchResponse.Builder records) {
+    private void loadMissingSchema() {
         try {
-            return PRINTER.print(records);
-        } catch (InvalidProtocolBufferException e) {
-            throw new IllegalStateException("cannot convert a SearchResponse to JSON", e);
+            var _ = decoder.lookups().loadMissing().join();
+        } catch (CompletionException unavailable) {
+            nextLoadMs = Clock.SYSTEM.monotonicMs() + LOAD_PAUSE_MS;
         }
     }
 

@@ -186,8 +186,7 @@ class ConsoleLoginTest {
                             "login.js/../api.js",
                             "session",
                             "events",
-                            "events?topic=orders",
-                            "schemas/1")) {
+                            "events?topic=orders")) {
                 assertThat(client.get(path).statusCode()).as(path).isEqualTo(401);
             }
             for (var path : List.of("resend", "weir.v1.MetadataService/ListTopics", "nonsense")) {
@@ -450,15 +449,6 @@ class ConsoleLoginTest {
                         .endsWith(host.startsWith("evil") ? "403" : "200");
             }
         }
-    }
-
-    @Test
-    void schemasRequireReadOnSomeTopic() throws JOSEException {
-        var bob = curl.with("Authorization", "Bearer " + token("bob", Duration.ofHours(1)));
-
-        assertThat(bob.get("schemas/1").body()).contains("not authorized to READ any topic");
-        assertThat(curl.signIn(password("alice")).get("schemas/1").body())
-                .contains("no schema registry");
     }
 
     @Test

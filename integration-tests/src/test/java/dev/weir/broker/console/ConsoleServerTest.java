@@ -392,7 +392,7 @@ class ConsoleServerTest {
             strings = {
                 "GET /events?topic=orders",
                 "HEAD /events",
-                "GET /schemas/1",
+                "GET /session",
                 "POST /weir.v1.MetadataService/ListTopics"
             })
     void crossSiteNavigationReachesOnlyStaticPages(String request) throws IOException {

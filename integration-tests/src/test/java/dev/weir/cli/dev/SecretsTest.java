@@ -120,13 +120,19 @@ class SecretsTest {
                                                 + "/weir.v1.AdminService/DescribeConfigs"))
                         .header("Content-Type", "application/json")
                         .POST(HttpRequest.BodyPublishers.ofString("{\"scope\":{\"broker\":1}}"));
-        var schema = HttpRequest.newBuilder(URI.create("http://" + console + "/schemas/1"));
+        // The value names schema 1.
+        var schema =
+                describe.copy()
+                        .uri(URI.create("http://" + console + "/weir.v1.FetchService/Decode"))
+                        .POST(
+                                HttpRequest.BodyPublishers.ofString(
+                                        "{\"records\":[{\"value\":\"AAAAAAEA\"}]}"));
         try (var http = HttpClient.newHttpClient()) {
             assertThat(http.send(describe.build(), HttpResponse.BodyHandlers.ofString()).body())
                     .contains(KEY)
                     .doesNotContain(PASSWORD);
             assertThat(http.send(schema.build(), HttpResponse.BodyHandlers.ofString()).body())
-                    .contains("127.0.0.1")
+                    .contains("SCHEMA_REGISTRY_UNAVAILABLE")
                     .doesNotContain(PASSWORD);
         }
     }

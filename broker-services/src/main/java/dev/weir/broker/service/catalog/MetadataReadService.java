@@ -100,12 +100,6 @@ public final class MetadataReadService {
         return view(caller);
     }
 
-    /// Checks that the caller may read at least one topic, and so may need the schemas of the
-    /// schema registry. A schema id does not reveal the topics that use it.
-    public void requireSchemaAccess(RequestContext caller) {
-        access.requireAnyRead(caller, metadata.image());
-    }
-
     /// Returns the latest metadata once it has reached offset `minimum`, or fails with
     /// `METADATA_OFFSET_NOT_REACHED`. Dependent actions may run on the thread that applies
     /// metadata.
