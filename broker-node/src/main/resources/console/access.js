@@ -171,6 +171,7 @@ const EVENT_TYPES = {
   AUDIT_EVENT_TYPE_DENIED: ["degraded", "denied"],
   AUDIT_EVENT_TYPE_OFFSETS_RESET: ["idle", "offsets reset"],
   AUDIT_EVENT_TYPE_GROUP_DELETED: ["idle", "group deleted"],
+  AUDIT_EVENT_TYPE_SCHEMA_CHANGED: ["idle", "schema changed"],
 };
 
 const OffsetChanges = ({ offsets }) =>

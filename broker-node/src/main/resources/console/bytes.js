@@ -43,11 +43,6 @@ export function hexDump(bytes) {
   }
   return lines.join("\n");
 }
-// Returns the schema id of a value in the schema registry wire format (a zero byte and a 4-byte id), or undefined.
-export function schemaIdOf(bytes) {
-  const id = bytes.length >= 5 && bytes[0] === 0 ? new DataView(bytes.buffer, bytes.byteOffset).getInt32(1) : 0;
-  return id > 0 ? id : undefined;
-}
 
 const TOKEN =
   /\s*(?:([{}[\],:])|("(?:[^"\\\u0000-\u001f]|\\(?:["\\/bfnrt]|u[0-9a-fA-F]{4}))*")|(-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?)|(true|false|null))/y;

@@ -53,6 +53,12 @@ export const PAGES = {
     subject: "group",
     icon: html`<path d="M2 3.5 7 8l-5 4.5M7 8h3"/><circle cx="12" cy="8" r="2"/>`,
   },
+  schemas: {
+    title: "Schemas",
+    key: "s",
+    component: lazy(() => import("./subjects.js"), "Subjects"),
+    icon: html`<path d="M6 2.5H4.5v4L2.5 8l2 1.5v4H6M10 2.5h1.5v4l2 1.5-2 1.5v4H10"/>`,
+  },
   nodes: {
     title: "Nodes",
     key: "n",
@@ -82,6 +88,8 @@ export const PAGES = {
   topic: { parent: "topics", component: lazy(() => import("./topic.js"), "Topic") },
   group: { parent: "groups", component: lazy(() => import("./group.js"), "Group") },
   "share-group": { parent: "groups", component: lazy(() => import("./share.js"), "ShareGroup") },
+  subject: { parent: "schemas", title: "Subject", component: lazy(() => import("./subject.js"), "Subject") },
+  schema: { parent: "schemas", title: "Schema", component: lazy(() => import("./subject.js"), "SchemaPage") },
   node: { parent: "nodes", title: "Node configuration", component: lazy(() => import("./node.js"), "NodePage") },
 };
 
@@ -171,7 +179,8 @@ function Menu({ current, findings }) {
       const found = page.subject ? findingsFor(page.subject) : [],
         isBroken = found.some(each => each.severity === "SEVERITY_BROKEN");
       return html`<a key=${name} href=${link(name)} aria-current=${name === current ? "page" : undefined}>
-        <svg class="i" viewBox="0 0 16 16" aria-hidden="true">${page.icon}</svg> ${page.title}
+        <svg class="i" viewBox="0 0 16 16" aria-hidden="true">${page.icon}</svg>
+        <span class="clip">${page.title}</span>
       ${
         found.length
           ? html`<span data-status=${isBroken ? "broken" : "degraded"} title=${plural(found.length, "finding")}>

@@ -1,12 +1,11 @@
 // The dialog that exports the records that the Records tab selects, as a JSON or CSV file.
 import { html, useRef, useState } from "./preact.js";
 import { Dialog, download, KEEP_OPEN } from "./components.js";
-import { fromBase64, toBytes } from "./bytes.js";
+import { fromBase64, textOf, toBytes } from "./bytes.js";
 import { DECODERS } from "./decoders.js";
 import { Unavailable } from "./offsets.js";
-import { decodeText } from "./schema.js";
 import { QuerySummary } from "./query.js";
-import { isTruncated, readWholeRecord, RecordSearch } from "./search.js";
+import { isTruncated, readWholeRecord, RecordSearch, UNDECODED_NOTE } from "./search.js";
 import { describeCounts } from "./unevaluated.js";
 import { count, plural } from "./format.js";
 
@@ -15,24 +14,21 @@ const MAX_VALUE_BYTES = 1 << 20,
   BATCH_SIZE = 200;
 
 // Decodes a key or value to text, or keeps it as Base64 if it is binary or does not have the decoder's format.
-async function read(base64, decoderName) {
+// `decoded` is the node's result for a field that has a schema.
+function read(base64, decoderName, decoded) {
   if (base64 === undefined) return undefined;
-  const decode = DECODERS.get(decoderName)?.decode ?? decodeText;
-  return (await decode(fromBase64(base64))) ?? { base64 };
+  const decode = DECODERS.get(decoderName)?.decode ?? (bytes => decoded?.json ?? textOf(bytes));
+  return decode(fromBase64(base64)) ?? { base64 };
 }
-async function decodeFields({ record }, { keyAs, valueAs, headersAs }) {
-  const headers = record.headers || [];
-  const [key, value, ...values] = await Promise.all([
-    read(record.key, keyAs),
-    read(record.value, valueAs),
-    ...headers.map(each => read(each.value, headersAs)),
-  ]);
-  return { key, value, headers: headers.map((each, i) => [each.key || "", values[i]]) };
-}
+const decodeFields = ({ record }, { keyAs, valueAs, headersAs }) => ({
+  key: read(record.key, keyAs, record.decodedKey),
+  value: read(record.value, valueAs, record.decodedValue),
+  headers: (record.headers || []).map(each => [each.key || "", read(each.value, headersAs)]),
+});
 // Lines are assembled as strings, so that 64-bit numbers keep their precision.
 const json = field => JSON.stringify(field ?? null);
-async function toJson(each, decoders) {
-  const { key, value, headers } = await decodeFields(each, decoders);
+function toJson(each, decoders) {
+  const { key, value, headers } = decodeFields(each, decoders);
   const { offset, timestampMs } = each.record;
   const position = `"partition":${each.partition},"offset":${offset},"timestamp":${timestampMs}`;
   return `{${position},"key":${json(key)},"value":${json(value)},"headers":${json(headers)}}`;
@@ -43,8 +39,8 @@ const cell = text => {
   return /[",\n\r]/.test(safe) ? `"${safe.replaceAll('"', '""')}"` : safe;
 };
 const text = field => (field?.base64 !== undefined ? "base64:" + field.base64 : (field ?? ""));
-async function toCsv(each, decoders) {
-  const { key, value, headers } = await decodeFields(each, decoders);
+function toCsv(each, decoders) {
+  const { key, value, headers } = decodeFields(each, decoders);
   return [
     String(each.partition),
     each.record.offset,
@@ -65,7 +61,8 @@ async function collect(job, limit, toLine, onProgress) {
       if (result.bytes >= MAX_FILE_BYTES) break;
       if (isTruncated(match)) match.record = await readWholeRecord(finder.query.topic, match).catch(() => match.record);
       if (isTruncated(match)) result.truncated++;
-      result.lines.push(await toLine(match));
+      result.isUndecoded ||= finder.isUndecoded || match.record.isUndecoded;
+      result.lines.push(toLine(match));
       result.bytes += toBytes(result.lines.at(-1)).length;
     }
   };
@@ -80,12 +77,13 @@ async function collect(job, limit, toLine, onProgress) {
 }
 
 // Returns the reasons why the file is incomplete, as sentences.
-const gaps = ({ isStopped, isAtLimit, bytes, truncated }, { filterCounts }) =>
+const gaps = ({ isStopped, isAtLimit, bytes, truncated, isUndecoded }, { filterCounts }) =>
   [
     isStopped && "The search was stopped, so there may be more matches.",
     isAtLimit && "The export stopped at the maximum number of records. Raise it to export any further matches.",
     bytes >= MAX_FILE_BYTES && "The file reached the limit of 64 MB.",
     truncated && `Keys and values are truncated to 1 MiB in ${plural(truncated, "record")} that could not be read.`,
+    isUndecoded && UNDECODED_NOTE,
     ...describeCounts(filterCounts),
   ].filter(Boolean);
 

@@ -3,13 +3,12 @@ import { html, useEffect, useMemo, useState } from "./preact.js";
 import { CopyButton, download, link, setParams, Time } from "./components.js";
 import { fromBase64, hex, textOf } from "./bytes.js";
 import { DECODERS } from "./decoders.js";
-import { useSchema } from "./schema.js";
-import { isTruncated, readWholeRecord } from "./search.js";
+import { SchemaLink, typeLabel } from "./schema.js";
+import { isTruncated, readWholeRecord, UNDECODED_NOTE } from "./search.js";
 import { escapeControls, HexDump, line, LongText, pretty, ShowMore } from "./text.js";
 import { exactTime, size, timeOrDate, zone } from "./format.js";
 import { ActionButton } from "./permissions.js";
 
-const FORMATS = { AVRO: "Avro", PROTOBUF: "Protobuf", JSON: "JSON" };
 const FIRST_HEADERS = 100;
 const MORE_HEADERS = 2000;
 const SHORT_FIELD_CHARS = 400;
@@ -20,25 +19,34 @@ export const idOf = match => `${match.partition}:${match.record.offset}`;
 const ExactTime = ({ ms }) =>
   Number(ms) < 0 ? "no timestamp" : html`<${Time} ms=${ms} as=${t => timeOrDate(t, exactTime)}/>`;
 
-// Decodes a key, a value or a header's value with the named decoder. Returns { text, schema, mismatch }, where `text` is
-// undefined for binary data. If the bytes do not have the decoder's format, `mismatch` is a note that says so, and the
-// format is detected automatically.
-function useDecoded(raw, decoderName, isPartial) {
+// Decodes a key, a value or a header's value with the named decoder. Returns { text, isPartial, hasSchema, mismatch },
+// where `text` is undefined for binary data. If the bytes do not have the decoder's format, `mismatch` is a note that
+// says so, and the format is detected automatically. `decoded` is the node's DecodedData, if the field names a schema.
+function decodeField(raw, decoded, decoderName, isPartial) {
   const decoder = DECODERS.get(decoderName);
   const chosen = decoder?.decode(raw, isPartial);
-  const schema = useSchema(chosen === undefined ? raw : undefined);
-  const mismatch = decoder && chosen === undefined && html`<em class="muted">not ${decoder.label}: </em>`;
-  return { text: chosen ?? schema.text ?? textOf(raw, isPartial), schema, mismatch };
+  if (chosen !== undefined) return { text: chosen, isPartial };
+  const mismatch = decoder && html`<em class="muted">not ${decoder.label}: </em>`;
+  if (decoded?.json === undefined) return { text: textOf(raw, isPartial), isPartial, mismatch };
+  return { text: decoded.json, isPartial: !!decoded.truncated, hasSchema: true, mismatch };
+}
+
+// Names the schema of a key or value, or says why it was not decoded. Other binary data can also begin like a schema id,
+// so only a schema that the node has found gets a link.
+function SchemaEntry({ part, decoded, decoder }) {
+  if (!decoded || (decoder && decoded.error)) return "";
+  return html`<dt>${part} schema</dt><dd>
+    ${decoded.schemaType && html`<p>${typeLabel(decoded.schemaType)}, <${SchemaLink} id=${decoded.schemaId}/></p>`}
+    ${decoded.error && html`<p class="muted">Not decoded: ${decoded.error}</p>`}</dd>`;
 }
 
 // Shows a text completely, with quotes if it begins or ends with white space.
 const quoted = text => (text === text.trim() ? escapeControls(text) : `“${escapeControls(text)}”`);
 
 // A one-line preview of a key or value. `base64` and `payload` are Base64; `bytes` is the length before truncation.
-function FieldPreview({ base64, bytes = 0, payload, words, decoder, nullLabel }) {
+function FieldPreview({ base64, decoded, bytes = 0, payload, words, decoder, nullLabel }) {
   const raw = fromBase64(base64 || "");
-  const isPartial = raw.length < bytes;
-  const { text, mismatch } = useDecoded(raw, decoder, isPartial);
+  const { text, isPartial, mismatch } = decodeField(raw, decoded, decoder, raw.length < bytes);
   if (base64 === undefined) return html`<em class="muted">${nullLabel}</em>`;
   if (!raw.length) return html`<em class="muted">empty</em>`;
   if (text === undefined) return [mismatch, html`<span class="mono muted">${hex(raw, 24)}</span>`];
@@ -52,9 +60,9 @@ const ExpandableText = ({ text, label }) =>
     : html`<${LongText} text=${text} label=${label} firstChars=${SHORT_FIELD_CHARS}/>`;
 
 // The key or a header's value of an open record. A long one can be expanded to its full length.
-function FullField({ base64, decoder, label, isPartial }) {
+function FullField({ base64, decoded, decoder, label, isPartial }) {
   const raw = fromBase64(base64 || "");
-  const { text, mismatch } = useDecoded(raw, decoder, isPartial);
+  const { text, mismatch } = decodeField(raw, decoded, decoder, isPartial);
   if (!raw.length) return html`<em class="muted">${base64 === undefined ? "null" : "empty"}</em>`;
   if (text !== undefined) return [mismatch, html`<${ExpandableText} text=${text} label=${label}/>`];
   if (raw.length <= SHORT_FIELD_BYTES) return [mismatch, html`<span class="mono muted">${hex(raw, raw.length)}</span>`];
@@ -79,19 +87,13 @@ function Details({ topic, match, words, decoders, onSend }) {
   const [asStored, setAsStored] = useState(false);
   const [headerLimit, setHeaderLimit] = useState(FIRST_HEADERS);
   const raw = useMemo(() => fromBase64(record.value || ""), [record]);
-  const { text, schema, mismatch } = useDecoded(raw, decoders.valueAs, !isWhole);
+  const { text, hasSchema, mismatch } = decodeField(raw, record.decodedValue, decoders.valueAs, !isWhole);
   const hasValue = record.value !== undefined;
   const canBeJson = !decoders.valueAs || decoders.valueAs === "text";
   const pieces = useMemo(() => canBeJson && text && pretty(text, words), [text, words, canBeJson]);
-  const isDump = hasValue && (text === undefined || decoders.valueAs === "hex" || (asStored && schema.id));
+  const isDump = hasValue && (text === undefined || decoders.valueAs === "hex" || (asStored && hasSchema));
   const shown = !hasValue ? { text: "null (tombstone)" } : asStored || !pieces ? { text, words } : { pieces };
-  const format = schema.id
-    ? `, ${FORMATS[schema.type] || "binary"}, schema ${schema.id}`
-    : pieces
-      ? ", JSON"
-      : hasValue && text === undefined
-        ? ", binary"
-        : "";
+  const format = pieces && !hasSchema ? ", JSON" : hasValue && text === undefined ? ", binary" : "";
   const headers = record.headers || [];
   // Returns a permanent link at which this record is the first row.
   const permalink = () =>
@@ -113,8 +115,11 @@ function Details({ topic, match, words, decoders, onSend }) {
         <dt>offset</dt><dd>${record.offset}</dd>
         <dt>timestamp</dt><dd><${ExactTime} ms=${record.timestampMs}/></dd>
         <dt>key</dt>
-        <dd><${FullField} base64=${record.key} decoder=${decoders.keyAs} label="Key" isPartial=${!isWhole}/></dd>
+        <dd><${FullField} base64=${record.key} decoded=${record.decodedKey} decoder=${decoders.keyAs} label="Key"
+          isPartial=${!isWhole}/></dd>
+        <${SchemaEntry} part="key" decoded=${record.decodedKey} decoder=${decoders.keyAs}/>
         <dt>value</dt><dd>${hasValue && mismatch}${size(match.valueBytes ?? 0)}${format}</dd>
+        <${SchemaEntry} part="value" decoded=${record.decodedValue} decoder=${decoders.valueAs}/>
         ${headers.slice(0, headerLimit).map(
           each => html`
           <dt><${ExpandableText} text=${each.key || ""} label="Header key"/></dt>
@@ -128,7 +133,7 @@ function Details({ topic, match, words, decoders, onSend }) {
         html`<p data-status=${error ? "broken" : "unknown"}>
         Only the beginning of this record is shown: ${error?.message ?? "the rest is loading"}.</p>`
       }
-      ${schema.error && html`<p class="muted">${schema.error}</p>`}
+      ${record.isUndecoded && html`<p data-status="unknown">${UNDECODED_NOTE}</p>`}
       <div class="row">
         ${isWhole && html`<${CopyButton} text=${() => text ?? hex(raw, raw.length)}/>`}
         <${CopyButton} text=${permalink}>Link</>
@@ -137,7 +142,7 @@ function Details({ topic, match, words, decoders, onSend }) {
       <div class="row">
         <button disabled=${!isWhole || !hasValue} onClick=${save}>Save</button>
         ${
-          pieces &&
+          (pieces || hasSchema) &&
           html`<button aria-pressed=${String(asStored)} onClick=${() => setAsStored(!asStored)}>
           As stored</button>`
         }
@@ -159,16 +164,16 @@ export function RecordRow({ topic, match, words, decoders, isOpen, onSend }) {
       <td class="n wide-only">${record.offset}</td>
       <td class="wide-only"><span class="clip">
         <${FieldPreview} base64=${record.key} bytes=${match.keyBytes} payload=${match.keyPayload} words=${words}
-          decoder=${decoders.keyAs} nullLabel="null"/>
+          decoded=${record.decodedKey} decoder=${decoders.keyAs} nullLabel="null"/>
       </span></td>
       <td class="fill">${
         isOpen
           ? size(match.valueBytes ?? 0)
-          : html`<${FieldPreview} base64=${record.value} bytes=${match.valueBytes}
+          : html`<${FieldPreview} base64=${record.value} decoded=${record.decodedValue} bytes=${match.valueBytes}
         payload=${match.valuePayload} words=${words} decoder=${decoders.valueAs} nullLabel="null (tombstone)"/>`
       }</td>
     </tr>
     ${isOpen && html`<${Details} topic=${topic} match=${match} words=${words} decoders=${decoders} onSend=${onSend}/>`}`,
-    [words, isOpen, zone.isLocal, ...Object.values(decoders)],
+    [words, isOpen, !record.decodedKey, !record.decodedValue, zone.isLocal, ...Object.values(decoders)],
   );
 }

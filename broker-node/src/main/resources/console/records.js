@@ -6,7 +6,7 @@ import { chosenDecoders, DecoderChoice } from "./decoders.js";
 import { Unavailable } from "./offsets.js";
 import { ModeHint, parseQuery, QueryForm, queryKey } from "./query.js";
 import { idOf, RecordRow } from "./record.js";
-import { mergeMatches, RecordSearch, toMatch } from "./search.js";
+import { mergeMatches, RecordSearch, toMatch, UNDECODED_NOTE } from "./search.js";
 import { Export } from "./export.js";
 import { DeleteRecords } from "./purge.js";
 import { Resend } from "./resend.js";
@@ -111,6 +111,7 @@ function useLiveRecords(query, partition, isLive, attempt) {
           waiting,
           dropped: previous.dropped + data.more + overflow(arrived, previous.waiting),
           skipped: previous.skipped + data.skipped,
+          isUndecoded: previous.isUndecoded || data.undecoded,
           filterCounts: addCounts(previous.filterCounts, data.filterCounts),
         };
         return mustWait ? next : withWaitingShown(next);
@@ -229,6 +230,11 @@ export function Records({ name, partitions, values }) {
     }
     <${Unevaluated} class="note" counts=${filterCounts}/>
     ${
+      (finder?.isUndecoded || arrivals.isUndecoded) &&
+      html`<p class="note" data-status="unknown">${UNDECODED_NOTE}${" "}
+        <button class="link" onClick=${reload}>Retry</button></p>`
+    }
+    ${
       isLinkToRecord &&
       isSearched &&
       !seen.has(open) &&
@@ -241,7 +247,7 @@ export function Records({ name, partitions, values }) {
         <th>Time</th><th class="n wide-only">Partition</th><th class="n wide-only">Offset</th><th class="wide-only">Key</th>
         <th class="fill">Value</th>
       </tr></thead>
-      <tbody>${rows.map(
+      <tbody key=${attempt}>${rows.map(
         match => html`<${RecordRow} key=${idOf(match)} topic=${name} match=${match} words=${words}
         decoders=${decoders} isOpen=${open === idOf(match)} onSend=${setDialog}/>`,
       )}</tbody>

@@ -1,68 +1,45 @@
-// Decodes values in the schema registry wire format: a zero byte, a 4-byte schema id and the encoded value.
-import { useEffect, useState } from "./preact.js";
-import { schemaIdOf, textOf } from "./bytes.js";
-import { avro } from "./avro.js";
-import { protobuf } from "./protobuf.js";
+// The labels, links and components that all views of the schema registry share.
+import { html, useMemo } from "./preact.js";
+import { ErrorBanner, link } from "./components.js";
+import { indented, LongText } from "./text.js";
 
-const HEADER_BYTES = 5,
-  DECODERS = { AVRO: avro, PROTOBUF: protobuf, JSON: () => bytes => textOf(bytes) };
+// The values of the API's SchemaType. `option` is the name on the command line.
+export const SCHEMA_TYPES = {
+  SCHEMA_TYPE_AVRO: { label: "Avro", option: "avro", extension: "avsc" },
+  SCHEMA_TYPE_PROTOBUF: { label: "Protobuf", option: "protobuf", extension: "proto" },
+  SCHEMA_TYPE_JSON: { label: "JSON Schema", option: "json", extension: "json" },
+};
+export const typeLabel = type => SCHEMA_TYPES[type]?.label ?? "unknown type";
 
-// Cached by id, because schemas are immutable.
-const schemas = new Map();
+// Returns a compatibility level or a mode without the prefix that it has in the API.
+export const settingName = (value = "") => value.replace(/^SCHEMA_(COMPATIBILITY|MODE)_/, "");
 
-async function load(id) {
-  let body;
-  try {
-    const response = await fetch("schemas/" + id);
-    body = await response.json();
-  } catch {
-    body = { error: { message: "the node did not respond" } };
-  }
-  if (body.error) return { error: body.error.message };
-  try {
-    return { type: body.type, read: DECODERS[body.type](body.schema, body.references) };
-  } catch (e) {
-    return { error: `schema ${id} cannot be read: ${e.message}` };
-  }
-}
-function find(id) {
-  if (!schemas.has(id)) {
-    const loading = load(id).then(found => {
-      // Failures expire from the cache, because the schema may become available later.
-      if (found.error) setTimeout(() => schemas.delete(id), 30000);
-      schemas.set(id, found);
-      return found;
-    });
-    schemas.set(id, loading);
-  }
-  return schemas.get(id);
-}
-function read(schema, bytes) {
-  if (!schema?.read) return schema || {};
-  try {
-    return { type: schema.type, text: schema.read(bytes.subarray(HEADER_BYTES)) };
-  } catch (e) {
-    return { type: schema.type, error: e.message };
-  }
+// Returns the name of the topic whose ACLs apply to a subject.
+export const topicOfSubject = subject => subject.replace(/-(key|value)$/, "");
+
+// Parses a version or a schema id. Returns undefined unless it is a positive 32-bit integer.
+export const parsePositive = (text = "") => (/^[1-9]\d*$/.test(text) && text < 2 ** 31 ? Number(text) : undefined);
+
+export const isNotFound = error => error?.reason === "SCHEMA_NOT_FOUND";
+
+// Whether a call failed because the node uses an external registry instead of the built-in one.
+export const isExternal = error => error?.reason === "UNSUPPORTED";
+
+export const SchemaLink = ({ id }) => html`<a class="inline" href=${link("schema", { id })}>schema ${id}</a>`;
+
+export const VersionLink = ({ subject, version }) =>
+  html`<a class="inline" href=${link("subject", { name: subject, version })}>${subject}, version ${version}</a>`;
+
+// Like ErrorBanner, but promises no retry for the errors that a retry does not change.
+export function RegistryError({ error, atMs }) {
+  if (isExternal(error))
+    return html`<section class="panel"><p class="empty">This node uses the external registry
+      ${" "}of <code>schema.registry.url</code>. View and change schemas there.</p></section>`;
+  if (isNotFound(error) || error?.reason === "INVALID_REQUEST")
+    return html`<section class="panel"><p class="empty">Not found: ${error.message}</p></section>`;
+  return html`<${ErrorBanner} error=${error} atMs=${atMs}/>`;
 }
 
-// Returns `{ id, type, text, error }`, where `text` is the value as JSON once its schema has loaded.
-export function useSchema(bytes) {
-  const id = bytes && textOf(bytes) === undefined ? schemaIdOf(bytes) : undefined,
-    [, redraw] = useState(),
-    schema = id && find(id);
-  useEffect(() => {
-    let isUnmounted = false;
-    if (schema instanceof Promise) schema.then(() => isUnmounted || redraw({}));
-    return () => {
-      isUnmounted = true;
-    };
-  }, [schema]);
-  return id ? { id, ...(schema instanceof Promise ? {} : read(schema, bytes)) } : {};
-}
-
-// Returns the bytes as text, decoded with their schema if they have one, or undefined if they are binary.
-export async function decodeText(bytes) {
-  const id = textOf(bytes) === undefined && schemaIdOf(bytes);
-  return id ? read(await find(id), bytes).text : textOf(bytes);
-}
+// A large schema is formatted only when it changes, and not whenever its page is refreshed.
+export const SchemaText = ({ text, label = "Schema" }) =>
+  useMemo(() => html`<div class="pad"><${LongText} text=${indented(text)} label=${label}/></div>`, [text, label]);

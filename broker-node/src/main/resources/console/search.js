@@ -16,15 +16,31 @@ export const toMatch = (partition, found) => ({
 
 // Whether the node has returned only the beginning of a match's key or value.
 export const isTruncated = ({ record, keyBytes = 0, valueBytes = 0 }) =>
-  keyBytes > base64Length(record.key) || valueBytes > base64Length(record.value);
+  keyBytes > base64Length(record.key) ||
+  valueBytes > base64Length(record.value) ||
+  !!(record.decodedKey?.truncated || record.decodedValue?.truncated);
+
+// Calls Read or Search so that the node decodes the records with their schemas. While the schema registry is
+// unavailable, returns the records as they are stored, and sets `isUndecoded` in the response.
+async function callDecoding(method, request, signal) {
+  try {
+    return await call(method, { ...request, decode: true }, signal);
+  } catch (error) {
+    if (error.reason !== "SCHEMA_REGISTRY_UNAVAILABLE") throw error;
+    return { ...(await call(method, request, signal)), isUndecoded: true };
+  }
+}
+
+export const UNDECODED_NOTE = "The schema registry was unavailable, so records with a schema may not be decoded.";
 
 // Returns the record of a match with its whole key and value. Throws if the record cannot be read.
 export async function readWholeRecord(topic, { partition, record: { offset } }) {
   const request = { topic: { name: topic }, partition, start: { offset }, maxRecords: 1, maxBytes: 8 << 20 };
-  const [record] = (await call("FetchService/Read", request)).records ?? [];
+  const { records = [], isUndecoded } = await callDecoding("FetchService/Read", request);
+  const [record] = records;
   // If compaction has removed the record, the response begins with a later one.
   if (!record || (record.offset ?? "0") !== offset) throw new Error(`the record at offset ${offset} no longer exists`);
-  return toMatch(partition, { record }).record;
+  return { ...toMatch(partition, { record }).record, isUndecoded };
 }
 
 // The "rank" of a match is its timestamp times `sign`, which is -1 if the oldest is first. The highest rank is first.
@@ -149,7 +165,8 @@ export class RecordSearch {
     const { topic, mode, filter, isOldestFirst, sinceMs, untilMs } = this.query;
     let response;
     try {
-      response = await call(
+      // Only the first calls wait for an unavailable registry.
+      response = await (this.isUndecoded ? call : callDecoding)(
         "FetchService/Search",
         {
           topic: { name: topic },
@@ -173,6 +190,7 @@ export class RecordSearch {
     if (signal.aborted) return;
     const found = (response.records || []).map(each => toMatch(cursor.partition, each));
     cursor.buffered.push(...found);
+    this.isUndecoded ||= response.isUndecoded;
     if (isOldestFirst) cursor.range.fromOffset = response.nextFromOffset || "0";
     else cursor.range.beforeOffset = response.nextBeforeOffset || "0";
     cursor.isEnded = !!response.ended;

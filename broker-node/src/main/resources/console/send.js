@@ -4,6 +4,7 @@ import { call } from "./api.js";
 import { Dialog, KEEP_OPEN } from "./components.js";
 import { fromBase64, textOf, toBase64, toBytes } from "./bytes.js";
 import { commandLine, commandOption, shellQuote } from "./format.js";
+import { parsePositive } from "./schema.js";
 
 // Operating systems limit the size of arguments. Larger data reaches the command through a pipe or a here-document.
 const MAX_ARGUMENT_CHARS = 20000;
@@ -20,6 +21,29 @@ const initialField = value =>
 // Returns the bytes of a field as Base64, or undefined for null. Throws if the field has invalid Base64.
 const encoded = ({ kind, text }) =>
   kind === "none" ? undefined : toBase64(kind === "bytes" ? fromBase64(text) : toBytes(text));
+
+// Returns the API's SchemaSelector for a field that is JSON with a schema, and undefined for any other field.
+const selectorOf = ({ kind, subject, version, messageName }) =>
+  kind === "schema" ? { subject, version: parsePositive(version), messageName } : undefined;
+
+const hasValidSelector = ({ kind, subject, version }) =>
+  kind !== "schema" || (!!subject && (!version || !!parsePositive(version)));
+
+// Returns the options of `weir produce` for a selector. `prefix` is "--key-" for the key, and "--" for the value.
+function schemaOptions(prefix, selector) {
+  if (!selector) return [];
+  const { subject, version, messageName } = selector;
+  return [
+    commandOption(`${prefix}schema`, version ? `${subject}:${version}` : subject),
+    messageName && commandOption(`${prefix}message`, messageName),
+  ];
+}
+
+// Encodes the JSON fields of a record. Append could do that too, but a node of an older version would store the JSON.
+async function withSchemas(record, selectors) {
+  if (!selectors.keySchema && !selectors.valueSchema) return record;
+  return (await call("ProduceService/Encode", { records: [record], ...selectors })).records[0];
+}
 
 // Returns the record that the form describes, in the API's format, or undefined if a field has invalid Base64.
 function toRecord(key, value, headers) {
@@ -73,7 +97,7 @@ function keyAndInput({ key, value = "" }) {
 }
 
 // Returns a shell command that produces exactly `record`.
-function produceCommand(topic, partition, record) {
+function produceCommand(topic, partition, record, { keySchema, valueSchema }) {
   const headers = headerArguments(record.headers);
   const { input, keyOption } = keyAndInput(record);
   const text = pastableText(input);
@@ -82,17 +106,20 @@ function produceCommand(topic, partition, record) {
     "--whole-file",
     keyOption,
     record.value === undefined && "--null-value ''",
+    ...schemaOptions("--key-", keySchema),
+    ...schemaOptions("--", valueSchema),
     ...headers.options,
     partition !== "" && `--partition ${partition}`,
   ];
   return `${source} | ${commandLine("weir produce", topic, ...options.filter(Boolean))}${headers.redirection}`;
 }
 
-const Field = ({ label, field, onChange, rows = 1, nullLabel = "null" }) => html`<label>${label}${" "}
+const Field = ({ label, field, onChange, rows = 1, nullLabel = "null", children }) => html`<label>${label}${" "}
   <select aria-label="${label} format" value=${field.kind} onChange=${e => onChange({ ...field, kind: e.target.value })}>
     <option value="text">text</option>
     <option value="none">${nullLabel}</option>
     <option value="bytes">bytes, as Base64</option>
+    ${children}
   </select>
   ${
     field.kind !== "none" &&
@@ -100,6 +127,28 @@ const Field = ({ label, field, onChange, rows = 1, nullLabel = "null" }) => html
     onInput=${e => onChange({ ...field, text: e.target.value })}></textarea>`
   }
 </label>`;
+
+const SELECTOR_INPUTS = [
+  ["subject", "Subject", ""],
+  ["version", "Version", "latest"],
+  ["messageName", "Protobuf message", "the first"],
+];
+
+// A key or a value, which can also be JSON that the node encodes with a schema. `stored` and `json` are the field of the
+// copied record, as Base64 and decoded. As long as the field is unedited, a change of its format switches between them.
+function RecordField({ stored, json, onChange, ...props }) {
+  const { label, field } = props;
+  const change = next => {
+    const isUnedited = json !== undefined && next.kind !== field.kind && [stored, json].includes(field.text);
+    onChange(isUnedited ? { ...next, text: next.kind === "bytes" ? stored : json } : next);
+  };
+  const toInput = ([name, description, hint]) => html`<label><small>${description}</small>
+    <input aria-label="${label} ${description}" placeholder=${hint} size="16"
+      value=${field[name] ?? ""} onInput=${e => onChange({ ...field, [name]: e.target.value })}/></label>`;
+  return html`<${Field} ...${props} onChange=${change}><option value="schema">JSON, with a schema</option></>
+    ${field.kind === "schema" && html`<div class="row">${SELECTOR_INPUTS.map(toInput)}</div>`}
+    ${!hasValidSelector(field) && html`<p data-status="degraded">Enter a subject, and a positive version or none.</p>`}`;
+}
 
 const Header = ({ header, onChange, onRemove }) => html`
   <div class="row">
@@ -115,30 +164,39 @@ const BLANK_HEADER = { name: "", field: EMPTY_TEXT };
 // `record` is the record to copy, or {} for a new one.
 export function Send({ topic, record, partitions, onClose }) {
   const isNew = record.offset === undefined;
-  const [key, setKey] = useState(() => initialField(record.key));
-  const [value, setValue] = useState(() => (isNew ? EMPTY_TEXT : initialField(record.value)));
+  const [key, setKey] = useState(() => ({ ...initialField(record.key), subject: `${topic}-key` }));
+  const [value, setValue] = useState(() => ({
+    ...(isNew ? EMPTY_TEXT : initialField(record.value)),
+    subject: `${topic}-value`,
+  }));
   const [headers, setHeaders] = useState(() =>
     (record.headers || []).map(each => ({ name: each.key || "", field: initialField(each.value) })),
   );
   const [partition, setPartition] = useState("");
   const [sent, setSent] = useState();
-  const editedHeaders = headers.filter(each => each !== BLANK_HEADER);
+  const selectors = { keySchema: selectorOf(key), valueSchema: selectorOf(value) };
+  // A copied header that names a schema would take precedence over the id in the newly encoded field.
+  const replaced = [selectors.keySchema && "__key_schema_id", selectors.valueSchema && "__value_schema_id"];
+  const isReplaced = header => replaced.includes(header.name);
+  const editedHeaders = headers.filter(each => each !== BLANK_HEADER && !isReplaced(each));
   const edited = toRecord(key, value, editedHeaders);
-  const command = edited && produceCommand(topic, partition, edited);
+  const isReady = !!edited && [key, value].every(hasValidSelector);
+  const command = isReady && produceCommand(topic, partition, edited, selectors);
   const run = async () => {
     const response = await call("ProduceService/Append", {
       topic: { name: topic },
       partition: partition === "" ? undefined : Number(partition),
-      records: { records: [edited] },
+      records: { records: [await withSchemas(edited, selectors)] },
     });
     setSent(response.positions?.[0] || {});
     return KEEP_OPEN;
   };
   return html`<${Dialog} title=${isNew ? `Produce to ${topic}` : `Send the record at offset ${record.offset} again`}
-      action=${sent ? "Produce again" : "Produce"} close=${sent ? "Close" : "Cancel"} isReady=${!!edited}
+      action=${sent ? "Produce again" : "Produce"} close=${sent ? "Close" : "Cancel"} isReady=${isReady}
       isDone=${!!sent} command=${command} run=${run} onClose=${onClose}>
-    <${Field} label="Key" field=${key} onChange=${setKey}/>
-    <${Field} label="Value" field=${value} onChange=${setValue} rows="8" nullLabel="null (tombstone)"/>
+    <${RecordField} label="Key" field=${key} onChange=${setKey} stored=${record.key} json=${record.decodedKey?.json}/>
+    <${RecordField} label="Value" field=${value} onChange=${setValue} rows="8" nullLabel="null (tombstone)"
+      stored=${record.value} json=${record.decodedValue?.json}/>
     ${headers.map(
       (header, i) => html`<${Header} header=${header} onChange=${changed => setHeaders(headers.with(i, changed))}
       onRemove=${() => setHeaders(headers.toSpliced(i, 1))}/>`,
@@ -150,6 +208,7 @@ export function Send({ topic, record, partitions, onClose }) {
         ${Array.from({ length: partitions }, (_, i) => html`<option value=${i}>partition ${i}</option>`)}
       </select>
     </div>
+    ${headers.some(isReplaced) && html`<p class="muted">The header that names the previous schema is not sent.</p>`}
     ${!edited && html`<p data-status="degraded">A field is not valid Base64. Correct it, or change its format.</p>`}
     ${sent && html`<p role="status">Written to partition ${sent.partition || 0} at offset ${sent.offset || 0}.</p>`}
   </>`;

@@ -25,6 +25,8 @@ function exactDuration(text) {
 
 // Formats a config value for display, with a unit. Input fields always show the exact value.
 export function configText({ name, value }) {
+  // Confluent's strategies are Java classes, whose full names do not fit into the table.
+  if (name.endsWith(".subject.name.strategy") && value) return value.split(".").at(-1);
   if (!/^-?\d+$/.test(value)) return value || "none";
   if (name.endsWith("reassignment.min.free.bytes") && value === "-1") return "automatic";
   if ((isTime(name) || isSize(name)) && UNLIMITED.has(value)) return "no limit";

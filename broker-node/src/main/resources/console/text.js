@@ -97,9 +97,9 @@ export function line(text, words, isTruncated, payload = payloadOf(text)) {
 }
 
 // A JSON text with line breaks and indentation, as pieces; undefined if it is not JSON, or too large.
-export function pretty(text, words) {
+export function pretty(text, words, maxTokens = PRETTY_TOKENS_MAX) {
   const all = text.length <= PRETTY_CHARS_MAX && tokens(text);
-  if (!all || all.length > PRETTY_TOKENS_MAX) return undefined;
+  if (!all || all.length > maxTokens) return undefined;
   return all.flatMap(({ kind, text: stored, depth }, i) => {
     const token = unescaped(stored);
     const previous = all[i - 1];
@@ -108,6 +108,12 @@ export function pretty(text, words) {
     if (kind === "name") return [...indent, { text: token, tag: "small" }];
     return [...indent, ...(kind === "value" ? highlighted(token, words) : [{ text: token === ":" ? ": " : token }])];
   });
+}
+
+// Returns a JSON text with line breaks and indentation, and any other text unchanged.
+export function indented(text) {
+  const pieces = pretty(text, "", Infinity);
+  return pieces ? pieces.map(piece => piece.text).join("") : text;
 }
 
 // Where to end a block within `text`, from `from` on: after a line, else after a word, never inside a character.

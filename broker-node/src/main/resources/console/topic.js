@@ -22,6 +22,7 @@ import { formatList } from "./offsets.js";
 import { isExact, lowerBound, measured, measurementText, sumOf } from "./measurement.js";
 import { ActionButton } from "./permissions.js";
 import { RangeCells, RangeHeaders, useOffsetRanges } from "./ranges.js";
+import { TopicSchemas } from "./validation.js";
 
 const NODES_SHOWN = 12,
   PAGE_SIZE = 100;
@@ -224,8 +225,11 @@ const usageText = (sizeBytes, written) =>
   ", " +
   measurementText(written, n => (n ? rate(n) : "no recent writes"), "write rate unknown");
 
+const TABS = { "": "Partitions", records: "Records", schemas: "Schemas" };
+
 export function Topic({ values, health }) {
-  const { name, tab } = values,
+  const { name } = values,
+    tab = Object.hasOwn(TABS, values.tab) ? values.tab : "",
     [dialog, open] = useState(),
     { data, error, atMs, refresh } = useCall("MetadataService/DescribeTopic", { topic: { name } });
   const usage = useCall("MetadataService/DescribeReplicas", { topic: { name } }).current,
@@ -237,8 +241,10 @@ export function Topic({ values, health }) {
     id = topic?.id;
   if (id && !first.id) first.id = id;
   if (isDenied(error)) return html`<${DeniedPage} title=${name} error=${error}/>`;
-  const isRecords = tab === "records",
-    close = () => {
+  const toTab = ([value, title]) =>
+    html`<a class="btn" href=${link("topic", { name, tab: value })} aria-current=${value === tab ? "page" : undefined}>
+      ${title}</a>`;
+  const close = () => {
       open();
       refresh();
     },
@@ -249,10 +255,7 @@ export function Topic({ values, health }) {
         ? `${plural(partitions.length, "partition")}, ${replicasText(partitions)} each, ${usageText(sizeBytes, written)}`
         : " "
     }</p></div>
-      <nav class="tabs row" aria-label=${name}>
-        <a class="btn" href=${link("topic", { name })} aria-current=${isRecords ? undefined : "page"}>Partitions</a>
-        <a class="btn" href=${link("topic", { name, tab: "records" })} aria-current=${isRecords ? "page" : undefined}>
-        Records</a></nav></div>
+      <nav class="tabs row" aria-label=${name}>${Object.entries(TABS).map(toTab)}</nav></div>
     ${
       isMissing
         ? html`<section class="panel">
@@ -267,9 +270,15 @@ export function Topic({ values, health }) {
         : ""
     }
     ${
-      isMissing
+      tab === "schemas" &&
+      topic &&
+      !isMissing &&
+      html`<${TopicSchemas} topic=${name} configs=${topic.configs || []} onChanged=${refresh}/>`
+    }
+    ${
+      isMissing || tab === "schemas"
         ? ""
-        : isRecords
+        : tab === "records"
           ? html`<${Records} key=${id === first.id ? "" : id} name=${name} partitions=${partitions.length}
             values=${values}/>`
           : html`

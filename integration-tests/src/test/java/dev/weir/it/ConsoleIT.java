@@ -70,9 +70,13 @@ class ConsoleIT {
     private static final TreeMap<Integer, Integer> PORTS = new TreeMap<>();
     private static final List<Thread> CLIENT_THREADS = new ArrayList<>();
 
-    /// The responses of the fake schema registry, by request path.
+    /// The responses of the fake schema registry, by request path. It fails all other requests.
     private static final Map<String, String> SCHEMAS =
             Map.of(
+                    "/schemas/ids/1/versions",
+                    "[]",
+                    "/schemas/ids/2/versions",
+                    "[]",
                     "/schemas/ids/1",
                     """
                     {"schema": "{\\"type\\":\\"record\\",\\"name\\":\\"Order\\",\\"fields\\":[\
@@ -82,7 +86,8 @@ class ConsoleIT {
                     "/schemas/ids/2",
                     """
                     {"schemaType": "PROTOBUF",
-                     "schema": "message Order { string customer = 1; sint64 total = 2; }"}
+                     "schema": "syntax = \\"proto3\\"; \
+                    message Order { string customer = 1; sint64 total = 2; }"}
                     """);
 
     private static final HttpServer REGISTRY = registry();
@@ -151,7 +156,7 @@ class ConsoleIT {
                     "/",
                     exchange -> {
                         var response = SCHEMAS.get(exchange.getRequestURI().getPath());
-                        exchange.sendResponseHeaders(response == null ? 404 : 200, 0);
+                        exchange.sendResponseHeaders(response == null ? 503 : 200, 0);
                         try (var body = exchange.getResponseBody()) {
                             body.write(
                                     Objects.requireNonNullElse(response, "{}")
@@ -279,12 +284,37 @@ class ConsoleIT {
             }
         }
 
-        page.show("topic?name=typed&tab=records&open=0%3A0");
+        page.load(PORTS.get(1), "topic?name=typed&tab=records&open=0%3A0");
         page.awaitText("Avro, schema 1");
 
         assertThat(browser.run("return document.querySelector('.records tbody').innerText"))
                 .contains("\"customer\": \"cust-1\"", "customer cust-2", "-9007199254740993");
         assertThat(browser.log()).isEmpty();
+    }
+
+    @Test
+    @Order(3)
+    void showsStoredBytesWhileSchemaRegistryIsUnavailable() {
+        cluster.createTopic(client, "undecoded", 1);
+        page.load(PORTS.get(1), "topic?name=undecoded&tab=records");
+        page.awaitText("No records yet");
+        try (var producer = client.producer(ProducerConfig.DEFAULT)) {
+            producer.send(
+                            ProducerRecord.of(
+                                    "undecoded", null, HexFormat.of().parseHex("0000000003ff")))
+                    .join();
+        }
+        page.awaitText("00 00 00 00 03 ff");
+        page.awaitText("The schema registry was unavailable");
+
+        page.load(PORTS.get(1), "topic?name=undecoded&tab=records&live=off");
+        page.awaitText("00 00 00 00 03 ff");
+        page.awaitText("The schema registry was unavailable");
+        page.show("schemas");
+        page.awaitText("This node uses the external registry");
+        // The other tests require an empty log, so no failed call may follow.
+        page.load(PORTS.get(1), "topics");
+        assertThat(browser.log()).noneMatch(line -> line.contains("Uncaught"));
     }
 
     @Test

@@ -254,6 +254,7 @@ class ConsoleSecurityIT {
                         "topic?name=secret|DESCRIBE topic \"secret\"",
                         "reassignments|DESCRIBE the cluster",
                         "group?name=billing|DESCRIBE group \"billing\"",
+                        "subject?name=secret-value|DESCRIBE topic \"secret\"",
                         "node?id=1|DESCRIBE_CONFIGS the cluster",
                         "history|DESCRIBE the cluster",
                         "access?tab=audit|READ topic",
@@ -404,6 +405,12 @@ class ConsoleSecurityIT {
         page.awaitText("first order");
         browser.run("document.querySelector('.records [aria-expanded]').click()");
         awaitDenied("Produce", "Re-send", "Delete", "Send again");
+        assertDeniedOn("topic?name=orders&tab=schemas", "Validate keys", "Validate values");
+        assertDeniedOn("subject?name=orders-value", "Settings", "Delete", "New version");
+        assertDeniedOn("schemas", "Settings");
+        page.click("New schema");
+        page.enter("dialog [name=subject]", "payments-key");
+        page.awaitText("not authorized to WRITE topic \"payments\"");
         assertDeniedOn("group?name=viewed", "Reset offsets", "Delete");
         assertDeniedOn("share-group?name=queue", "Reset offsets", "Delete", "Re-send");
         page.awaitText("You cannot see the settings");
