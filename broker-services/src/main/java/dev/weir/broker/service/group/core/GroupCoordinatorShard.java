@@ -4,6 +4,7 @@ package dev.weir.broker.service.group.core;
 import dev.weir.broker.service.coordinator.runtime.core.CoordinatorShard;
 import dev.weir.broker.service.coordinator.runtime.core.CoordinatorTimestamp;
 import dev.weir.broker.service.coordinator.runtime.core.DiskReserveShare;
+import dev.weir.broker.service.coordinator.runtime.core.LogConfirmation;
 import dev.weir.broker.service.coordinator.runtime.core.ReferencedTopics;
 import dev.weir.broker.service.group.classic.core.ClassicRequest;
 import dev.weir.broker.service.group.share.core.ShareGroupSnapshot;

@@ -71,7 +71,7 @@ final class GroupTransactions implements TransactionParticipant.Host<GroupTransa
         /// Returns the shard's latest metadata image.
         ClusterImage image();
 
-        /// Returns whether the shard's log may lack committed records; see [LogConfirmation].
+        /// Returns whether the shard's log may lack committed records; see `LogConfirmation`.
         boolean mayHaveLostRecords();
 
         /// Returns the result that is being accumulated.

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
-package dev.weir.broker.service.group.core;
+package dev.weir.broker.service.coordinator.runtime.core;
 
 import dev.weir.common.TopicIdPartition;
 import dev.weir.common.feature.FeatureLevels;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.record.PartitionState;
 
-/// Tracks whether a group coordinator can be sure that its partition of `__consumer_offsets` has
-/// all committed records.
+/// Tracks whether a coordinator can be sure that its partition of an internal topic has all
+/// committed records.
 ///
 /// A leader that has restarted may have lost records that an eligible leader replica (ELR, KIP-966)
 /// still has (ADR 0046). The leader's log counts as confirmed once no such replica can take over
@@ -16,24 +16,24 @@ import dev.weir.metadata.record.PartitionState;
 /// The log stays confirmed even if the ISR shrinks later. Only another restart could lose records
 /// again, and a restart creates a new, unconfirmed instance of this class.
 ///
-/// Not thread-safe: driven by its [GroupCoordinatorShard].
-final class LogConfirmation {
+/// Not thread-safe: driven by its [CoordinatorShard].
+public final class LogConfirmation {
 
     private final TopicIdPartition partition;
     private final int leaderEpoch;
     private int lastReplayedEpoch = -1;
     private boolean isConfirmed;
 
-    LogConfirmation(TopicIdPartition partition, int leaderEpoch) {
+    public LogConfirmation(TopicIdPartition partition, int leaderEpoch) {
         this.partition = partition;
         this.leaderEpoch = leaderEpoch;
     }
 
-    void onReplayed(int lastEpoch) {
+    public void onReplayed(int lastEpoch) {
         lastReplayedEpoch = lastEpoch;
     }
 
-    void onMetadataChanged(ClusterImage image) {
+    public void onMetadataChanged(ClusterImage image) {
         var state = image.topics().partition(partition).orElse(null);
         if (state != null && state.leaderEpoch() == leaderEpoch) {
             boolean hasCommittedSinceReopening =
@@ -48,7 +48,7 @@ final class LogConfirmation {
 
     /// Returns whether a member of the ELR may still take over with more committed records, or may
     /// just have done so: a shard sees the change of leader shortly before it is closed.
-    boolean mayHaveLostRecords(ClusterImage image) {
+    public boolean mayHaveLostRecords(ClusterImage image) {
         var state = image.topics().partition(partition).orElse(null);
         return state != null
                 && (state.leaderEpoch() > leaderEpoch || (!isConfirmed && isAloneWithElr(state)));
