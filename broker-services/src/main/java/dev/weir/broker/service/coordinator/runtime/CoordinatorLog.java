@@ -57,6 +57,9 @@ final class CoordinatorLog<R> {
         /// Called when all records of an append are committed, with the topic's durability.
         void onCommitted();
 
+        /// Called instead of [#onCommitted] when an optional append ends after some records.
+        void onRefused(int committedCount);
+
         /// Called when the partition is unusable. Part of an append may have been written.
         void onFailure(String cause);
     }
@@ -183,8 +186,8 @@ final class CoordinatorLog<R> {
 
     /// Appends `records` in order, in as many batches as needed.
     ///
-    /// @param isOptional whether the append counts as committed if the partition refuses writes;
-    ///   otherwise it is retried until the partition accepts it
+    /// @param isOptional whether the append ends if the partition refuses writes; otherwise it is
+    ///   retried until the partition accepts it
     /// @param metadataOffset the offset of the metadata image that the records are based on
     void append(List<R> records, boolean isOptional, long metadataOffset, long wallMs) {
         isAppendOptional = isOptional;
@@ -239,7 +242,7 @@ final class CoordinatorLog<R> {
             }
             case ProduceOutcome.NotEnoughReplicas _, ProduceOutcome.LogDirFull _
                     when isAppendOptional ->
-                    owner.onCommitted();
+                    owner.onRefused(from);
             case ProduceOutcome.NotEnoughReplicas _,
                     ProduceOutcome.Overloaded _,
                     ProduceOutcome.LogDirFull _ -> {

@@ -73,7 +73,7 @@ public final class ShardLoadLimiter {
                 new NodeProblem(
                         HealthCode.COORDINATOR_STATE_TOO_LARGE,
                         Severity.BROKEN,
-                        "the groups or transactional ids in %d partition(s) of %s are unavailable, because the node's coordinators would need more than %d bytes of heap"
+                        "the groups, transactional ids or schemas in %d partition(s) of %s are unavailable, because the node's coordinators would need more than %d bytes of heap"
                                 .formatted(
                                         refused.size(),
                                         String.join(" and ", new TreeSet<>(refused.values())),

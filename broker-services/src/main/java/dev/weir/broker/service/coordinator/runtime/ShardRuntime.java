@@ -238,6 +238,12 @@ final class ShardRuntime<
         requestTick.run();
     }
 
+    @Override
+    public void onRefused(int committedCount) {
+        Objects.requireNonNull(inFlight).onRefused(committedCount);
+        onCommitted();
+    }
+
     private void deliver(F effect) {
         var listener = listeners.get(effect.recipient());
         if (effect.recipient() == CoordinatorShard.Effect.NO_CALL) {

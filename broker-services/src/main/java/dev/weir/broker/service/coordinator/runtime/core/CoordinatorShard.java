@@ -44,10 +44,15 @@ public interface CoordinatorShard<E, F extends CoordinatorShard.Effect, R> {
 
         /// Returns whether the effects may be delivered without the records if the partition
         /// refuses writes, because it has too few in-sync replicas or its disk is full. Only
-        /// records that change no state can be optional.
+        /// records that have not changed the state can be optional.
         default boolean areRecordsOptional() {
             return false;
         }
+
+        /// Called before [#onCommitted] if the partition has refused optional records.
+        ///
+        /// @param committedCount the number of leading records that are committed nevertheless
+        default void onRefused(int committedCount) {}
 
         /// Returns the effects to deliver, in order. Called once, when all records are committed.
         List<F> onCommitted(CoordinatorTimestamp time);
