@@ -179,6 +179,7 @@ record UpgradeStatus(int featureLevel, List<Node> nodes, Binary binary) {
                     "topics that are created with more than 5,000 partitions";
             case FeatureLevels.GROUP_FILTERS_LEVEL -> "filters of consumer groups";
             case FeatureLevels.SHARE_GROUPS_LEVEL -> "share groups";
+            case FeatureLevels.SCHEMA_REGISTRY_LEVEL -> "the schema registry and schema validation";
             default -> "the features that the changelog lists for it";
         };
     }

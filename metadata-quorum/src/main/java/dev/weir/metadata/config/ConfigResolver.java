@@ -90,13 +90,17 @@ public record ConfigResolver(ClusterImage image, int nodeId, Map<String, String>
                 : resolved;
     }
 
-    /// The audit topic ignores the defaults for logs and records, with which a user who may
-    /// configure the cluster could make it reject every event.
+    /// The topics of the audit log and of the schema registry ignore the defaults for logs and
+    /// records, with which a user who may configure the cluster could make them reject all writes.
     private boolean ignoresInherited(ConfigKey key, UUID topicId) {
         return key.levels().contains(ConfigKey.Level.BROKER)
                 && image.topics()
                         .topic(topicId)
-                        .filter(topic -> topic.name().equals(TopicNameValidator.AUDIT_TOPIC))
+                        .filter(topic -> TopicNameValidator.isRestricted(topic.name()))
+                        .filter(
+                                topic ->
+                                        TopicNameValidator.isInternalAt(
+                                                topic.name(), image.featureLevel()))
                         .isPresent();
     }
 

@@ -437,6 +437,9 @@ public final class ConfigKeys {
                         LEADER_IMBALANCE_PER_BROKER_PERCENTAGE)) {
             BY_NAME.put(key.name(), key);
         }
+        for (var key : SchemaConfigKeys.ALL) {
+            BY_NAME.put(key.name(), key);
+        }
     }
 
     private ConfigKeys() {}

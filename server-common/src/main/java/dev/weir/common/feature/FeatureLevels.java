@@ -50,8 +50,12 @@ public final class FeatureLevels {
     /// settings for retries, ordering and dead letters. It adds no type of metadata record.
     public static final int SHARE_GROUPS_LEVEL = 11;
 
+    /// The level from which the cluster may have `__weir_schemas`, and topics may validate records
+    /// against schemas. It adds no type of metadata record.
+    public static final int SCHEMA_REGISTRY_LEVEL = 12;
+
     /// The highest level that this build supports, and the level of a new cluster.
-    public static final int MAX_WEIR_VERSION_LEVEL = SHARE_GROUPS_LEVEL;
+    public static final int MAX_WEIR_VERSION_LEVEL = SCHEMA_REGISTRY_LEVEL;
 
     private FeatureLevels() {}
 }

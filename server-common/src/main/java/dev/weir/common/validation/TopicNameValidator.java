@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.common.validation;
 
+import dev.weir.common.feature.FeatureLevels;
+
 import java.util.Optional;
 import java.util.Set;
 
@@ -20,13 +22,17 @@ public final class TopicNameValidator {
     /// The internal topic that stores the state of the transaction coordinators.
     public static final String TRANSACTION_STATE_TOPIC = "__transaction_state";
 
-    /// The audit log and the topics that Kafka clients also treat as internal. Other names may
-    /// start with `__`, because connectors create such topics.
+    /// The internal topic that stores the state of the schema registry.
+    public static final String SCHEMAS_TOPIC = "__weir_schemas";
+
+    /// Weir's own topics and those that Kafka clients also treat as internal. Other names may start
+    /// with `__`, because connectors create such topics.
     private static final Set<String> INTERNAL =
             Set.of(
                     CONSUMER_OFFSETS_TOPIC,
                     TRANSACTION_STATE_TOPIC,
                     "__share_group_state",
+                    SCHEMAS_TOPIC,
                     AUDIT_TOPIC);
 
     private TopicNameValidator() {}
@@ -62,6 +68,19 @@ public final class TopicNameValidator {
     /// Returns whether `name` is an internal topic, which clients may not create.
     public static boolean isInternal(String name) {
         return INTERNAL.contains(name);
+    }
+
+    /// Like [#isInternal(String)], for an existing topic. Below the schema registry's feature
+    /// level, a topic with that name was created by a client of an earlier version.
+    public static boolean isInternalAt(String name, int featureLevel) {
+        return isInternal(name)
+                && (!name.equals(SCHEMAS_TOPIC)
+                        || featureLevel >= FeatureLevels.SCHEMA_REGISTRY_LEVEL);
+    }
+
+    /// Returns whether `name` is an internal topic that only super users may configure.
+    public static boolean isRestricted(String name) {
+        return name.equals(AUDIT_TOPIC) || name.equals(SCHEMAS_TOPIC);
     }
 
     /// Returns the names of all internal topics, in no particular order.

@@ -17,6 +17,7 @@ import dev.weir.broker.service.fetch.filter.RecordMatcher;
 import dev.weir.common.config.ConfigKeys;
 import dev.weir.common.config.ConfigScope;
 import dev.weir.common.config.GroupConfigKeys;
+import dev.weir.common.config.SchemaConfigKeys;
 import dev.weir.common.validation.GroupIdValidator;
 import dev.weir.metadata.config.GroupConfigPolicy;
 import dev.weir.metadata.controller.core.CommandResult.Done;
@@ -34,6 +35,8 @@ import java.util.concurrent.CompletionStage;
 ///
 /// A rejected request throws, or fails its stage with, an [ApiException].
 public final class ConfigAdminService {
+
+    private static final String RESERVED_SCHEMA_ID = SchemaConfigKeys.RESERVED_ID.name();
 
     private final MetadataSource metadata;
     private final AccessControl access;
@@ -82,10 +85,14 @@ public final class ConfigAdminService {
     }
 
     /// Returns the effective configuration to a caller that may alter it, for a change that depends
-    /// on the current values.
+    /// on the current values. It omits the value that only the schema registry may change.
     public List<EffectiveConfigValue> valuesToAlter(Scope scope, RequestContext caller) {
         var image = metadata.image();
-        return configs.of(image, resolve(image, access, scope, caller, Operation.ALTER_CONFIGS));
+        return configs
+                .of(image, resolve(image, access, scope, caller, Operation.ALTER_CONFIGS))
+                .stream()
+                .filter(value -> !value.name().equals(RESERVED_SCHEMA_ID))
+                .toList();
     }
 
     /// Alters configuration values atomically. Requires `ALTER_CONFIGS` on the topic or group, or
@@ -144,7 +151,16 @@ public final class ConfigAdminService {
                         && keys.stream().allMatch(ConfigKeys::isOperational)
                         && access.allows(caller, Operation.OPERATE, new Resource.Cluster());
         var operation = isOperation ? Operation.OPERATE : Operation.ALTER_CONFIGS;
-        return resolve(metadata.image(), access, scope, caller, operation);
+        var resolved = resolve(metadata.image(), access, scope, caller, operation);
+        if (keys.contains(RESERVED_SCHEMA_ID)) {
+            throw new ApiException(
+                    ApiError.of(
+                            ErrorReason.INVALID_CONFIG,
+                            RESERVED_SCHEMA_ID
+                                    + " is maintained by the schema registry; to skip ids, run"
+                                    + " 'weir schema raise-next-id'"));
+        }
+        return resolved;
     }
 
     /// Authorizes `operation` on a resource, and checks that a topic or broker exists.

@@ -126,6 +126,7 @@ final class AlterConfigsDecider {
         return changes.entrySet().stream()
                 .flatMap(change -> validate(scope, change, context).stream())
                 .findFirst()
+                .or(() -> SchemaRegistryConfig.validate(changes, context.image()))
                 .or(
                         () ->
                                 CompactionLagValidator.validate(

@@ -57,6 +57,14 @@ final class CoordinatorTopicConfigValidator {
                             + " cannot be changed from fsync, because transactions could then be"
                             + " committed in part");
         }
+        if (topic.equals(TopicNameValidator.SCHEMAS_TOPIC)
+                && departsFrom(ConfigKeys.FSYNC, ConfigKeys.DURABILITY, changes)) {
+            return Optional.of(
+                    "durability of "
+                            + topic
+                            + " cannot be changed from fsync, because records could then outlive"
+                            + " their schemas");
+        }
         for (var key : LIMITS) {
             var value = changes.getOrDefault(key.name(), Optional.empty());
             if (value.isPresent()

@@ -2,6 +2,7 @@
 package dev.weir.metadata.controller.core;
 
 import dev.weir.common.feature.FeatureLevels;
+import dev.weir.common.validation.TopicNameValidator;
 import dev.weir.metadata.controller.core.CommandRejection.Code;
 import dev.weir.metadata.controller.core.ControllerCommand.FinalizeUpgrade;
 import dev.weir.metadata.record.FeatureLevelSet;
@@ -36,6 +37,16 @@ final class FinalizeUpgradeDecider {
         var unsupported = FeatureGate.requireSupport(image, level);
         if (unsupported.isPresent()) {
             return new ControllerDecision.Reject(unsupported.get());
+        }
+        if (image.featureLevel() < FeatureLevels.SCHEMA_REGISTRY_LEVEL
+                && level >= FeatureLevels.SCHEMA_REGISTRY_LEVEL
+                && image.topics().topic(TopicNameValidator.SCHEMAS_TOPIC).isPresent()) {
+            return ControllerDecision.reject(
+                    Code.UPGRADE_INCOMPLETE,
+                    "feature level %d reserves the name %s for the schema registry; copy that topic's records to another topic, and delete it"
+                            .formatted(
+                                    FeatureLevels.SCHEMA_REGISTRY_LEVEL,
+                                    TopicNameValidator.SCHEMAS_TOPIC));
         }
         var records = new ArrayList<MetadataRecord>();
         records.add(new FeatureLevelSet(FeatureLevelSet.WEIR_VERSION, level));

@@ -14,6 +14,8 @@ import dev.weir.metadata.record.BrokerRegistration;
 import dev.weir.metadata.record.ConfigSet;
 import dev.weir.metadata.record.FeatureLevelSet;
 import dev.weir.metadata.record.MetadataRecord;
+import dev.weir.metadata.record.PartitionCreated;
+import dev.weir.metadata.record.TopicCreated;
 
 import org.junit.jupiter.api.Test;
 
@@ -91,6 +93,24 @@ class FeatureLevelTest {
                     .asString()
                     .contains("needs feature level 11");
         }
+    }
+
+    @Test
+    void finalizationIsRejectedWhileAClientsTopicHasTheNameOfTheRegistry() {
+        var image =
+                cluster(12)
+                        .with(
+                                List.of(
+                                        new TopicCreated(
+                                                ControllerFixtures.TOPIC, "__weir_schemas"),
+                                        new PartitionCreated(
+                                                ControllerFixtures.TOPIC,
+                                                0,
+                                                ControllerFixtures.partition(
+                                                        1, List.of(), List.of(1)))));
+
+        assertThat(ControllerFixtures.rejectionCode(finalizeUpgrade(image, 12, false)))
+                .isEqualTo(CommandRejection.Code.UPGRADE_INCOMPLETE);
     }
 
     @Test

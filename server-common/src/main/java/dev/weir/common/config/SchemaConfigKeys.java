@@ -1,0 +1,131 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.common.config;
+
+import java.util.List;
+import java.util.Set;
+
+/// Defines the dynamic configuration keys of the schema registry and of schema validation.
+/// [ConfigKeys] includes them.
+public final class SchemaConfigKeys {
+
+    /// The number of ids in one reservation, and so the smallest increase of [#RESERVED_ID].
+    public static final int ID_BLOCK_SIZE = 100;
+
+    private static final String STRATEGY_PACKAGE = "io.confluent.kafka.serializers.subject.";
+
+    /// How the keys of produced records are validated.
+    public static final ConfigKey KEY_VALIDATION = validation("key");
+
+    /// The subject that must contain the schema of a key.
+    public static final ConfigKey KEY_STRATEGY = strategy("key");
+
+    /// Confluent's form of [#KEY_VALIDATION].
+    public static final ConfigKey CONFLUENT_KEY_VALIDATION = confluentValidation("key");
+
+    /// Confluent's form of [#KEY_STRATEGY].
+    public static final ConfigKey CONFLUENT_KEY_STRATEGY = confluentStrategy("key");
+
+    /// How the values of produced records are validated.
+    public static final ConfigKey VALUE_VALIDATION = validation("value");
+
+    /// The subject that must contain the schema of a value.
+    public static final ConfigKey VALUE_STRATEGY = strategy("value");
+
+    /// Confluent's form of [#VALUE_VALIDATION].
+    public static final ConfigKey CONFLUENT_VALUE_VALIDATION = confluentValidation("value");
+
+    /// Confluent's form of [#VALUE_STRATEGY].
+    public static final ConfigKey CONFLUENT_VALUE_STRATEGY = confluentStrategy("value");
+
+    /// The size limit of the registry.
+    public static final ConfigKey MAX_BYTES =
+            new ConfigKey(
+                    "schema.registry.max.bytes",
+                    new ConfigKey.Type.WholeNumber(1L << 20, 1L << 30),
+                    "bytes",
+                    "67108864",
+                    false,
+                    Set.of(ConfigKey.Level.CLUSTER),
+                    "The maximum size of all schemas, versions and settings in the"
+                            + " schema registry. Its coordinator keeps them in memory.");
+
+    /// The end of the last block of schema ids that a coordinator has reserved.
+    public static final ConfigKey RESERVED_ID =
+            new ConfigKey(
+                    "schema.registry.reserved.id",
+                    new ConfigKey.Type.WholeNumber(0, Integer.MAX_VALUE),
+                    "",
+                    "0",
+                    false,
+                    Set.of(ConfigKey.Level.CLUSTER),
+                    "The highest schema id that may be in use. The registry maintains"
+                            + " this value, so that it reuses no id even if its topic loses"
+                            + " records. Clients cannot change it.");
+
+    static final List<ConfigKey> ALL =
+            List.of(
+                    KEY_VALIDATION,
+                    KEY_STRATEGY,
+                    CONFLUENT_KEY_VALIDATION,
+                    CONFLUENT_KEY_STRATEGY,
+                    VALUE_VALIDATION,
+                    VALUE_STRATEGY,
+                    CONFLUENT_VALUE_VALIDATION,
+                    CONFLUENT_VALUE_STRATEGY,
+                    MAX_BYTES,
+                    RESERVED_ID);
+
+    private SchemaConfigKeys() {}
+
+    /// Returns whether `name` is one of these keys.
+    public static boolean contains(String name) {
+        return ALL.stream().anyMatch(key -> key.name().equals(name));
+    }
+
+    private static ConfigKey validation(String part) {
+        return topicChoice(
+                part + ".schema.validation",
+                List.of("none", "id", "payload"),
+                "With `id`, this part of a produced record must be null or name a"
+                        + " schema of its subject. With `payload`, its content must also match"
+                        + " that schema.");
+    }
+
+    private static ConfigKey strategy(String part) {
+        return topicChoice(
+                part + ".subject.name.strategy",
+                List.of("topic", "record", "topic_record"),
+                "The subject for validation: the topic's name with `-key` or"
+                        + " `-value`, the full name of the record type, or both names joined by"
+                        + " `-`.");
+    }
+
+    private static ConfigKey confluentValidation(String part) {
+        return topicChoice(
+                "confluent." + part + ".schema.validation",
+                List.of("false", "true"),
+                "If `" + part + ".schema.validation` is not set, `true` selects `id`.");
+    }
+
+    private static ConfigKey confluentStrategy(String part) {
+        return topicChoice(
+                "confluent." + part + ".subject.name.strategy",
+                List.of(
+                        STRATEGY_PACKAGE + "TopicNameStrategy",
+                        STRATEGY_PACKAGE + "RecordNameStrategy",
+                        STRATEGY_PACKAGE + "TopicRecordNameStrategy"),
+                "Applies if `" + part + ".subject.name.strategy` is not set.");
+    }
+
+    /// Creates a topic key whose default is the first of `values`.
+    private static ConfigKey topicChoice(String name, List<String> values, String doc) {
+        return new ConfigKey(
+                name,
+                new ConfigKey.Type.Choice(values),
+                "",
+                values.getFirst(),
+                false,
+                Set.of(ConfigKey.Level.TOPIC),
+                doc);
+    }
+}
