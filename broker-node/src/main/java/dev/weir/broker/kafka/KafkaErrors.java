@@ -92,6 +92,10 @@ public final class KafkaErrors {
             case FENCED_MEMBER_EPOCH -> Errors.FENCED_MEMBER_EPOCH;
             case INSTANCE_ID_IN_USE -> Errors.UNRELEASED_INSTANCE_ID;
             case GROUP_FILTER_MISMATCH -> Errors.INCONSISTENT_GROUP_PROTOCOL;
+            case SCHEMA_NOT_FOUND, INVALID_SCHEMA, INCOMPATIBLE_SCHEMA -> Errors.INVALID_RECORD;
+            case SCHEMA_CONFLICT, SCHEMA_REGISTRY_FULL -> Errors.POLICY_VIOLATION;
+            // All producers retry this code, and know that the batch was not stored.
+            case SCHEMA_REGISTRY_UNAVAILABLE -> Errors.NOT_ENOUGH_REPLICAS;
             case GROUP_FULL -> Errors.GROUP_MAX_SIZE_REACHED;
             case GROUP_TYPE_MISMATCH -> Errors.GROUP_ID_NOT_FOUND;
             case INVALID_RECORD_STATE -> Errors.INVALID_RECORD_STATE;

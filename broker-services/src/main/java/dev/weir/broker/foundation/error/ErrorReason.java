@@ -42,9 +42,10 @@ public enum ErrorReason {
             "Correct the producer's clock, or omit the timestamp."),
     INVALID_RECORD(
             Retry.NO,
-            "A record without a key was sent to a compacted topic. No record of its batch was"
-                    + " stored.",
-            "Set a key on every record, or use a topic with `cleanup.policy=delete`."),
+            "A record fails the topic's schema validation, its JSON cannot be encoded with the"
+                    + " selected schema, or it has no key but the topic is compacted. No record of"
+                    + " its batch was stored.",
+            "Correct or remove the record that the message names, and send the others again."),
     CORRUPT_BATCH(
             Retry.NO,
             "The record batch is malformed: it has a wrong CRC, length, record count or offsets, a"
@@ -381,6 +382,36 @@ public enum ErrorReason {
             "The group has members, so the group or its offsets cannot be changed or deleted; or"
                     + " its members use a different group protocol.",
             "Stop the group's members first. `weir group describe` lists them."),
+    SCHEMA_NOT_FOUND(
+            Retry.NO,
+            "The subject, version or schema does not exist, or the caller may not"
+                    + " describe any subject that uses the schema.",
+            "List the subjects with `weir schema list`."),
+    INVALID_SCHEMA(
+            Retry.NO,
+            "The schema is malformed, has an unknown reference, or exceeds a limit on"
+                    + " size or complexity.",
+            "Correct the schema as the message describes."),
+    INCOMPATIBLE_SCHEMA(
+            Retry.NO,
+            "The schema violates the subject's compatibility level.",
+            "Change the schema as the message suggests, or change the subject's" + " level."),
+    SCHEMA_CONFLICT(
+            Retry.NO,
+            "The registry's state forbids the change. For example, the subject is"
+                    + " read-only, another schema refers to the version, or an imported ID"
+                    + " belongs to another schema.",
+            "Resolve the conflict that the message names."),
+    SCHEMA_REGISTRY_FULL(
+            Retry.NO,
+            "The schema registry, or the caller's share of it, has reached a limit.",
+            "Delete unused versions permanently, or raise" + " `schema.registry.max.bytes`."),
+    SCHEMA_REGISTRY_UNAVAILABLE(
+            Retry.YES,
+            "The schema registry cannot be reached or is loading its state. A batch"
+                    + " that needed a schema was not stored.",
+            "Retry. `weir explain partition __weir_schemas 0` shows the state of the"
+                    + " built-in registry."),
     NO_CONTROLLER(
             Retry.YES,
             "There is no active controller, or it did not respond to a request that is safe to"

@@ -22,6 +22,7 @@ public final class StatusCodes {
                     INVALID_PARTITION_COUNT,
                     INVALID_TIMESTAMP,
                     INVALID_RECORD,
+                    INVALID_SCHEMA,
                     INVALID_TRANSACTION_TIMEOUT,
                     CORRUPT_BATCH,
                     DECOMPRESSED_SIZE_EXCEEDED ->
@@ -32,6 +33,7 @@ public final class StatusCodes {
                     UNKNOWN_VOTER,
                     UNKNOWN_USER,
                     UNKNOWN_GROUP,
+                    SCHEMA_NOT_FOUND,
                     UNKNOWN_TRANSACTIONAL_ID,
                     UNKNOWN_MEMBER ->
                     Status.Code.NOT_FOUND;
@@ -60,6 +62,8 @@ public final class StatusCodes {
                     GROUP_TYPE_MISMATCH,
                     INVALID_RECORD_STATE,
                     GROUP_NOT_EMPTY,
+                    SCHEMA_CONFLICT,
+                    INCOMPATIBLE_SCHEMA,
                     GROUP_FILTER_MISMATCH,
                     HTTP2_REQUIRED,
                     WRONG_CLUSTER ->
@@ -75,6 +79,7 @@ public final class StatusCodes {
                     CONCURRENT_TRANSACTIONS,
                     UNSTABLE_OFFSET_COMMIT,
                     NO_CONTROLLER,
+                    SCHEMA_REGISTRY_UNAVAILABLE,
                     NODE_NOT_READY,
                     NODE_STOPPING ->
                     Status.Code.UNAVAILABLE;
@@ -87,6 +92,7 @@ public final class StatusCodes {
                     WATCH_TOO_SLOW,
                     PARTITION_LIMIT,
                     LOG_DIR_FULL,
+                    SCHEMA_REGISTRY_FULL,
                     QUOTA_EXCEEDED,
                     GROUP_FULL ->
                     Status.Code.RESOURCE_EXHAUSTED;

@@ -1,0 +1,15 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.service.schema.model;
+
+import java.util.List;
+
+/// A schema with the versions that have it and the versions that it refers to. Both lists contain
+/// only subjects that the caller may describe.
+///
+/// @param dependencies the direct and indirect references, each after those that it refers to
+public record SchemaDetails(
+        RegisteredSchema schema, List<Usage> usages, List<SchemaVersion> dependencies) {
+
+    /// A version that has the schema.
+    public record Usage(String subject, int version, boolean isDeleted) {}
+}

@@ -1,0 +1,24 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.service.schema.model;
+
+import java.util.Optional;
+import java.util.UUID;
+
+/// A request to add a schema to a subject.
+///
+/// @param normalize whether to store the normalized form
+/// @param origin present to import a version, without a compatibility check
+public record SchemaRegistration(
+        String subject, SchemaDefinition definition, boolean normalize, Optional<Origin> origin) {
+
+    /// The highest id that a client may choose. The ids above it remain for the registry to assign.
+    public static final int MAX_EXPLICIT_ID = 2_000_000_000;
+
+    /// The identity that an imported version has in its original registry.
+    ///
+    /// @param version 0 selects the subject's next version
+    /// @param isDeleted whether to store the version as soft-deleted
+    /// @param ignoresMode whether to import even if the effective mode is not `IMPORT`
+    public record Origin(
+            int id, int version, Optional<UUID> guid, boolean isDeleted, boolean ignoresMode) {}
+}

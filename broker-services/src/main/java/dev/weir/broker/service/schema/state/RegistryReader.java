@@ -1,0 +1,253 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.service.schema.state;
+
+import static dev.weir.broker.foundation.error.MessageSanitizer.quote;
+
+import dev.weir.broker.service.schema.model.CompatibilityLevel;
+import dev.weir.broker.service.schema.model.RegisteredSchema;
+import dev.weir.broker.service.schema.model.SchemaDefinition;
+import dev.weir.broker.service.schema.model.SchemaDetails;
+import dev.weir.broker.service.schema.model.SchemaError;
+import dev.weir.broker.service.schema.model.SchemaKey;
+import dev.weir.broker.service.schema.model.SchemaService;
+import dev.weir.broker.service.schema.model.SchemaService.Page;
+import dev.weir.broker.service.schema.model.SchemaVersion;
+import dev.weir.broker.service.schema.model.SubjectSummary;
+import dev.weir.broker.service.schema.model.VersionQuery;
+import dev.weir.broker.service.schema.state.RegistryState.Subject;
+import dev.weir.broker.service.schema.state.SchemaRecord.Version;
+import dev.weir.metadata.image.ClusterImage;
+import dev.weir.schema.SchemaSource;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Predicate;
+import java.util.function.ToLongFunction;
+import java.util.stream.Stream;
+
+/// Answers the queries of [SchemaService] from one state, for one caller. A subject that the
+/// request names must already be authorized. Rejections are thrown as `ApiException`.
+///
+/// @param isVisible whether the caller may describe a subject
+public record RegistryReader(RegistryState state, Predicate<String> isVisible) {
+    private static final int MAX_PAGE_ITEMS = 1_000;
+    private static final int MAX_PAGE_BYTES = 1 << 20;
+
+    /// Returns a schema. A GUID can have several ids after imports; it then has all their usages.
+    public SchemaDetails details(SchemaKey key) {
+        var ids =
+                switch (key) {
+                    case SchemaKey.Id(int id) -> Set.of(id);
+                    case SchemaKey.Guid(var guid) -> state.idsOf(guid);
+                };
+        var versions =
+                ids.stream()
+                        .flatMap(state::versionsOf)
+                        .filter(each -> isVisible.test(each.key().subject()))
+                        .toList();
+        if (versions.isEmpty()) {
+            throw SchemaErrors.schemaNotFound(key);
+        }
+        var schema = state.content(versions.getFirst().id()).schema();
+        return new SchemaDetails(
+                schema,
+                versions.stream()
+                        .map(
+                                each ->
+                                        new SchemaDetails.Usage(
+                                                each.key().subject(),
+                                                each.key().version(),
+                                                each.isDeleted()))
+                        .toList(),
+                dependencies(schema.definition()).stream()
+                        .filter(each -> isVisible.test(each.subject()))
+                        .toList());
+    }
+
+    public SchemaVersion version(String subject, int version, boolean includesDeleted) {
+        return state.describe(find(subject, version, includesDeleted));
+    }
+
+    private Version find(String subject, int version, boolean includesDeleted) {
+        requireSubject(subject, includesDeleted);
+        return state.subject(subject)
+                .find(version, includesDeleted)
+                .orElseThrow(() -> SchemaErrors.versionNotFound(subject, version));
+    }
+
+    /// Throws `SUBJECT_NOT_FOUND` unless the subject has a version.
+    public void requireSubject(String subject, boolean includesDeleted) {
+        if (state.subject(subject).find(SchemaVersion.LATEST, includesDeleted).isEmpty()) {
+            throw SchemaErrors.subjectNotFound(subject);
+        }
+    }
+
+    public SchemaVersion lookup(
+            String subject, SchemaCandidate candidate, boolean includesDeleted) {
+        return candidate
+                .findIn(state, subject, includesDeleted, true)
+                .map(state::describe)
+                .orElseThrow(
+                        () ->
+                                SchemaError.SCHEMA_NOT_FOUND.toException(
+                                        "Schema not found in subject " + quote(subject)));
+    }
+
+    /// Completes a definition that lacks metadata or rules with those of the subject's latest
+    /// version, as Confluent's registry does. Otherwise a serializer's registration would remove
+    /// rules on which other clients rely, such as the encryption of a field.
+    public SchemaDefinition withInherited(String subject, SchemaDefinition given) {
+        var latest =
+                state.subject(subject)
+                        .find(SchemaVersion.LATEST, false)
+                        .map(each -> state.describe(each).schema().definition())
+                        .orElse(given);
+        return new SchemaDefinition(
+                given.type(),
+                given.text(),
+                given.references(),
+                given.metadataJson().isEmpty() ? latest.metadataJson() : given.metadataJson(),
+                given.ruleSetJson().isEmpty() ? latest.ruleSetJson() : given.ruleSetJson());
+    }
+
+    /// Returns whether a version of the subject has a schema, or one with its normalized form.
+    public boolean contains(String subject, SchemaCandidate candidate, boolean includesDeleted) {
+        return candidate.findIn(state, subject, includesDeleted, true).isPresent();
+    }
+
+    /// Returns the scope of an explicit compatibility check.
+    ///
+    /// @param version a number, [SchemaVersion#LATEST] or [SchemaVersion#ALL]
+    public CompatibilityScope compatibilityScope(String subject, int version) {
+        var scope = CompatibilityScope.of(state, subject);
+        if (version == SchemaVersion.ALL) {
+            return scope;
+        }
+        var selected = List.of(find(subject, version, false));
+        return scope.level() == CompatibilityLevel.NONE
+                ? scope
+                : new CompatibilityScope(scope.level(), selected);
+    }
+
+    /// Checks that a request's references exist, and replaces "latest" with version numbers.
+    public SchemaDefinition resolveReferences(SchemaDefinition definition, boolean allowsDeleted) {
+        return SchemaReferences.resolve(state, definition, allowsDeleted);
+    }
+
+    /// Returns all direct and indirect references, even those that the caller may not see.
+    public List<SchemaVersion> dependencies(SchemaDefinition definition) {
+        return SchemaReferences.dependencies(state, definition);
+    }
+
+    /// Returns the parser's input for a stored version.
+    public SchemaSource source(Version version) {
+        var definition = state.content(version.id()).schema().definition();
+        return SchemaReferences.source(definition, dependencies(definition));
+    }
+
+    public List<Integer> referrers(String subject, int version) {
+        return state.referrersOf(find(subject, version, version != SchemaVersion.LATEST).key())
+                .filter(each -> !each.isDeleted() && isVisible.test(each.key().subject()))
+                .map(Version::id)
+                .distinct()
+                .toList();
+    }
+
+    public Page<SubjectSummary> subjects(
+            String prefix, boolean includesInactive, String afterSubject) {
+        return page(
+                state.subjects(prefix, afterSubject)
+                        .filter(
+                                each ->
+                                        !each.name().equals(afterSubject)
+                                                && isVisible.test(each.name()))
+                        .map(this::summarize)
+                        .filter(each -> includesInactive || !each.versions().isEmpty()),
+                each ->
+                        SchemaSizes.utf8Bytes(each.subject())
+                                + SchemaSizes.utf8Bytes(each.settings().extraJson())
+                                + (long) Integer.BYTES
+                                        * (each.versions().size() + each.deletedVersions().size()));
+    }
+
+    private SubjectSummary summarize(Subject subject) {
+        var active = new ArrayList<Integer>();
+        var deleted = new ArrayList<Integer>();
+        subject.versions()
+                .forEach((number, each) -> (each.isDeleted() ? deleted : active).add(number));
+        var latestId = subject.find(SchemaVersion.LATEST, false).map(Version::id);
+        return new SubjectSummary(
+                subject.name(),
+                active,
+                deleted,
+                latestId.orElse(0),
+                latestId.map(id -> state.content(id).schema().definition().type()),
+                subject.settings().values());
+    }
+
+    public Page<SchemaVersion> versions(VersionQuery query) {
+        if (query.isExact()) {
+            requireSubject(query.subject(), query.includesDeleted());
+        }
+        var subjects =
+                query.isExact()
+                        ? Stream.of(state.subject(query.subject()))
+                        : state.subjects(query.subject(), query.afterSubject());
+        var after = new SubjectVersion(query.afterSubject(), query.afterVersion());
+        return page(
+                subjects.filter(each -> isVisible.test(each.name()))
+                        .flatMap(each -> select(each, query))
+                        .filter(each -> each.key().compareTo(after) > 0)
+                        .map(state::describe)
+                        .map(each -> query.omitsContent() ? withoutContent(each) : each),
+                each ->
+                        SchemaSizes.utf8Bytes(each.subject())
+                                + SchemaSizes.encodedBytes(each.schema().definition()));
+    }
+
+    private static Stream<Version> select(Subject subject, VersionQuery query) {
+        return query.isLatestOnly()
+                ? subject.find(SchemaVersion.LATEST, query.includesDeleted()).stream()
+                : subject.versions().values().stream()
+                        .filter(each -> query.includesDeleted() || !each.isDeleted());
+    }
+
+    private static SchemaVersion withoutContent(SchemaVersion version) {
+        var schema = version.schema();
+        var empty = new SchemaDefinition(schema.definition().type(), "");
+        return new SchemaVersion(
+                version.subject(),
+                version.version(),
+                new RegisteredSchema(schema.id(), schema.guid(), empty),
+                version.isDeleted());
+    }
+
+    private static <T> Page<T> page(Stream<T> all, ToLongFunction<T> sizeBytes) {
+        var items = new ArrayList<T>();
+        long bytes = 0;
+        for (var remaining = all.iterator(); remaining.hasNext(); ) {
+            var item = remaining.next();
+            bytes += sizeBytes.applyAsLong(item);
+            if (items.size() == MAX_PAGE_ITEMS || (bytes > MAX_PAGE_BYTES && !items.isEmpty())) {
+                return new Page<>(items, true);
+            }
+            items.add(item);
+        }
+        return new Page<>(items, false);
+    }
+
+    /// Returns the size of the whole registry.
+    public SchemaService.Statistics statistics(ClusterImage image, long maxBytes) {
+        long subjects =
+                state.subjects("", "")
+                        .filter(each -> each.find(SchemaVersion.LATEST, false).isPresent())
+                        .count();
+        return new SchemaService.Statistics(
+                (int) subjects,
+                state.schemaCount(),
+                IdBlock.highestId(state, image),
+                state.usage().totalBytes(),
+                maxBytes);
+    }
+}

@@ -1,0 +1,77 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.service.schema.state;
+
+import dev.weir.broker.service.schema.model.SchemaDefinition;
+import dev.weir.broker.service.schema.state.SchemaRecord.Content;
+
+import java.util.function.ToLongFunction;
+
+/// Measures schemas for the registry's limits. The heap estimates include the indexes.
+public final class SchemaSizes {
+    private static final int CONTENT_BYTES = 800;
+    private static final int REFERENCE_BYTES = 320;
+    private static final int SUBJECT_RECORD_BYTES = 500;
+
+    /// Covers a reference's numbers and field tags in a record.
+    private static final int ENCODED_REFERENCE_BYTES = 24;
+
+    private SchemaSizes() {}
+
+    /// Returns about the size of a definition in a record or message.
+    public static long encodedBytes(SchemaDefinition definition) {
+        return sum(definition, SchemaSizes::utf8Bytes, ENCODED_REFERENCE_BYTES);
+    }
+
+    /// Returns the length of a text in UTF-8, without encoding it.
+    public static long utf8Bytes(String text) {
+        long bytes = text.length();
+        for (int i = 0; i < text.length(); i++) {
+            char c = text.charAt(i);
+            if (c >= 0x80) {
+                bytes += c < 0x800 || Character.isSurrogate(c) ? 1 : 2;
+            }
+        }
+        return bytes;
+    }
+
+    /// Returns the heap size of a text's characters. The JVM stores ASCII in one byte each.
+    public static long heapBytes(String text) {
+        return utf8Bytes(text) == text.length() ? text.length() : 2L * text.length();
+    }
+
+    /// Returns the heap size of a definition.
+    public static long heapBytes(SchemaDefinition definition) {
+        return sum(definition, SchemaSizes::heapBytes, REFERENCE_BYTES);
+    }
+
+    static long storedBytes(Content content) {
+        return CONTENT_BYTES + content.definition().map(each -> heapBytes(each)).orElse(0L);
+    }
+
+    static long storedBytes(SchemaRecord.Version version) {
+        return SUBJECT_RECORD_BYTES + heapBytes(version.key().subject());
+    }
+
+    static long storedBytes(SchemaRecord.Settings settings) {
+        return settings.isEmpty()
+                ? 0
+                : SUBJECT_RECORD_BYTES
+                        + heapBytes(settings.subject())
+                        + heapBytes(settings.values().extraJson());
+    }
+
+    private static long sum(
+            SchemaDefinition definition, ToLongFunction<String> size, int referenceBytes) {
+        long bytes =
+                size.applyAsLong(definition.text())
+                        + size.applyAsLong(definition.metadataJson())
+                        + size.applyAsLong(definition.ruleSetJson());
+        for (var each : definition.references()) {
+            bytes +=
+                    referenceBytes
+                            + size.applyAsLong(each.name())
+                            + size.applyAsLong(each.subject());
+        }
+        return bytes;
+    }
+}
