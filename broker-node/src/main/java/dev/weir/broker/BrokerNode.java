@@ -190,6 +190,11 @@ public final class BrokerNode implements AutoCloseable {
         return services.wiring().shares();
     }
 
+    /// Returns the schema registry, for tests that call it without a protocol adapter.
+    SchemaWiring schemas() {
+        return services.wiring().schemas();
+    }
+
     /// Returns all metrics in the Prometheus text format.
     public String scrapeMetrics() {
         return node.metrics().scrape();

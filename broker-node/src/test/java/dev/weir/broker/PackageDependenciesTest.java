@@ -65,40 +65,46 @@ class PackageDependenciesTest {
                     // The runtime of coordinators, which knows none of the services that use it.
                     "coordinator: error limits metadata problem routing security",
                     // Services.
-                    "produce: error limits metadata metrics net routing security GRPC",
-                    "fetch: error limits metrics net routing security GRPC",
+                    "schema: config coordinator error limits metadata metrics net problem routing"
+                            + " security GRPC",
+                    "produce: schema error limits metadata metrics net routing security GRPC",
+                    "fetch: schema error limits metrics net routing security GRPC",
                     "admin: config error fetch limits metadata metrics net problem routing"
                             + " security GRPC",
                     "group: coordinator error limits metadata net routing security GRPC",
                     "transaction: coordinator error limits metadata metrics net problem routing"
                             + " security GRPC",
-                    "session: error group limits metrics produce routing security transaction"
-                            + " GRPC",
-                    "consume: error fetch group limits metrics net security session GRPC",
+                    "session: schema error group limits metrics produce routing security"
+                        + " transaction GRPC",
+                    "consume: schema error fetch group limits metrics net security session GRPC",
                     "catalog: admin coordinator error group limits metadata net security GRPC",
                     "gateway: coordinator error group limits metrics net routing security"
                             + " transaction",
-                    "resend: error fetch GRPC",
-                    "share: error fetch group limits metadata metrics net routing security GRPC",
-                    "deadletter: admin error fetch group limits metadata produce routing security"
-                            + " share",
+                    "resend: schema error fetch GRPC",
+                    "share: schema error fetch group limits metadata metrics net routing security"
+                        + " GRPC",
+                    "deadletter: schema admin error fetch group limits metadata produce routing"
+                        + " security share",
                     "audit: admin coordinator error fetch limits metadata problem produce routing"
                             + " security",
                     "explain: admin coordinator error group metadata net routing security share"
                             + " GRPC",
-                    "status: admin coordinator error explain group limits metadata metrics net"
-                            + " problem routing security share GRPC",
+                    "status: schema admin coordinator error explain group limits metadata metrics"
+                        + " net problem routing security share GRPC",
                     "health: admin explain group metadata problem security status",
                     "reassignment: admin error explain metadata net security status GRPC",
                     // Parts of the node that only the root package uses.
                     "broker.memory: config coordinator group grpc limits net",
                     "monitoring: console error limits metrics security",
                     // Protocol adapters.
-                    "grpc: share connection admin audit catalog config consume coordinator error"
-                        + " explain fetch group health limits metadata metrics net problem produce"
-                        + " reassignment routing security status tls session transaction GRPC",
-                    "console: connection catalog error fetch limits metadata metrics net resend"
-                            + " security tls GRPC",
+                    "grpc: schema share connection admin audit catalog config consume coordinator"
+                        + " error explain fetch group health limits metadata metrics net problem"
+                        + " produce reassignment routing security status tls session transaction"
+                        + " GRPC",
+                    "http: connection error limits metrics net security tls GRPC",
+                    "rest: connection error http limits metrics net schema security",
+                    "console: http schema connection catalog error fetch limits metadata metrics"
+                        + " net resend security tls GRPC",
                     "kafka: connection admin catalog config coordinator error explain fetch gateway"
                         + " group limits metadata metrics net produce reassignment routing security"
                         + " share transaction");

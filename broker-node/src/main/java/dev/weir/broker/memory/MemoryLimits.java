@@ -45,6 +45,8 @@ public record MemoryLimits(long heapBytes, long unitBytes) {
     private static final int GROUP_PARTITION_DIVISOR = 160;
     private static final int TRANSACTIONS_DIVISOR = 8;
     private static final int PRODUCER_STATE_DIVISOR = 16;
+    private static final int SCHEMAS_DIVISOR = 16;
+    private static final int SCHEMA_CACHE_DIVISOR = 32;
     private static final int SEGMENTS_DIVISOR = 32;
     private static final int KEY_WINDOWS_DIVISOR = 128;
     private static final int NODE_DIVISOR = 8;
@@ -151,6 +153,17 @@ public record MemoryLimits(long heapBytes, long unitBytes) {
     /// partitions together may use an eighth of the heap, so that one node can coordinate them all.
     public static ShardMemoryLimit forTransactionShard() {
         return shardLimit(TRANSACTIONS_DIVISOR * TransactionalProducerIds.SHARD_COUNT);
+    }
+
+    /// Returns the limit for the schema registry's state on its coordinator. It is not reserved,
+    /// because a registry is usually empty or small.
+    public static ShardMemoryLimit forSchemaShard() {
+        return shardLimit(SCHEMAS_DIVISOR);
+    }
+
+    /// Returns the limit for a node's cache of schemas, which is part of [Share#NODE].
+    public static long schemaCacheBytes() {
+        return Runtime.getRuntime().maxMemory() / SCHEMA_CACHE_DIVISOR;
     }
 
     /// A node whose heap is unknown may run an earlier version, which has a smaller default heap.

@@ -23,8 +23,8 @@ import java.util.stream.Stream;
 ///   `Consume` stream has reserved
 /// @param consumeStreams the budget from which each `Consume` stream reserves memory for
 ///   prefetching
-/// @param subscriptions the budget for tracking the partitions that fetch streams subscribe to, and
-///   for compiled record filters
+/// @param subscriptions the budget for tracking the partitions that fetch streams subscribe to, for
+///   compiled record filters, and for requests that wait at the schema registry
 /// @param fetchSessions the budget for Kafka's fetch sessions
 /// @param slowRequests the budget for Kafka Produce requests that arrive slowly
 /// @param received the budgets for connections and their received but unprocessed bytes

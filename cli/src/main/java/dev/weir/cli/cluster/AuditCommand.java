@@ -108,6 +108,7 @@ final class AuditCommand extends ClientCommand {
                     case AUDIT_EVENT_TYPE_DENIED -> "denied";
                     case AUDIT_EVENT_TYPE_OFFSETS_RESET -> "offsets_reset";
                     case AUDIT_EVENT_TYPE_GROUP_DELETED -> "group_deleted";
+                    case AUDIT_EVENT_TYPE_SCHEMA_CHANGED -> "schema_changed";
                     case AUDIT_EVENT_TYPE_UNSPECIFIED, UNRECOGNIZED -> "unknown";
                 };
         var text =

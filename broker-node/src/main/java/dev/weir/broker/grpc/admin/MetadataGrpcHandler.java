@@ -66,6 +66,7 @@ public final class MetadataGrpcHandler extends MetadataServiceGrpc.MetadataServi
                     "group-heartbeats",
                     "idempotent-produce",
                     "replica-assignment",
+                    "schema-registry",
                     "structured-records",
                     "time-travel",
                     "transactions",

@@ -60,6 +60,7 @@ public final class AuditGrpcHandler extends AuditServiceGrpc.AuditServiceImplBas
                             case DENIED -> AuditEventType.AUDIT_EVENT_TYPE_DENIED;
                             case OFFSETS_RESET -> AuditEventType.AUDIT_EVENT_TYPE_OFFSETS_RESET;
                             case GROUP_DELETED -> AuditEventType.AUDIT_EVENT_TYPE_GROUP_DELETED;
+                            case SCHEMA_CHANGED -> AuditEventType.AUDIT_EVENT_TYPE_SCHEMA_CHANGED;
                         })
                 .setPrincipal(event.principal())
                 .setHost(event.host())

@@ -151,6 +151,14 @@ public enum NodeMetric {
             "weir_transaction_memory_used_bytes",
             "gauge",
             "Estimated heap usage of the transactional ids that this node coordinates."),
+    SCHEMA_CHANGES(
+            "weir_schema_changes_total",
+            "counter",
+            "Changes that this node wrote as the coordinator of the schema registry."),
+    SCHEMA_LOAD_FAILURES(
+            "weir_schema_load_failures_total",
+            "counter",
+            "Failed attempts to load a schema into this node's cache, or to refresh it."),
     PRODUCER_STATE_USED(
             "weir_producer_state_used_bytes",
             "gauge",

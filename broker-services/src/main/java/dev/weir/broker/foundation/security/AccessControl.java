@@ -106,7 +106,7 @@ public final class AccessControl {
     }
 
     /// Checks that the caller may change the replication factor of the named topic. Only a super
-    /// user may do so for the audit log, whose records could be lost with fewer replicas.
+    /// user may do so for the audit log and the schemas, which could be lost with fewer replicas.
     ///
     /// @throws ApiException `ACL_DENIED` if not
     public void requireReplicationFactorChange(RequestContext caller, String topic) {
@@ -115,6 +115,9 @@ public final class AccessControl {
         if (topic.equals(TopicNameValidator.AUDIT_TOPIC)) {
             requireSuperUser(
                     caller, "change the replication factor of the audit log", DeniedResource.TOPIC);
+        } else if (topic.equals(TopicNameValidator.SCHEMAS_TOPIC)) {
+            requireSuperUser(
+                    caller, "change the replication factor of the schemas", DeniedResource.TOPIC);
         }
     }
 
@@ -139,16 +142,21 @@ public final class AccessControl {
     ///
     /// @throws ApiException `ACL_DENIED` if not
     public void requireAnyTopic(RequestContext caller, Operation operation, ClusterImage image) {
+        if (!allowsAnyTopic(caller, operation, image)) {
+            throw deny(caller, operation + " any topic", DeniedResource.CLUSTER);
+        }
+    }
+
+    /// Returns whether the caller may perform `operation` on at least one topic.
+    public boolean allowsAnyTopic(RequestContext caller, Operation operation, ClusterImage image) {
         if (!(caller.principal() instanceof Principal.User)) {
-            return;
+            return true;
         }
         var topics =
                 image.topics().all().stream()
                         .map(TopicImage::name)
                         .filter(name -> !TopicNameValidator.isInternal(name));
-        if (!authorizer.allowsAnyTopic(caller, operation, topics)) {
-            throw deny(caller, operation + " any topic", DeniedResource.CLUSTER);
-        }
+        return authorizer.allowsAnyTopic(caller, operation, topics);
     }
 
     /// Checks that the caller may perform `operation` on the named group, which need not exist.
@@ -185,7 +193,7 @@ public final class AccessControl {
     /// @throws ApiException `ACL_DENIED` if not
     public void require(RequestContext caller, Operation operation, Resource resource) {
         if (!allows(caller, operation, resource)) {
-            if (configuresAuditLog(operation, resource)) {
+            if (needsSuperUser(operation, resource)) {
                 requireSuperUser(caller, describe(operation, resource), DeniedResource.TOPIC);
             }
             throw deny(caller, describe(operation, resource), DeniedResource.of(resource));
@@ -234,14 +242,18 @@ public final class AccessControl {
     public boolean allows(RequestContext caller, Operation operation, Resource resource) {
         return !(caller.principal() instanceof Principal.User)
                 || (authorizer.allows(caller, new Action(operation, resource))
-                        && (!configuresAuditLog(operation, resource) || isSuperUser(caller)));
+                        && (!needsSuperUser(operation, resource) || isSuperUser(caller)));
     }
 
-    /// No ACL allows this, because a topic's configuration can delete or reject all its records.
-    private static boolean configuresAuditLog(Operation operation, Resource resource) {
-        return operation == Operation.ALTER_CONFIGS
-                && resource instanceof Resource.Topic(var name)
-                && name.equals(TopicNameValidator.AUDIT_TOPIC);
+    /// No ACL allows these operations. A topic's configuration can delete or reject all its
+    /// records, and the registry's topic contains the schemas of all users.
+    private static boolean needsSuperUser(Operation operation, Resource resource) {
+        return resource instanceof Resource.Topic(var name)
+                && switch (operation) {
+                    case ALTER_CONFIGS -> TopicNameValidator.isRestricted(name);
+                    case READ -> name.equals(TopicNameValidator.SCHEMAS_TOPIC);
+                    default -> false;
+                };
     }
 
     /// Returns whether the caller may describe the topic.
@@ -297,7 +309,7 @@ public final class AccessControl {
                             resolveByName(image, name, caller, operation);
                     case RequestedTopic.ById(var id) -> resolveById(image, id, caller, operation);
                 };
-        if (isReadOnly(topic, caller, operation)) {
+        if (isReadOnly(image, topic, caller, operation)) {
             throw new ApiException(TopicErrors.internal(topic.name()));
         }
         return topic;
@@ -314,13 +326,13 @@ public final class AccessControl {
         return topic.filter(
                 found ->
                         allows(caller, operation, found.name())
-                                && !isReadOnly(found, caller, operation));
+                                && !isReadOnly(image, found, caller, operation));
     }
 
     private static boolean isReadOnly(
-            TopicImage topic, RequestContext caller, Operation operation) {
+            ClusterImage image, TopicImage topic, RequestContext caller, Operation operation) {
         return MODIFYING_OPERATIONS.contains(operation)
-                && TopicNameValidator.isInternal(topic.name())
+                && TopicNameValidator.isInternalAt(topic.name(), image.featureLevel())
                 && !(caller.principal() instanceof Principal.Node);
     }
 

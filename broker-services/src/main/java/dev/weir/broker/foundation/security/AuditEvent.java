@@ -7,8 +7,8 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 
-/// A login, a denied request or a change of a group, for the [AuditLog]. It must not contain a
-/// secret. The log truncates long values.
+/// A login, a denied request or a change of a group or schema, for the [AuditLog]. It must not
+/// contain a secret. The log truncates long values.
 ///
 /// @param principal the principal's name. For a failed login, it is the name that the client gave,
 ///   or empty if no such user exists, because an unknown name may be a password typed into the
@@ -68,6 +68,8 @@ public record AuditEvent(
         /// Committed offsets were set or deleted from outside their group.
         OFFSETS_RESET,
         /// A client deleted a group.
-        GROUP_DELETED
+        GROUP_DELETED,
+        /// A client registered or deleted a schema, or changed a setting of the schema registry.
+        SCHEMA_CHANGED
     }
 }

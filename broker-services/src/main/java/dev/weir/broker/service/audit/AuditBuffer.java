@@ -22,7 +22,7 @@ final class AuditBuffer {
     /// The maximum number of a principal's distinct denials that keep their action.
     static final int MAX_DENIALS_PER_PRINCIPAL = 20;
 
-    /// The same limit for offset resets and for group deletions, which tools make in bulk.
+    /// The same limit for changes of groups and schemas, which tools make in bulk.
     static final int MAX_GROUP_CHANGES_PER_PRINCIPAL = MAX_ENTRIES_PER_TYPE / 2;
 
     /// The action of the entry that counts a principal's further events.
@@ -99,7 +99,7 @@ final class AuditBuffer {
     private static int maxPerPrincipal(AuditEvent.Type type) {
         return switch (type) {
             case DENIED -> MAX_DENIALS_PER_PRINCIPAL;
-            case OFFSETS_RESET, GROUP_DELETED -> MAX_GROUP_CHANGES_PER_PRINCIPAL;
+            case OFFSETS_RESET, GROUP_DELETED, SCHEMA_CHANGED -> MAX_GROUP_CHANGES_PER_PRINCIPAL;
             default -> Integer.MAX_VALUE;
         };
     }

@@ -34,6 +34,19 @@ class AccessControlTest {
                     });
 
     @Test
+    void noAclAllowsReadingOrConfiguringTheSchemasTopic() {
+        var user =
+                RequestContext.ofConnection(
+                        new Principal.User("alice"), "grpc", null, RequestContext.Source.CLIENT);
+
+        assertThat(
+                        new AccessControl(Authorizer.ALLOW_ALL)
+                                .authorizedOperations(user, new Resource.Topic("__weir_schemas")))
+                .contains(Operation.DESCRIBE)
+                .doesNotContain(Operation.READ, Operation.ALTER_CONFIGS);
+    }
+
+    @Test
     void deniesTopicNameRegardlessOfExistence() {
         var router =
                 new RequestPartitionResolver(

@@ -43,6 +43,7 @@ public final class PermissionService {
         if (!topic.isEmpty()) {
             TopicErrors.requireName(topic);
             checks.putAll(topicChecks(caller, topic));
+            checks.putAll(subjectChecks(caller, topic));
         }
         if (!group.isEmpty()) {
             var problem = GroupIdValidator.validate(group);
@@ -82,6 +83,9 @@ public final class PermissionService {
         checks.put(
                 UserAction.ALTER_QUOTAS,
                 () -> access.requireCluster(caller, Operation.ALTER_CONFIGS));
+        checks.put(
+                UserAction.ALTER_SCHEMA_SETTINGS,
+                () -> access.requireCluster(caller, Operation.ALTER_CONFIGS));
         return checks;
     }
 
@@ -97,6 +101,16 @@ public final class PermissionService {
                         () -> access.requireTopic(caller, Operation.ALTER_CONFIGS, topic),
                 UserAction.CHANGE_REPLICATION_FACTOR,
                         () -> access.requireReplicationFactorChange(caller, topic));
+    }
+
+    private Map<UserAction, Runnable> subjectChecks(RequestContext caller, String topic) {
+        return Map.of(
+                UserAction.REGISTER_SCHEMAS,
+                        () -> access.requireTopic(caller, Operation.WRITE, topic),
+                UserAction.DELETE_SCHEMAS,
+                        () -> access.requireTopic(caller, Operation.DELETE, topic),
+                UserAction.ALTER_SCHEMA_SETTINGS,
+                        () -> access.requireTopic(caller, Operation.ALTER_CONFIGS, topic));
     }
 
     private void requireCreate(RequestContext caller, String topic) {

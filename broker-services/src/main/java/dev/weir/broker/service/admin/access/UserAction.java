@@ -38,5 +38,11 @@ public enum UserAction {
     /// Create and delete ACLs, at least those of some resources.
     ALTER_ACLS,
     /// Set and remove quotas.
-    ALTER_QUOTAS
+    ALTER_QUOTAS,
+    /// Register schemas in the subjects of the topic, which need not exist.
+    REGISTER_SCHEMAS,
+    /// Delete versions of those subjects.
+    DELETE_SCHEMAS,
+    /// Change the settings of those subjects. Without a topic: those of the registry.
+    ALTER_SCHEMA_SETTINGS
 }

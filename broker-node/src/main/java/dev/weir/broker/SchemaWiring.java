@@ -1,0 +1,88 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker;
+
+import dev.weir.broker.cluster.routing.LeaderRouter;
+import dev.weir.broker.foundation.config.BrokerConfigKey;
+import dev.weir.broker.foundation.net.PeerClient;
+import dev.weir.broker.memory.MemoryLimits;
+import dev.weir.broker.memory.NodeBudgets;
+import dev.weir.broker.service.catalog.LeadershipConfirmer;
+import dev.weir.broker.service.catalog.wire.MetadataPeers;
+import dev.weir.broker.service.schema.MetadataBarrier;
+import dev.weir.broker.service.schema.SchemaRegistry;
+import dev.weir.broker.service.schema.external.ExternalSchemaLoader;
+import dev.weir.broker.service.schema.model.SchemaLoader;
+import dev.weir.broker.service.schema.model.SchemaResolver;
+import dev.weir.broker.service.schema.model.SchemaService;
+import dev.weir.common.TopicIdPartition;
+
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
+
+/// Creates a node's part of the schema registry, and selects the built-in or an external one.
+final class SchemaWiring implements AutoCloseable {
+
+    private final SchemaRegistry registry;
+
+    SchemaWiring(
+            ServiceWiring.Dependencies dependencies,
+            LeaderRouter leaders,
+            PeerClient peers,
+            NodeBudgets budgets) {
+        // Separate from that of the replicas, so that schema requests cannot fill its queue.
+        var confirmer =
+                new LeadershipConfirmer(
+                        leaders.nodeId(),
+                        dependencies.metadata(),
+                        new MetadataPeers(peers)::quorum,
+                        task -> {
+                            var _ = leaders.scheduler().schedule(0, task);
+                        });
+        Optional<SchemaLoader> external =
+                Optional.ofNullable(dependencies.config().find(BrokerConfigKey.SCHEMA_REGISTRY_URL))
+                        .map(url -> new ExternalSchemaLoader(url.reveal()));
+        registry =
+                new SchemaRegistry(
+                        new SchemaRegistry.Dependencies(
+                                dependencies.metadata(),
+                                new Barrier(confirmer),
+                                leaders,
+                                peers,
+                                dependencies.coordinatorThreads(),
+                                dependencies.access(),
+                                dependencies.node().audit(),
+                                budgets.subscriptions(),
+                                MemoryLimits.forSchemaShard(),
+                                MemoryLimits.schemaCacheBytes(),
+                                external),
+                        dependencies.metrics(),
+                        dependencies.node().resourceUsage());
+    }
+
+    private record Barrier(LeadershipConfirmer confirmer) implements MetadataBarrier {
+        @Override
+        public CompletableFuture<Boolean> confirmMetadata() {
+            return confirmer.confirmMetadata();
+        }
+
+        @Override
+        public CompletableFuture<Boolean> confirmLeadership(
+                TopicIdPartition partition, int leaderEpoch) {
+            return confirmer.confirm(partition, leaderEpoch, OptionalLong.empty());
+        }
+    }
+
+    SchemaService service() {
+        return registry.service();
+    }
+
+    SchemaResolver resolver() {
+        return registry.resolver();
+    }
+
+    @Override
+    public void close() {
+        registry.close();
+    }
+}

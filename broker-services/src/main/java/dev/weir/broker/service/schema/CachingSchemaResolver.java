@@ -1,0 +1,302 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.service.schema;
+
+import dev.weir.broker.foundation.security.Authorizer.Operation;
+import dev.weir.broker.foundation.security.RequestContext;
+import dev.weir.broker.service.schema.model.RegisteredSchema;
+import dev.weir.broker.service.schema.model.ResolvedSchema;
+import dev.weir.broker.service.schema.model.SchemaKey;
+import dev.weir.broker.service.schema.model.SchemaLoader;
+import dev.weir.broker.service.schema.model.SchemaLoader.Loaded;
+import dev.weir.broker.service.schema.model.SchemaResolver;
+import dev.weir.broker.service.schema.model.SchemaVersion;
+import dev.weir.broker.service.schema.state.SchemaErrors;
+import dev.weir.broker.service.schema.state.SchemaSizes;
+import dev.weir.broker.service.schema.state.SubjectVersion;
+import dev.weir.schema.ParsedSchema;
+
+import org.jspecify.annotations.Nullable;
+
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+
+/// A node's cache of schemas. It serves lookups by id as text, and parses a schema only when a
+/// record must be validated, encoded or decoded with it.
+///
+/// Thread-safe; never blocks.
+final class CachingSchemaResolver implements SchemaResolver {
+    static final long TIMEOUT_MS = 5_000;
+
+    private static final int MAX_LOADS_PER_OWNER = 8;
+    private static final int ENTRY_BYTES = 1 << 10;
+    private static final int STRING_BYTES = 100;
+
+    /// The part of the memory for the ids of versions.
+    private static final int VERSIONS_DIVISOR = 8;
+
+    /// A schema as of one load.
+    private static final class CachedSchema {
+        final Loaded loaded;
+        final long textBytes;
+
+        /// Shared with the earlier and later loads that have the same text.
+        final SoftParsedSchema parsed;
+
+        /// Keeps the parsed schema in memory if it fits into the cache. Shared like [#parsed].
+        final AtomicReference<@Nullable ParsedSchema> retained;
+
+        CachedSchema(Loaded loaded, @Nullable CachedSchema previous) {
+            if (previous != null
+                    && previous.loaded.source().equals(loaded.source())
+                    && previous.loaded.schema().equals(loaded.schema())) {
+                // The parsed schema refers to the earlier copy of the text, so only that is kept.
+                this.loaded =
+                        new Loaded(
+                                previous.loaded.schema(),
+                                previous.loaded.source(),
+                                loaded.subjects());
+                parsed = previous.parsed;
+                retained = previous.retained;
+            } else {
+                parsed = new SoftParsedSchema(loaded.source());
+                retained = new AtomicReference<@Nullable ParsedSchema>();
+                this.loaded = loaded;
+            }
+            var texts =
+                    Stream.concat(
+                            loaded.subjects().stream(),
+                            loaded.source().dependencies().stream()
+                                    .flatMap(each -> Stream.of(each.name(), each.text())));
+            textBytes =
+                    SchemaSizes.heapBytes(loaded.schema().definition())
+                            + texts.mapToLong(each -> STRING_BYTES + SchemaSizes.heapBytes(each))
+                                    .sum();
+        }
+
+        ResolvedSchema resolved() {
+            return new ResolvedSchema(loaded.schema().id(), parsed, loaded.subjects());
+        }
+
+        long sizeBytes() {
+            var schema = retained.get();
+            return ENTRY_BYTES + textBytes + (schema == null ? 0 : schema.memoryBytes());
+        }
+    }
+
+    private final SchemaRegistry.Dependencies node;
+    private final SchemaLoader loader;
+    private final SubjectAccess access;
+    private final Function<RequestContext, Executor> executors;
+    private final SchemaRegistryMonitor monitor;
+    private final OwnerTaskLimiter lookups = new OwnerTaskLimiter(MAX_LOADS_PER_OWNER);
+    private final RefreshingCache<SchemaKey, CachedSchema> schemas;
+    private final RefreshingCache<SubjectVersion, Integer> ids;
+
+    CachingSchemaResolver(
+            SchemaRegistry.Dependencies node,
+            SchemaLoader loader,
+            SubjectAccess access,
+            Function<RequestContext, Executor> executors,
+            SchemaRegistryMonitor monitor) {
+        this.node = node;
+        this.loader = loader;
+        this.access = access;
+        this.executors = executors;
+        this.monitor = monitor;
+        var clock = node.leaders().clock();
+        long idBytes = node.cacheBytes() / VERSIONS_DIVISOR;
+        schemas =
+                new RefreshingCache<>(
+                        node.cacheBytes() - idBytes, clock, this::fetch, CachedSchema::sizeBytes);
+        ids =
+                new RefreshingCache<>(
+                        idBytes,
+                        clock,
+                        key -> loader.findId(key.subject(), key.version()),
+                        _ -> ENTRY_BYTES);
+    }
+
+    private CompletableFuture<Optional<CachedSchema>> fetch(SchemaKey key) {
+        return loader.load(key)
+                .thenApply(found -> found.map(each -> new CachedSchema(each, schemas.peek(key))))
+                .whenComplete(
+                        (_, failure) -> {
+                            if (failure != null) {
+                                monitor.onLoadFailed();
+                            }
+                        });
+    }
+
+    /// Returns the text of a schema if it is cached and the caller may see it, and otherwise null.
+    @Nullable RegisteredSchema cachedText(RequestContext caller, SchemaKey key) {
+        var entry = schemas.get(key);
+        return entry != null
+                        && access.isKnownToSee(
+                                caller, entry.loaded.schema().id(), entry.loaded.subjects())
+                ? entry.loaded.schema()
+                : null;
+    }
+
+    /// Loads the text of a schema. Fails with `SCHEMA_NOT_FOUND` unless the caller may see it.
+    CompletableFuture<RegisteredSchema> loadText(RequestContext caller, SchemaKey key) {
+        return limitPerOwner(
+                        caller,
+                        () ->
+                                visibleText(caller, Optional.ofNullable(schemas.peek(key)))
+                                        .thenCompose(
+                                                cached ->
+                                                        cached.isPresent()
+                                                                ? CompletableFuture.completedFuture(
+                                                                        cached)
+                                                                : schemas.load(caller.owner(), key)
+                                                                        .thenCompose(
+                                                                                found ->
+                                                                                        visibleText(
+                                                                                                caller,
+                                                                                                found))))
+                .thenApply(found -> found.orElseThrow(() -> SchemaErrors.schemaNotFound(key)));
+    }
+
+    private CompletableFuture<Optional<RegisteredSchema>> visibleText(
+            RequestContext caller, Optional<CachedSchema> entry) {
+        var loaded = entry.map(each -> each.loaded);
+        if (loaded.isEmpty()
+                || access.isKnownToSee(
+                        caller, loaded.get().schema().id(), loaded.get().subjects())) {
+            return CompletableFuture.completedFuture(loaded.map(Loaded::schema));
+        }
+        // A schema can have thousands of subjects, which is too many for an event loop.
+        return CompletableFuture.supplyAsync(
+                () ->
+                        loaded.filter(
+                                        each ->
+                                                access.maySee(
+                                                        caller,
+                                                        each.schema().id(),
+                                                        each.subjects()))
+                                .map(Loaded::schema),
+                executor(caller));
+    }
+
+    @Override
+    public @Nullable ResolvedSchema cached(SchemaKey key) {
+        var entry = schemas.get(key);
+        return entry == null || entry.parsed.peek() == null ? null : entry.resolved();
+    }
+
+    @Override
+    public CompletableFuture<Optional<ResolvedSchema>> load(RequestContext caller, SchemaKey key) {
+        return limitPerOwner(
+                caller,
+                () ->
+                        schemas.load(caller.owner(), key)
+                                .thenCompose(found -> resolve(caller, key, found)));
+    }
+
+    private CompletableFuture<Optional<ResolvedSchema>> resolve(
+            RequestContext caller, SchemaKey key, Optional<CachedSchema> found) {
+        // Each caller has its own task, so that it does not wait in the queue of another user.
+        boolean needsParsing = found.isPresent() && found.get().parsed.peek() == null;
+        return CompletableFuture.supplyAsync(
+                () -> found.map(entry -> parse(key, entry)),
+                needsParsing ? executor(caller) : Runnable::run);
+    }
+
+    private ResolvedSchema parse(SchemaKey key, CachedSchema entry) {
+        var schema = entry.parsed.get();
+        // A larger schema would evict all others, or even its own text.
+        if (entry.textBytes + schema.memoryBytes() <= node.cacheBytes() / 2
+                && entry.retained.compareAndSet(null, schema)) {
+            schemas.resize(key);
+        }
+        return entry.resolved();
+    }
+
+    @Override
+    public CompletableFuture<ResolvedSchema> loadVersion(
+            RequestContext caller, String subject, int version, boolean allowsCached) {
+        return SchemaFutures.start(
+                        () -> findId(caller, new SubjectVersion(subject, version), allowsCached))
+                .thenCompose(
+                        id ->
+                                id.isPresent()
+                                        ? loadInSubject(caller, new SchemaKey.Id(id.get()), subject)
+                                        : CompletableFuture.completedFuture(
+                                                Optional.<ResolvedSchema>empty()))
+                .thenApply(
+                        found ->
+                                found.orElseThrow(
+                                        () -> SchemaErrors.versionNotFound(subject, version)));
+    }
+
+    private CompletableFuture<Optional<Integer>> findId(
+            RequestContext caller, SubjectVersion key, boolean allowsCached) {
+        access.require(caller, Operation.DESCRIBE, key.subject());
+        var recent = allowsCached ? ids.getIfRecent(key) : null;
+        if (recent != null) {
+            return CompletableFuture.completedFuture(Optional.of(recent));
+        }
+        return limitPerOwner(caller, () -> ids.load(caller.owner(), key))
+                .exceptionally(
+                        failure -> {
+                            var old = allowsCached ? ids.peek(key) : null;
+                            if (old == null) {
+                                throw SchemaFutures.toClientError(failure);
+                            }
+                            return Optional.of(old);
+                        });
+    }
+
+    private CompletableFuture<Optional<ResolvedSchema>> loadInSubject(
+            RequestContext caller, SchemaKey key, String subject) {
+        var schema = cached(key);
+        return schema != null && schema.subjects().contains(subject)
+                ? CompletableFuture.completedFuture(Optional.of(schema))
+                : load(caller, key);
+    }
+
+    private <T> CompletableFuture<T> limitPerOwner(
+            RequestContext caller, Supplier<CompletableFuture<T>> lookup) {
+        return SchemaFutures.withClientErrors(lookups.submit(caller.owner(), TIMEOUT_MS, lookup));
+    }
+
+    /// Makes a registration through this node visible to its next lookup of the latest version.
+    void onRegistered(SchemaVersion version) {
+        var latest = new SubjectVersion(version.subject(), SchemaVersion.LATEST);
+        if (!Objects.equals(ids.peek(latest), version.schema().id())) {
+            ids.invalidateKey(latest);
+        }
+    }
+
+    /// Makes a deletion through this node visible to its next lookups.
+    void onDeleted(String subject, boolean isPermanent) {
+        ids.invalidate((key, _) -> key.subject().equals(subject));
+        if (isPermanent) {
+            schemas.invalidate((_, entry) -> entry.loaded.subjects().contains(subject));
+        }
+    }
+
+    @Override
+    public boolean isVisible(RequestContext caller, ResolvedSchema schema) {
+        return node.externalLoader().isPresent()
+                ? node.access().allowsAnyTopic(caller, Operation.READ, node.metadata().image())
+                : access.maySee(caller, schema.id(), schema.subjects());
+    }
+
+    @Override
+    public boolean isInUse() {
+        return node.externalLoader().isPresent()
+                || SchemaCoordinator.findTopic(node.metadata().image()).isPresent();
+    }
+
+    @Override
+    public Executor executor(RequestContext caller) {
+        return executors.apply(caller);
+    }
+}

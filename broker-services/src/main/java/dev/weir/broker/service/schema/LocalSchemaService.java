@@ -1,0 +1,518 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.service.schema;
+
+import dev.weir.broker.foundation.error.ApiException;
+import dev.weir.broker.foundation.error.Failures;
+import dev.weir.broker.foundation.security.Authorizer.Operation;
+import dev.weir.broker.foundation.security.RequestContext;
+import dev.weir.broker.service.schema.SchemaStore.View;
+import dev.weir.broker.service.schema.model.RegisteredSchema;
+import dev.weir.broker.service.schema.model.SchemaDefinition;
+import dev.weir.broker.service.schema.model.SchemaDetails;
+import dev.weir.broker.service.schema.model.SchemaKey;
+import dev.weir.broker.service.schema.model.SchemaRegistration;
+import dev.weir.broker.service.schema.model.SchemaService;
+import dev.weir.broker.service.schema.model.SchemaSettings;
+import dev.weir.broker.service.schema.model.SchemaVersion;
+import dev.weir.broker.service.schema.model.SubjectSummary;
+import dev.weir.broker.service.schema.model.VersionQuery;
+import dev.weir.broker.service.schema.state.CompatibilityScope;
+import dev.weir.broker.service.schema.state.IdBlock;
+import dev.weir.broker.service.schema.state.NextIdIncrease;
+import dev.weir.broker.service.schema.state.RegistryChange;
+import dev.weir.broker.service.schema.state.RegistryReader;
+import dev.weir.broker.service.schema.state.SchemaCandidate;
+import dev.weir.broker.service.schema.state.SchemaCandidate.Form;
+import dev.weir.broker.service.schema.state.SchemaErrors;
+import dev.weir.broker.service.schema.state.SchemaRecord;
+import dev.weir.broker.service.schema.state.SchemaReferences;
+import dev.weir.broker.service.schema.state.SchemaSizes;
+import dev.weir.broker.service.schema.state.SettingsAlteration;
+import dev.weir.broker.service.schema.state.VersionDeletion;
+import dev.weir.broker.service.schema.state.VersionRegistration;
+import dev.weir.schema.ParsedSchema;
+import dev.weir.schema.SchemaSource;
+
+import java.util.Iterator;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+
+/// Executes requests against the registry's state on this node. [RoutingSchemaService] has already
+/// validated them, authorized the subjects that they name, and given them a deadline.
+///
+/// Work whose cost a client controls, such as parsing, runs on the registry's thread pool against
+/// an immutable state. A request that changes nothing never waits for a write.
+///
+/// Thread-safe; never blocks.
+final class LocalSchemaService implements SchemaService {
+
+    /// The error metadata that marks a request which failed only for lack of a current state.
+    private static final String UNCONFIRMED = "unconfirmed";
+
+    /// The memory of a waiting call, apart from its schema or settings.
+    private static final int CALL_BYTES = 2 << 10;
+
+    /// Each analysis keeps a state in memory, which may contain schemas that were since deleted.
+    private static final int MAX_ANALYSES_PER_OWNER = 4;
+
+    /// A request's schema after parsing.
+    private record Analysis(SchemaCandidate candidate, SchemaSource source) {}
+
+    /// Continues a request after its analysis has ended.
+    private interface NextStep<T> {
+        CompletableFuture<T> run();
+    }
+
+    private final SchemaRegistry.Dependencies node;
+    private final SchemaStore store;
+    private final SubjectAccess access;
+    private final Function<RequestContext, Executor> executors;
+    private final OwnerTaskLimiter analyses = new OwnerTaskLimiter(MAX_ANALYSES_PER_OWNER);
+
+    LocalSchemaService(
+            SchemaRegistry.Dependencies node,
+            SchemaStore store,
+            SubjectAccess access,
+            Function<RequestContext, Executor> executors) {
+        this.node = node;
+        this.store = store;
+        this.access = access;
+        this.executors = executors;
+    }
+
+    @Override
+    public CompletableFuture<SchemaVersion> register(
+            RequestContext caller, SchemaRegistration request) {
+        return withMemory(
+                caller,
+                SchemaSizes.heapBytes(request.definition()),
+                () -> registerWithRetries(caller, request));
+    }
+
+    /// Starts again whenever the subject or a reference has changed since the comparison.
+    private CompletableFuture<SchemaVersion> registerWithRetries(
+            RequestContext caller, SchemaRegistration request) {
+        return onPool(caller, view -> findIn(view, () -> prepare(caller, view, request)))
+                .thenCompose(NextStep::run)
+                .thenCompose(
+                        version ->
+                                version.map(CompletableFuture::completedFuture)
+                                        .orElseGet(() -> registerWithRetries(caller, request)));
+    }
+
+    private CompletableFuture<NextStep<Optional<SchemaVersion>>> prepare(
+            RequestContext caller, View view, SchemaRegistration request) {
+        var reader = reader(caller, view);
+        var subject = request.subject();
+        var origin = request.origin();
+        // A migration or restore keeps even a schema that this node cannot parse, because the
+        // clients that have written records with it can.
+        var analysis =
+                analyze(
+                        caller,
+                        reader,
+                        request.definition(),
+                        origin.isPresent()
+                                ? Form.AS_GIVEN
+                                : form(view, subject, request.normalize()),
+                        origin.isPresent(),
+                        candidate ->
+                                origin.isPresent()
+                                        ? origin.get().ignoresMode()
+                                        : reader.contains(subject, candidate, false));
+        var scope =
+                origin.isPresent()
+                        ? CompatibilityScope.NONE
+                        : CompatibilityScope.of(view.state(), subject);
+        var change =
+                new VersionRegistration(
+                        subject,
+                        analysis.candidate,
+                        origin,
+                        scope,
+                        caller.owner().withoutClientId());
+        var existing = responseWithoutWrite(view, change);
+        if (existing.isPresent()) {
+            return CompletableFuture.completedFuture(
+                    () -> CompletableFuture.completedFuture(existing.get()));
+        }
+        requireCurrent(view);
+        var inheriting = reader.withInherited(subject, request.definition());
+        if (origin.isEmpty() && !inheriting.equals(request.definition())) {
+            return prepare(
+                    caller,
+                    view,
+                    new SchemaRegistration(subject, inheriting, request.normalize(), origin));
+        }
+        if (origin.isEmpty()) {
+            // Printing can take a schema beyond a limit, and nodes must be able to parse it later.
+            var _ = SchemaAnalyzer.parse(analysis.source);
+        }
+        // The canonical text can be much longer than the request's.
+        long storedBytes = SchemaSizes.heapBytes(analysis.candidate.definition());
+        return compare(caller, reader, analysis.source, scope)
+                .thenApply(
+                        conflicts -> {
+                            if (!conflicts.isEmpty()) {
+                                throw SchemaAnalyzer.incompatible(scope.level(), conflicts);
+                            }
+                            return () ->
+                                    withMemory(
+                                            caller, storedBytes, () -> store.write(caller, change));
+                        });
+    }
+
+    private static Form form(View view, String subject, boolean normalize) {
+        return normalize || view.state().settings(subject).effective().normalize().orElse(false)
+                ? Form.NORMALIZED
+                : Form.CANONICAL;
+    }
+
+    /// Resolves, authorizes and parses the schema of a request.
+    ///
+    /// @param allowsDeleted whether references may name soft-deleted versions
+    /// @param allowsUnparsable whether to continue with a schema that the parser refuses
+    private Analysis analyze(
+            RequestContext caller,
+            RegistryReader reader,
+            SchemaDefinition given,
+            Form form,
+            boolean allowsDeleted,
+            Predicate<SchemaCandidate> allowsUnparsable) {
+        var definition = reader.resolveReferences(given, allowsDeleted);
+        var source = source(caller, reader, definition);
+        SchemaCandidate candidate;
+        try {
+            candidate = candidate(reader, definition, SchemaAnalyzer.parse(source), form);
+        } catch (ApiException e) {
+            candidate =
+                    candidate(reader, definition, SchemaAnalyzer.unparsable(source), Form.AS_GIVEN);
+            if (!allowsUnparsable.test(candidate)) {
+                throw e;
+            }
+        }
+        return new Analysis(candidate, source(caller, reader, candidate.definition()));
+    }
+
+    private static SchemaCandidate candidate(
+            RegistryReader reader, SchemaDefinition definition, ParsedSchema parsed, Form form) {
+        return SchemaCandidate.of(
+                reader.state(),
+                definition,
+                parsed.canonicalText(),
+                parsed.normalizedText(),
+                parsed.countedMapEntries(),
+                form);
+    }
+
+    private SchemaSource source(
+            RequestContext caller, RegistryReader reader, SchemaDefinition definition) {
+        var dependencies = reader.dependencies(definition);
+        access.requireDependencies(caller, dependencies);
+        SchemaReferences.requireSize(definition, dependencies);
+        return SchemaReferences.source(definition, dependencies);
+    }
+
+    /// Returns the conflicts with the newest version that has any. Each version is a separate task,
+    /// so that other users get the pool in between.
+    private CompletableFuture<List<Conflict>> compare(
+            RequestContext caller,
+            RegistryReader reader,
+            SchemaSource source,
+            CompatibilityScope scope) {
+        var result = new CompletableFuture<List<Conflict>>();
+        compareRemaining(
+                caller,
+                scope.versions().iterator(),
+                version ->
+                        SchemaAnalyzer.compare(
+                                source, reader.source(version), version.key().version(), scope),
+                result);
+        return result;
+    }
+
+    private void compareRemaining(
+            RequestContext caller,
+            Iterator<SchemaRecord.Version> versions,
+            Function<SchemaRecord.Version, List<Conflict>> comparison,
+            CompletableFuture<List<Conflict>> result) {
+        if (!versions.hasNext()) {
+            result.complete(List.of());
+            return;
+        }
+        Runnable step =
+                () -> {
+                    node.requireTimeLeft(caller);
+                    var conflicts = comparison.apply(versions.next());
+                    if (conflicts.isEmpty()) {
+                        compareRemaining(caller, versions, comparison, result);
+                    } else {
+                        result.complete(conflicts);
+                    }
+                };
+        var _ =
+                CompletableFuture.runAsync(step, executors.apply(caller))
+                        .whenComplete(
+                                (_, failure) -> {
+                                    if (failure != null) {
+                                        result.completeExceptionally(failure);
+                                    }
+                                });
+    }
+
+    @Override
+    public CompletableFuture<SchemaVersion> lookup(
+            RequestContext caller,
+            String subject,
+            SchemaDefinition definition,
+            boolean normalize,
+            boolean includesDeleted) {
+        Function<View, SchemaVersion> query =
+                view -> {
+                    var reader = reader(caller, view);
+                    reader.requireSubject(subject, includesDeleted);
+                    Predicate<SchemaCandidate> exists =
+                            candidate -> reader.contains(subject, candidate, includesDeleted);
+                    var analysis =
+                            analyze(
+                                    caller,
+                                    reader,
+                                    definition,
+                                    form(view, subject, normalize),
+                                    true,
+                                    exists);
+                    var inheriting = reader.withInherited(subject, definition);
+                    if (!inheriting.equals(definition) && !exists.test(analysis.candidate)) {
+                        analysis =
+                                analyze(
+                                        caller,
+                                        reader,
+                                        inheriting,
+                                        form(view, subject, normalize),
+                                        true,
+                                        exists);
+                    }
+                    return reader.lookup(subject, analysis.candidate, includesDeleted);
+                };
+        return withMemory(
+                caller,
+                SchemaSizes.heapBytes(definition),
+                () ->
+                        onPool(
+                                caller,
+                                view ->
+                                        CompletableFuture.completedFuture(
+                                                findIn(view, () -> query.apply(view)))));
+    }
+
+    @Override
+    public CompletableFuture<List<Conflict>> checkCompatibility(
+            RequestContext caller, String subject, SchemaDefinition definition, int version) {
+        Function<View, CompletableFuture<List<Conflict>>> check =
+                view -> {
+                    var reader = currentReader(caller, view);
+                    var scope = reader.compatibilityScope(subject, version);
+                    return compare(
+                            caller,
+                            reader,
+                            analyze(caller, reader, definition, Form.CANONICAL, false, _ -> false)
+                                    .source,
+                            scope);
+                };
+        return withMemory(caller, SchemaSizes.heapBytes(definition), () -> onPool(caller, check));
+    }
+
+    @Override
+    public CompletableFuture<RegisteredSchema> schema(RequestContext caller, SchemaKey key) {
+        return read(caller, view -> findIn(view, () -> reader(caller, view).details(key).schema()));
+    }
+
+    @Override
+    public CompletableFuture<SchemaDetails> details(RequestContext caller, SchemaKey key) {
+        return read(caller, view -> currentReader(caller, view).details(key));
+    }
+
+    @Override
+    public CompletableFuture<SchemaVersion> version(
+            RequestContext caller, String subject, int version, boolean includesDeleted) {
+        return read(
+                caller,
+                view ->
+                        findIn(
+                                view,
+                                () ->
+                                        reader(caller, view)
+                                                .version(subject, version, includesDeleted)));
+    }
+
+    @Override
+    public CompletableFuture<Page<SubjectSummary>> subjects(
+            RequestContext caller, String prefix, boolean includesInactive, String afterSubject) {
+        return scan(caller, reader -> reader.subjects(prefix, includesInactive, afterSubject));
+    }
+
+    @Override
+    public CompletableFuture<Page<SchemaVersion>> versions(
+            RequestContext caller, VersionQuery query) {
+        return scan(caller, reader -> reader.versions(query));
+    }
+
+    @Override
+    public CompletableFuture<List<Integer>> referrers(
+            RequestContext caller, String subject, int version) {
+        return scan(caller, reader -> reader.referrers(subject, version));
+    }
+
+    @Override
+    public CompletableFuture<List<Integer>> delete(
+            RequestContext caller, String subject, int version, boolean isPermanent) {
+        return write(
+                caller,
+                0,
+                new VersionDeletion(
+                        subject, version, isPermanent, each -> access.mayDescribe(caller, each)));
+    }
+
+    @Override
+    public CompletableFuture<SchemaSettings.Resolved> settings(
+            RequestContext caller, String subject) {
+        return read(caller, view -> currentReader(caller, view).state().settings(subject));
+    }
+
+    @Override
+    public CompletableFuture<SchemaSettings.Resolved> alterSettings(
+            RequestContext caller, String subject, SchemaSettings.Change change) {
+        return write(
+                caller,
+                SchemaSizes.heapBytes(change.values().extraJson()),
+                new SettingsAlteration(
+                        subject,
+                        change,
+                        caller.owner().withoutClientId(),
+                        () -> node.access().requireCluster(caller, Operation.ALTER_CONFIGS)));
+    }
+
+    @Override
+    public CompletableFuture<Statistics> statistics(RequestContext caller) {
+        return scan(
+                caller,
+                reader -> {
+                    var image = node.metadata().image();
+                    return reader.statistics(image, node.maxBytes(image));
+                });
+    }
+
+    @Override
+    public CompletableFuture<Void> raiseNextId(RequestContext caller, int nextId) {
+        return write(caller, 0, new NextIdIncrease(nextId)).thenAccept(_ -> {});
+    }
+
+    /// Runs a short query on the coordinator's thread, whose time is divided among users.
+    private <T> CompletableFuture<T> read(RequestContext caller, Function<View, T> query) {
+        return withMemory(caller, 0, () -> store.read(caller).thenApply(query));
+    }
+
+    /// Runs a query that may visit the whole registry.
+    private <T> CompletableFuture<T> scan(
+            RequestContext caller, Function<RegistryReader, T> query) {
+        return withMemory(
+                caller,
+                0,
+                () ->
+                        onPool(
+                                caller,
+                                view ->
+                                        CompletableFuture.completedFuture(
+                                                query.apply(currentReader(caller, view)))));
+    }
+
+    private <T> CompletableFuture<T> onPool(
+            RequestContext caller, Function<View, CompletableFuture<T>> work) {
+        Function<View, CompletableFuture<T>> task =
+                view -> {
+                    node.requireTimeLeft(caller);
+                    return work.apply(view);
+                };
+        return analyses.submit(
+                caller.owner(),
+                node.remainingMs(caller),
+                () -> store.read(caller).thenComposeAsync(task, executors.apply(caller)));
+    }
+
+    private <T> CompletableFuture<T> write(
+            RequestContext caller, long requestBytes, RegistryChange<T> change) {
+        Function<View, CompletableFuture<T>> apply =
+                view -> {
+                    requireCurrent(view);
+                    return responseWithoutWrite(view, change)
+                            .map(CompletableFuture::completedFuture)
+                            .orElseGet(() -> store.write(caller, change));
+                };
+        return withMemory(caller, requestBytes, () -> store.read(caller).thenCompose(apply));
+    }
+
+    /// Throws if the state rejects a change, and returns the response if it changes nothing.
+    private static <T> Optional<T> responseWithoutWrite(View view, RegistryChange<T> change) {
+        return change.decide(view.state(), IdBlock.NONE)
+                                instanceof RegistryChange.Accepted<T> accepted
+                        && accepted.records().isEmpty()
+                ? Optional.of(accepted.response())
+                : Optional.empty();
+    }
+
+    /// Charges a request to its owner until the work has ended, even if the result is cancelled.
+    private <T> CompletableFuture<T> withMemory(
+            RequestContext caller, long requestBytes, Supplier<CompletableFuture<T>> work) {
+        var memory = node.memory().forOwner(caller.owner());
+        long bytes = CALL_BYTES + requestBytes;
+        if (!memory.tryAcquireWithinShare(bytes)) {
+            return CompletableFuture.failedFuture(
+                    SchemaErrors.unavailable(
+                            "it has no memory for further requests of "
+                                    + caller.owner()
+                                    + "; retry"));
+        }
+        return SchemaFutures.start(work).whenComplete((_, _) -> memory.release(bytes)).copy();
+    }
+
+    private RegistryReader reader(RequestContext caller, View view) {
+        return new RegistryReader(view.state(), subject -> access.mayDescribe(caller, subject));
+    }
+
+    private RegistryReader currentReader(RequestContext caller, View view) {
+        requireCurrent(view);
+        return reader(caller, view);
+    }
+
+    /// Runs a search whose result is valid in any state, but whose failure needs a current one.
+    private static <T> T findIn(View view, Supplier<T> search) {
+        try {
+            return search.get();
+        } catch (ApiException e) {
+            requireCurrent(view);
+            throw e;
+        }
+    }
+
+    private static void requireCurrent(View view) {
+        if (!view.isCurrent()) {
+            throw new ApiException(
+                    SchemaErrors.unavailable(
+                                    "its coordinator cannot confirm with other nodes that it has"
+                                            + " all schemas; retry")
+                            .error()
+                            .with(UNCONFIRMED, true));
+        }
+    }
+
+    /// Returns whether a request failed at a coordinator that can still return what it has.
+    static boolean isUnconfirmed(Throwable failure) {
+        return Failures.unwrap(failure) instanceof ApiException e
+                && e.error().metadata().containsKey(UNCONFIRMED);
+    }
+}

@@ -1,0 +1,205 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.service.schema;
+
+import dev.weir.broker.foundation.error.ApiException;
+import dev.weir.broker.service.schema.model.CompatibilityLevel;
+import dev.weir.broker.service.schema.model.SchemaError;
+import dev.weir.broker.service.schema.model.SchemaMemoryPermit;
+import dev.weir.broker.service.schema.model.SchemaService.Conflict;
+import dev.weir.broker.service.schema.state.CompatibilityScope;
+import dev.weir.broker.service.schema.state.SchemaSizes;
+import dev.weir.schema.Incompatibility;
+import dev.weir.schema.InvalidSchemaException;
+import dev.weir.schema.ParsedSchema;
+import dev.weir.schema.SchemaSource;
+import dev.weir.schema.WorkBudget;
+import dev.weir.schema.parser.SchemaParser;
+
+import java.util.ArrayList;
+import java.util.List;
+
+/// Parses and compares schemas within a fixed amount of work, and reports the results in the
+/// registry's terms. A call can take a second, so it belongs on the registry's thread pool.
+final class SchemaAnalyzer {
+
+    /// A step can retain 8 bytes, so this is an eighth of the heap. A comparison also holds two
+    /// parsed schemas.
+    private static final long MAX_STEPS =
+            Math.min(WorkBudget.SCHEMA_STEPS, Runtime.getRuntime().maxMemory() / 64);
+
+    /// The length at which [ApiError] truncates a message.
+    private static final int MAX_MESSAGE_CHARS = 500;
+
+    private static final int MAX_PATH_CHARS = 120;
+    private static final int MIN_DESCRIPTION_CHARS = 80;
+
+    /// gRPC sends an error in trailers of at most 8 KiB, in Base64, and with its message twice.
+    private static final int MAX_ERROR_BYTES = 5_000;
+
+    private SchemaAnalyzer() {}
+
+    /// @throws ApiException `INVALID_SCHEMA`
+    static ParsedSchema parse(SchemaSource source) {
+        try (var permit = new SchemaMemoryPermit()) {
+            return parse(source, permit);
+        }
+    }
+
+    private static ParsedSchema parse(SchemaSource source, SchemaMemoryPermit permit) {
+        try {
+            return SchemaParser.parse(source, budget(permit));
+        } catch (InvalidSchemaException e) {
+            throw SchemaError.INVALID_SCHEMA.toException("Invalid schema: " + e.getMessage());
+        } catch (WorkBudget.ExceededException e) {
+            throw tooComplex("parse", e);
+        }
+    }
+
+    /// Like [#parse], but returns an [UnparsableSchema] instead of failing.
+    static ParsedSchema parseStored(SchemaSource source) {
+        try {
+            return parse(source);
+        } catch (ApiException _) {
+            return unparsable(source);
+        }
+    }
+
+    /// Returns the substitute for a schema that [#parse] has refused.
+    static ParsedSchema unparsable(SchemaSource source) {
+        try (var permit = new SchemaMemoryPermit()) {
+            return new UnparsableSchema(
+                    source.type(), SchemaParser.withoutLayout(source.text(), budget(permit)));
+        }
+    }
+
+    private static WorkBudget budget(SchemaMemoryPermit permit) {
+        return permit.attach(new WorkBudget(MAX_STEPS));
+    }
+
+    /// Returns the reasons why `next` cannot follow `earlier`, which is the given version.
+    ///
+    /// Both are parsed again for each comparison, so a waiting request holds only text.
+    static List<Conflict> compare(
+            SchemaSource next, SchemaSource earlier, int version, CompatibilityScope scope) {
+        if (next.type() != earlier.type()) {
+            return incomparable(
+                    version,
+                    "SCHEMA_TYPE_CHANGED",
+                    "The type changes from " + earlier.type() + " to " + next.type() + ".");
+        }
+        try (var permit = new SchemaMemoryPermit()) {
+            ParsedSchema old;
+            try {
+                old = parse(earlier, permit);
+            } catch (ApiException _) {
+                return incomparable(
+                        version, "EARLIER_VERSION_INVALID", "That version cannot be parsed.");
+            }
+            var added = parse(next, permit);
+            var conflicts = new ArrayList<Conflict>();
+            if (scope.isBackward()) {
+                conflicts.addAll(
+                        check(
+                                added,
+                                old,
+                                version,
+                                "The new schema is the reader's. ",
+                                budget(permit)));
+            }
+            if (scope.isForward()) {
+                conflicts.addAll(
+                        check(
+                                old,
+                                added,
+                                version,
+                                "The new schema is the writer's. ",
+                                budget(permit)));
+            }
+            return conflicts;
+        }
+    }
+
+    private static List<Conflict> check(
+            ParsedSchema reader,
+            ParsedSchema writer,
+            int version,
+            String roles,
+            WorkBudget budget) {
+        try {
+            return reader.checkCanRead(writer, budget).stream()
+                    .map(
+                            each ->
+                                    new Incompatibility(
+                                            each.path(),
+                                            each.rule(),
+                                            roles + each.description(),
+                                            each.advice()))
+                    .map(each -> new Conflict(version, each))
+                    .toList();
+        } catch (WorkBudget.ExceededException e) {
+            throw tooComplex("compare with version " + version, e);
+        }
+    }
+
+    private static List<Conflict> incomparable(int version, String rule, String description) {
+        return List.of(
+                new Conflict(
+                        version,
+                        new Incompatibility(
+                                "/",
+                                rule,
+                                description,
+                                "Use another subject, or set the compatibility level to NONE.")));
+    }
+
+    private static ApiException tooComplex(String action, WorkBudget.ExceededException cause) {
+        return SchemaError.INVALID_SCHEMA.toException(
+                "Invalid schema: it is too complex to "
+                        + action
+                        + ", because "
+                        + cause.getMessage()
+                        + "; simplify it"
+                        + (MAX_STEPS < WorkBudget.SCHEMA_STEPS ? ", or increase WEIR_HEAP" : ""));
+    }
+
+    /// Returns the error of a refused registration. Its message has the first conflict, and its
+    /// violations have as many as fit.
+    static ApiException incompatible(CompatibilityLevel level, List<Conflict> conflicts) {
+        var error = SchemaError.INCOMPATIBLE_SCHEMA.toError(describe(level, conflicts.getFirst()));
+        long bytes = 4 * SchemaSizes.utf8Bytes(error.message());
+        for (var conflict : conflicts) {
+            var path = shorten(conflict.incompatibility().path(), MAX_PATH_CHARS);
+            var extended = error.withViolation(path, describe(level, conflict));
+            bytes += SchemaSizes.utf8Bytes(path + extended.violations().getLast().description());
+            if (bytes > MAX_ERROR_BYTES) {
+                break;
+            }
+            error = extended;
+        }
+        return new ApiException(error);
+    }
+
+    /// Shortens the description if the advice would otherwise be truncated.
+    private static String describe(CompatibilityLevel level, Conflict conflict) {
+        var cause = conflict.incompatibility();
+        var start =
+                "Schema is incompatible with version %d (%s) at %s: %s. "
+                        .formatted(
+                                conflict.version(),
+                                level,
+                                shorten(cause.path(), MAX_PATH_CHARS),
+                                cause.rule());
+        int freeChars = MAX_MESSAGE_CHARS - start.length() - cause.advice().length() - 1;
+        return start
+                + shorten(cause.description(), Math.max(MIN_DESCRIPTION_CHARS, freeChars))
+                + " "
+                + cause.advice();
+    }
+
+    private static String shorten(String text, int maxChars) {
+        int half = (maxChars - 3) / 2;
+        return text.length() <= maxChars
+                ? text
+                : text.substring(0, half) + "..." + text.substring(text.length() - half);
+    }
+}

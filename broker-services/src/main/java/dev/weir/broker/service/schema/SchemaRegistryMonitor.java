@@ -1,0 +1,79 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.service.schema;
+
+import dev.weir.broker.foundation.limits.ResourceUsageRegistry;
+import dev.weir.broker.foundation.metrics.NodeMetric;
+import dev.weir.broker.foundation.metrics.NodeMetrics;
+import dev.weir.broker.service.schema.state.RegistryState;
+import dev.weir.broker.service.schema.state.RegistryUsage;
+import dev.weir.common.limits.FairShare;
+import dev.weir.common.limits.LimitUsage;
+import dev.weir.common.limits.ResourceUsage;
+
+import java.util.concurrent.atomic.AtomicLong;
+
+/// Reports the schema registry in this node's metrics, and its size among the node's limits, for
+/// which the cluster's health warns. Thread-safe.
+final class SchemaRegistryMonitor {
+    private static final String RESOURCE = "schemas";
+
+    private final SchemaRegistry.Dependencies node;
+    private final ResourceUsageRegistry resources;
+    private final AtomicLong changes = new AtomicLong();
+    private final AtomicLong failedLoads = new AtomicLong();
+
+    /// Empty unless this node is the coordinator.
+    private volatile RegistryUsage usage = RegistryState.EMPTY.usage();
+
+    SchemaRegistryMonitor(
+            SchemaRegistry.Dependencies node,
+            NodeMetrics metrics,
+            ResourceUsageRegistry resources) {
+        this.node = node;
+        this.resources = resources;
+        metrics.count(NodeMetric.SCHEMA_CHANGES, changes::get);
+        metrics.count(NodeMetric.SCHEMA_LOAD_FAILURES, failedLoads::get);
+    }
+
+    /// Called once, when the registry's topic exists.
+    void registerLimit() {
+        resources.registerUnmonitored(this::owners);
+        resources.registerLimit(this::limit);
+    }
+
+    void onSample(RegistryState state) {
+        usage = state.usage();
+    }
+
+    void onChanged() {
+        changes.incrementAndGet();
+    }
+
+    void onLoadFailed() {
+        failedLoads.incrementAndGet();
+    }
+
+    private ResourceUsage owners() {
+        var share = new FairShare(node.maxBytes(node.metadata().image()));
+        usage.bytesByOwner().forEach(share::add);
+        return ResourceUsage.of(RESOURCE, share);
+    }
+
+    /// The reported limit is the size at which the first owner is refused.
+    private LimitUsage limit() {
+        var current = usage;
+        long maxBytes = node.maxBytes(node.metadata().image());
+        long limitBytes =
+                current.bytesByOwner().keySet().stream()
+                        .mapToLong(owner -> current.limitBytesFor(owner, maxBytes))
+                        .min()
+                        .orElse(maxBytes);
+        return new LimitUsage(
+                RESOURCE,
+                LimitUsage.Unit.BYTES,
+                current.totalBytes(),
+                limitBytes,
+                true,
+                "delete versions permanently, or increase schema.registry.max.bytes and WEIR_HEAP");
+    }
+}

@@ -1,0 +1,156 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.service.schema;
+
+import dev.weir.broker.cluster.routing.LeaderRequest;
+import dev.weir.broker.cluster.routing.LeaderRequest.Retry;
+import dev.weir.broker.foundation.error.ApiError;
+import dev.weir.broker.foundation.error.ApiException;
+import dev.weir.broker.foundation.error.ControllerErrors;
+import dev.weir.broker.foundation.error.ErrorReason;
+import dev.weir.broker.foundation.error.Failures;
+import dev.weir.broker.foundation.security.RequestContext;
+import dev.weir.broker.service.coordinator.runtime.CoordinatorRouter;
+import dev.weir.broker.service.schema.model.SchemaService;
+import dev.weir.broker.service.schema.state.SchemaErrors;
+import dev.weir.broker.service.schema.wire.RemoteSchemaService;
+import dev.weir.common.feature.FeatureLevels;
+import dev.weir.metadata.controller.core.FeatureGate;
+
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+
+/// Executes a request at the registry's coordinator, on this node or another, and follows the
+/// coordinator when it changes.
+///
+/// Until the registry's topic exists, a request runs against an empty registry on this node. The
+/// topic is created only if the request turns out to change something.
+///
+/// Thread-safe; never blocks.
+final class SchemaRouter {
+    private static final long TIMEOUT_MS = 20_000;
+
+    /// Invokes one method of the service that holds the state.
+    interface Call<T> {
+        CompletableFuture<T> invoke(SchemaService target, RequestContext caller);
+    }
+
+    private final SchemaRegistry.Dependencies node;
+    private final CoordinatorRouter routes;
+    private final SchemaService local;
+    private final SchemaService empty;
+
+    SchemaRouter(SchemaRegistry.Dependencies node, SchemaService local, SchemaService empty) {
+        this.node = node;
+        this.local = local;
+        this.empty = empty;
+        routes = new CoordinatorRouter(SchemaCoordinator.TOPIC, node.metadata(), node.leaders());
+    }
+
+    /// Executes a request that is safe to repeat.
+    <T> CompletableFuture<T> call(RequestContext caller, Call<T> call) {
+        return call(caller, Retry.ALWAYS, call);
+    }
+
+    <T> CompletableFuture<T> call(RequestContext caller, Retry retry, Call<T> call) {
+        var bounded = caller.withTimeout(node.leaders().clock().monotonicMs(), TIMEOUT_MS);
+        return SchemaFutures.start(
+                        () ->
+                                hasTopic()
+                                        ? atCoordinator(bounded, retry, call)
+                                        : withoutTopic(bounded, retry, call))
+                .orTimeout(node.remainingMs(bounded), TimeUnit.MILLISECONDS)
+                .exceptionally(
+                        failure -> {
+                            throw convert(caller, retry, failure);
+                        });
+    }
+
+    private boolean hasTopic() {
+        return SchemaCoordinator.findTopic(node.metadata().image()).isPresent();
+    }
+
+    private <T> CompletableFuture<T> withoutTopic(
+            RequestContext caller, Retry retry, Call<T> call) {
+        return node.barrier()
+                .confirmMetadata()
+                .thenCompose(
+                        isConfirmed -> {
+                            if (hasTopic()) {
+                                return atCoordinator(caller, retry, call);
+                            }
+                            if (!isConfirmed) {
+                                throw SchemaErrors.unavailable(
+                                        "this node cannot reach the metadata quorum; retry");
+                            }
+                            return call.invoke(empty, caller)
+                                    .exceptionallyCompose(
+                                            failure ->
+                                                    Failures.unwrap(failure)
+                                                                    instanceof
+                                                                    SchemaStore
+                                                                            .TopicRequiredException
+                                                            ? atCoordinator(caller, retry, call)
+                                                            : CompletableFuture.failedFuture(
+                                                                    failure));
+                        });
+    }
+
+    /// Creates the topic if necessary.
+    private <T> CompletableFuture<T> atCoordinator(
+            RequestContext caller, Retry retry, Call<T> call) {
+        var unsupported =
+                FeatureGate.require(
+                        node.metadata().image(),
+                        FeatureLevels.SCHEMA_REGISTRY_LEVEL,
+                        "the schema registry");
+        if (unsupported.isPresent()) {
+            throw new ApiException(ControllerErrors.of(unsupported.get()));
+        }
+        LeaderRequest<T> request =
+                LeaderRequest.of(
+                        () ->
+                                call.invoke(local, caller)
+                                        .exceptionally(
+                                                failure -> {
+                                                    throw convertLocal(retry, failure);
+                                                }),
+                        (nodeId, context) ->
+                                call.invoke(
+                                        new RemoteSchemaService(node.peers(), nodeId), context));
+        return routes.target("")
+                .thenCompose(target -> node.leaders().call(caller, target, retry, request));
+    }
+
+    /// Converts the failure of an attempt on this node to an error that tells [LeaderRouter]
+    /// whether to try again.
+    private static ApiException convertLocal(Retry retry, Throwable failure) {
+        if (Failures.unwrap(failure) instanceof TimeoutException) {
+            return retry == Retry.ALWAYS ? SchemaErrors.timedOut() : SchemaErrors.outcomeUnknown();
+        }
+        if (retry == Retry.ALWAYS && isOutcomeUnknown(failure)) {
+            return new ApiException(
+                    ApiError.of(
+                            ErrorReason.NOT_COORDINATOR, "its coordinator was interrupted; retry"));
+        }
+        return Failures.unwrap(failure) instanceof ApiException e
+                ? e
+                : SchemaFutures.toClientError(failure);
+    }
+
+    private static ApiException convert(RequestContext caller, Retry retry, Throwable failure) {
+        if (retry != Retry.ALWAYS && isOutcomeUnknown(failure)) {
+            return SchemaErrors.outcomeUnknown();
+        }
+        // The forwarding node needs the original error to find the coordinator.
+        return caller.isForwarded() && Failures.unwrap(failure) instanceof ApiException e
+                ? e
+                : SchemaFutures.toClientError(failure);
+    }
+
+    private static boolean isOutcomeUnknown(Throwable failure) {
+        return Failures.unwrap(failure) instanceof TimeoutException
+                || SchemaFutures.hasReason(failure, ErrorReason.OUTCOME_UNKNOWN)
+                || SchemaFutures.hasReason(failure, ErrorReason.CHANGE_OUTCOME_UNKNOWN);
+    }
+}
