@@ -156,6 +156,8 @@ class UpgradeCommandTest {
             node.restart(() -> editSnapshot(node, image -> withLevel(image, level)));
 
             assertThat(offersShareFetch(node)).isFalse();
+            run(node, "schema list").succeeded();
+            assertThat(run(node, "schema raise-next-id 5").err()).contains("feature level 12");
             assertThat(run(node, "backup restore " + backup).err()).contains("level " + level);
             assertThat(run(node, "topic list").succeeded()).doesNotContain("jobs");
             assertThat(run(node, "queue list").succeeded()).doesNotContain("workers");
@@ -169,6 +171,7 @@ class UpgradeCommandTest {
             run(node, "cluster upgrade --finalize --yes").succeeded();
 
             assertThat(offersShareFetch(node)).isTrue();
+            run(node, "schema raise-next-id 5").succeeded();
             run(node, "backup restore " + backup).succeeded();
             assertThat(run(node, "queue list").succeeded()).contains("workers");
         }

@@ -14,12 +14,14 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import dev.weir.api.v1.ConfigEntry;
 import dev.weir.api.v1.EntityQuotas;
+import dev.weir.api.v1.SchemaVersion;
 import dev.weir.api.v1.TransactionState;
 import dev.weir.api.v1.UserDescription;
 import dev.weir.client.Admin;
 import dev.weir.client.AdminResults;
 import dev.weir.client.ClientException;
 import dev.weir.client.ConfigResource;
+import dev.weir.client.Schemas;
 import dev.weir.common.feature.FeatureLevels;
 
 import org.apache.kafka.clients.consumer.KafkaConsumer;
@@ -123,10 +125,25 @@ class DataDirectoryIT {
                 if (archive.featureLevel() >= FeatureLevels.SHARE_GROUPS_LEVEL) {
                     assertShareGroup(admin);
                 }
+                if (archive.featureLevel() >= FeatureLevels.SCHEMA_REGISTRY_LEVEL) {
+                    assertSchemas(client.schemas());
+                }
                 assertSecurityMetadata(admin);
                 assertLoginsAndAcls(node);
             }
         }
+    }
+
+    /// The ids depend on the stored fingerprints, and the last schema needs the stored level.
+    private static void assertSchemas(Schemas schemas) {
+        var versions =
+                Stream.of("int", "long", "string")
+                        .map(DataDirectoryWriter::registration)
+                        .map(request -> schemas.registerSchema(request).getVersion());
+
+        assertThat(versions)
+                .extracting(SchemaVersion::getVersion, SchemaVersion::getId)
+                .containsExactly(tuple(1, 1), tuple(3, 2), tuple(4, 101));
     }
 
     private static void assertNeedsReplayAndHasSnapshot(Path dataDir) throws IOException {

@@ -12,8 +12,12 @@ import dev.weir.api.v1.AclOperation;
 import dev.weir.api.v1.AclPatternType;
 import dev.weir.api.v1.AclPermission;
 import dev.weir.api.v1.AclResourceType;
+import dev.weir.api.v1.AlterSchemaSettingsRequest;
+import dev.weir.api.v1.DeleteSchemaVersionsRequest;
 import dev.weir.api.v1.QuotaAlteration;
 import dev.weir.api.v1.QuotaEntity;
+import dev.weir.api.v1.RegisterSchemaRequest;
+import dev.weir.api.v1.SchemaCompatibility;
 import dev.weir.client.ConfigResource;
 import dev.weir.client.ConsumerConfig;
 import dev.weir.client.NewTopic;
@@ -74,6 +78,7 @@ final class DataDirectoryWriter {
     static final String GROUP_FILTER = "key == 'gzip'";
     static final String SHARE_GROUP = "queue";
 
+    private static final String SUBJECT = "orders-value";
     private static final Duration POLL_TIMEOUT = Duration.ofMillis(100);
 
     private final SecureNodeProcess node;
@@ -110,6 +115,7 @@ final class DataDirectoryWriter {
             client.admin().alterConfigs(FILTERED_GROUP, Map.of("filter", GROUP_FILTER), List.of());
             addUser(client, "alice", List.of(ALICE_READS_ORDERS));
             writeCompactedTopic(client);
+            writeSchemas(client);
             createTopic(client, "orders", Map.of());
             for (var codec : CODECS) {
                 try (var producer = node.kafkaProducer(Map.of("compression.type", codec))) {
@@ -152,6 +158,29 @@ final class DataDirectoryWriter {
         }
         discardJournaledBatch();
         replaceBootId();
+    }
+
+    /// Leaves version 1 (id 1), the soft-deleted version 2 (id 2), and the deleted id 3.
+    private static void writeSchemas(WeirClient client) {
+        var schemas = client.schemas();
+        var settings = AlterSchemaSettingsRequest.newBuilder().setSubject(SUBJECT);
+        settings.getSettingsBuilder()
+                .setCompatibility(SchemaCompatibility.SCHEMA_COMPATIBILITY_NONE);
+        schemas.alterSchemaSettings(settings.build());
+        for (var type : List.of("int", "long", "string")) {
+            schemas.registerSchema(registration(type));
+        }
+        var deletion = DeleteSchemaVersionsRequest.newBuilder().setSubject(SUBJECT);
+        schemas.deleteSchemaVersions(deletion.setVersion(2).build());
+        schemas.deleteSchemaVersions(deletion.setVersion(3).build());
+        schemas.deleteSchemaVersions(deletion.setPermanent(true).build());
+    }
+
+    /// Returns a request that registers a primitive Avro type.
+    static RegisterSchemaRequest registration(String type) {
+        var request = RegisterSchemaRequest.newBuilder().setSubject(SUBJECT);
+        request.getDefinitionBuilder().setText('"' + type + '"');
+        return request.build();
     }
 
     private static void addUser(WeirClient client, String name, List<AclBinding> acls) {

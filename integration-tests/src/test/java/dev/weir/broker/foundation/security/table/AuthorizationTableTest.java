@@ -225,6 +225,9 @@ class AuthorizationTableTest {
             checkAction("ALTER_USERS", "CreateUser", "");
             checkAction("ALTER_ACLS", "CreateAcls", "");
             checkAction("ALTER_QUOTAS", "AlterQuotas", "");
+            checkAction("REGISTER_SCHEMAS", "RegisterSchema", "");
+            checkAction("DELETE_SCHEMAS", "DeleteSchemaVersions", "");
+            checkAction("ALTER_SCHEMA_SETTINGS", "AlterSchemaSettings", "subject");
         } finally {
             cluster.userAcls = SecretTopicCluster.secretDenied();
         }
