@@ -3,9 +3,8 @@ package dev.weir.broker;
 
 import com.sun.net.httpserver.HttpHandler;
 
-import dev.weir.broker.console.BrowserProtocol;
+import dev.weir.broker.console.ClientPortConsole;
 import dev.weir.broker.console.ConsoleServer;
-import dev.weir.broker.console.Http1Rejection;
 import dev.weir.broker.console.HttpListener;
 import dev.weir.broker.foundation.config.BrokerConfig;
 import dev.weir.broker.foundation.config.BrokerConfigKey;
@@ -28,8 +27,11 @@ import dev.weir.broker.grpc.ListenerSetup;
 import dev.weir.broker.grpc.ParsedRequestLimiter;
 import dev.weir.broker.grpc.ResponseSizeLimiter;
 import dev.weir.broker.grpc.StreamKeepaliveInterceptor;
+import dev.weir.broker.http.HttpApplication;
+import dev.weir.broker.http.HttpProtocol;
 import dev.weir.broker.monitoring.MetricsEndpoint;
 import dev.weir.broker.monitoring.MetricsGate;
+import dev.weir.broker.rest.RestAdapter;
 
 import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
@@ -106,7 +108,7 @@ record NodeListeners(
             StartupErrors.requireKeyedEntries();
             protocols.add(wiring.createKafkaAdapter(listener, state, loops));
         }
-        var setup = setup(listener, protocols, console);
+        var setup = setup(listener, protocols, wiring, console);
         if (listener.peerType() == GrpcServer.PeerType.CLIENTS) {
             setup.serveClients(wiring.quotas(), wiring.connections());
             setup.chargeMemory(wiring.budgets().received());
@@ -118,6 +120,7 @@ record NodeListeners(
     private ListenerSetup setup(
             GrpcServer.ListenerConfig listener,
             List<ProtocolDetector.AlternateProtocol> protocols,
+            ServiceWiring wiring,
             @Nullable ConsoleServer console) {
         boolean isClient = listener.peerType() == GrpcServer.PeerType.CLIENTS;
         var name = isClient ? Listener.CLIENT : Listener.INTERNAL;
@@ -126,7 +129,7 @@ record NodeListeners(
         if (tls == null) {
             var refusals = new ConnectionRefusals(metrics, name.label());
             if (isClient) {
-                all.add(Http1Rejection.withoutConsole(refusals));
+                all.add(clientHttp(wiring, null, refusals));
             }
             return ListenerSetup.plaintext(
                     listener.newAdmission(refusals, metrics), refusals, maxPerAddress, all);
@@ -136,15 +139,36 @@ record NodeListeners(
                         new ServerTls(tls, config, name, metrics, audit),
                         config,
                         name,
-                        listener.maxConnections(),
-                        console != null);
-        if (console != null) {
-            all.add(new BrowserProtocol(console, TlsAcceptor::sessionOf, acceptor.refusals()));
-        } else if (isClient) {
-            all.add(Http1Rejection.withoutConsole(acceptor.refusals()));
+                        listener.maxConnections());
+        if (isClient) {
+            all.add(clientHttp(wiring, console, acceptor.refusals()));
         }
         return ListenerSetup.tls(
                 listener.newAdmission(acceptor.refusals(), metrics), acceptor, maxPerAddress, all);
+    }
+
+    /// Returns the client listener's HTTP/1 protocol: the schema registry, and `console` if given.
+    private HttpProtocol clientHttp(
+            ServiceWiring wiring, @Nullable ConsoleServer console, ConnectionRefusals refusals) {
+        var origins =
+                EmbeddedConsole.originValidator(config, config.listenAddress())
+                        .allowing(EmbeddedConsole.certificateNames(tls));
+        var dependencies =
+                new RestAdapter.Dependencies(
+                        wiring.schemas().service(),
+                        wiring.schemas().resolver(),
+                        authentication,
+                        origins::checkRegistry,
+                        state,
+                        wiring.budgets().clients(),
+                        wiring.quotas(),
+                        metrics);
+        var applications = new ArrayList<HttpApplication>();
+        applications.add(new RestAdapter(dependencies, console != null));
+        if (console != null) {
+            applications.add(new ClientPortConsole(console, refusals));
+        }
+        return new HttpProtocol(applications, wiring.budgets().received().buffers(), refusals);
     }
 
     /// Returns the factory of the console's or the metrics listener.
@@ -162,7 +186,7 @@ record NodeListeners(
         var settings = new ServerTls(tls, config, listener, metrics, audit);
         return (address, handler) -> {
             var acceptor =
-                    new TlsAcceptor(settings, config, listener, HttpListener.MAX_CONNECTIONS, true);
+                    new TlsAcceptor(settings, config, listener, HttpListener.MAX_CONNECTIONS);
             return new HttpListener(
                     address, handler, authentication, acceptor.refusals(), acceptor);
         };
@@ -183,6 +207,7 @@ record NodeListeners(
                 services.services(),
                 services.metadataReads(),
                 services.budgets().subscriptions(),
+                services.decoders(),
                 state,
                 authentication,
                 tls,

@@ -53,7 +53,9 @@ class BrokerArchitectureTest {
             resideInAnyPackage(
                     "dev.weir.broker.grpc..",
                     "dev.weir.broker.kafka..",
-                    "dev.weir.broker.http..", "dev.weir.broker.rest..", "dev.weir.broker.console..");
+                    "dev.weir.broker.http..",
+                    "dev.weir.broker.rest..",
+                    "dev.weir.broker.console..");
 
     /// The codecs of the services, and the transports between nodes.
     private static final String[] WIRE_PACKAGES = {

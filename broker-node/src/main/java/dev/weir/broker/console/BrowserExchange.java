@@ -8,6 +8,7 @@ import com.sun.net.httpserver.HttpHandler;
 import com.sun.net.httpserver.HttpPrincipal;
 
 import dev.weir.broker.foundation.limits.connection.ConnectionSlot;
+import dev.weir.broker.http.HttpConnection;
 
 import io.netty.buffer.Unpooled;
 import io.netty.handler.codec.http.DefaultFullHttpResponse;
@@ -44,7 +45,6 @@ final class BrowserExchange extends HttpExchange {
     private static final int MAX_WRITE_BYTES = 64 << 10;
 
     private final BrowserConnection connection;
-    private final @Nullable SSLSession session;
     private final HttpRequest request;
     private final InetSocketAddress remoteAddress;
     private final URI uri;
@@ -59,43 +59,29 @@ final class BrowserExchange extends HttpExchange {
     private long remainingBytes;
 
     /// @throws IllegalArgumentException if the request is malformed
-    private BrowserExchange(
-            BrowserConnection connection, @Nullable SSLSession session, HttpRequest request) {
+    private BrowserExchange(BrowserConnection connection, HttpRequest request) {
         this.connection = connection;
-        this.session = session;
         this.request = request;
         this.remoteAddress = connection.remoteAddress();
         this.uri = URI.create(request.uri());
-        if (request.decoderResult().isFailure() || !String.valueOf(uri.getPath()).startsWith("/")) {
+        if (!String.valueOf(uri.getPath()).startsWith("/")) {
             throw new IllegalArgumentException("malformed request");
         }
         request.headers().forEach(header -> requestHeaders.add(header.getKey(), header.getValue()));
     }
 
-    /// Passes the requests of a connection to `handler`, until the connection cannot be reused.
-    ///
-    /// @param mayStay asked before each request; false ends the connection with an error
-    static void serveAll(
-            BrowserConnection browser,
-            @Nullable SSLSession session,
-            HttpHandler handler,
-            BooleanSupplier mayStay)
+    /// Passes a request to `handler`, and returns whether the connection can serve another one.
+    static boolean serve(BrowserConnection browser, HttpRequest request, HttpHandler handler)
             throws IOException {
         BrowserExchange exchange;
-        do {
-            if (!mayStay.getAsBoolean()) {
-                browser.reject(503, HttpListener.TOO_MANY_CONNECTIONS);
-                return;
-            }
-            var request = browser.nextRequest();
-            try {
-                exchange = new BrowserExchange(browser, session, request);
-            } catch (IllegalArgumentException _) {
-                browser.reject(400, "The request is malformed");
-                return;
-            }
-            handler.handle(exchange);
-        } while (exchange.finish());
+        try {
+            exchange = new BrowserExchange(browser, request);
+        } catch (IllegalArgumentException _) {
+            browser.reject(400, "The request is malformed");
+            return false;
+        }
+        handler.handle(exchange);
+        return exchange.finish();
     }
 
     /// @param length as for the JDK's server: -1 for no body, and 0 for a stream
@@ -201,7 +187,7 @@ final class BrowserExchange extends HttpExchange {
 
     /// Returns null for plain HTTP.
     @Nullable SSLSession session() {
-        return session;
+        return connection.session();
     }
 
     BooleanSupplier isOpen() {
@@ -234,8 +220,8 @@ final class BrowserExchange extends HttpExchange {
     }
 
     private final class RequestBody extends InputStream {
-        private BrowserConnection.Body current =
-                new BrowserConnection.Body(ByteBuffer.allocate(0), false);
+        private HttpConnection.Body current =
+                new HttpConnection.Body(ByteBuffer.allocate(0), false);
         private boolean hasStarted;
 
         /// Returns whether the client waits for `100 Continue` before it sends the body.

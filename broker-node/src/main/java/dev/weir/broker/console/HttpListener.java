@@ -10,6 +10,7 @@ import dev.weir.broker.foundation.net.EventLoops;
 import dev.weir.broker.foundation.security.Principal;
 import dev.weir.broker.foundation.security.authn.AuthenticationService;
 import dev.weir.broker.foundation.security.tls.TlsAcceptor;
+import dev.weir.broker.http.HttpConnection;
 
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.channel.Channel;
@@ -142,11 +143,18 @@ public final class HttpListener implements AutoCloseable {
         connection.unsafe().close(connection.voidPromise());
     }
 
-    private void serve(BrowserConnection connection, @Nullable SSLSession session)
-            throws IOException {
+    private void startServing(HttpConnection connection) {
+        var _ = BrowserConnection.start(connection, this::serve);
+    }
+
+    private boolean serve(BrowserConnection connection) throws IOException {
         servingThreads.add(Thread.currentThread());
         try {
-            BrowserExchange.serveAll(connection, session, handler, () -> true);
+            boolean isReusable;
+            do {
+                isReusable = BrowserExchange.serve(connection, connection.nextRequest(), handler);
+            } while (isReusable);
+            return false;
         } finally {
             servingThreads.remove(Thread.currentThread());
         }
@@ -181,10 +189,9 @@ public final class HttpListener implements AutoCloseable {
         @Override
         public void channelRead(ChannelHandlerContext ctx, Object bytes) {
             admission.onFirstBytes(ctx.channel());
-            var session = TlsAcceptor.sessionOf(ctx.channel());
             var http =
-                    new BrowserConnection(
-                            ctx.channel(), refusals, started -> serve(started, session));
+                    new HttpConnection(
+                            ctx.channel(), refusals, null, HttpListener.this::startServing);
             ctx.pipeline().addAfter(ctx.name(), null, http);
             ctx.fireChannelRead(bytes);
             ctx.pipeline().remove(this);

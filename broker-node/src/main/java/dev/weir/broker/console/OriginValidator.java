@@ -7,15 +7,16 @@ import org.jspecify.annotations.Nullable;
 
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/// Protects the console and the metrics endpoint against cross-site requests and DNS rebinding by
-/// other web pages in the operator's browser. Each method returns the reason to reject a request,
-/// or empty to accept it. Thread-safe.
+/// Protects the HTTP endpoints of a node against cross-site requests and DNS rebinding by other web
+/// pages in the operator's browser. Each method returns the reason to reject a request, or empty to
+/// accept it. Thread-safe.
 ///
 /// - **DNS rebinding.** A foreign page can make its own host name resolve to this node. The browser
 ///   then treats the node as that page's origin, but still sends the foreign name in `Host`.
@@ -71,6 +72,14 @@ public record OriginValidator(Set<String> allowedHosts) {
     /// by any host name.
     public Optional<String> checkMetrics(Headers headers) {
         return isBrowser(headers) ? checkCall(headers) : Optional.empty();
+    }
+
+    /// Checks a request for the schema registry like one for `/metrics`. No page uses that API, so
+    /// it also rejects every request that names a page as its origin.
+    public Optional<String> checkRegistry(Iterable<Map.Entry<String, String>> fields) {
+        var headers = new Headers();
+        fields.forEach(field -> headers.add(field.getKey(), field.getValue()));
+        return headers.containsKey("Origin") ? CROSS_SITE : checkMetrics(headers);
     }
 
     /// Returns whether a browser has sent the request.

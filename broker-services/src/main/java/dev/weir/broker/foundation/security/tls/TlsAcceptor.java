@@ -26,7 +26,7 @@ import javax.net.ssl.SSLSession;
 /// decryption.
 ///
 /// ```
-/// socket ⇄ HandshakeGate ⇄ SslHandler ⇄ PacedWriter ⇄ gRPC, Kafka or the console
+/// socket ⇄ HandshakeGate ⇄ SslHandler ⇄ PacedWriter ⇄ gRPC, Kafka or HTTP/1
 /// ```
 ///
 /// No byte reaches the protocols before the handshake is complete. If the listener also allows
@@ -57,22 +57,16 @@ public final class TlsAcceptor implements AutoCloseable {
     /// Creates the acceptor of a listener other than the quorum's.
     ///
     /// @param maxConnections the listener's connection limit, which also limits its handshakes
-    /// @param servesBrowsers whether the listener serves browsers
-    public TlsAcceptor(
-            ServerTls tls,
-            BrokerConfig config,
-            Listener listener,
-            int maxConnections,
-            boolean servesBrowsers) {
+    public TlsAcceptor(ServerTls tls, BrokerConfig config, Listener listener, int maxConnections) {
         this.tls = tls;
         this.listener = listener;
         this.isPlaintextAccepted = config.isOpen(listener);
         this.protocols =
                 switch (listener) {
                     case CLIENT ->
-                            servesBrowsers && !config.get(BrokerConfigKey.CLIENT_TLS_PREFER_HTTP2)
-                                    ? List.of(HTTP_1, HTTP_2)
-                                    : List.of(HTTP_2, HTTP_1);
+                            config.get(BrokerConfigKey.CLIENT_TLS_PREFER_HTTP2)
+                                    ? List.of(HTTP_2, HTTP_1)
+                                    : List.of(HTTP_1, HTTP_2);
                     case INTERNAL, QUORUM -> List.of(HTTP_2);
                     case METRICS, CONSOLE -> List.of(HTTP_1);
                 };

@@ -36,7 +36,8 @@ class GrpcOverHttp1Test {
             \r
             """;
 
-    private static final String PAGE = "GET / HTTP/1.1\r\nHost: localhost\r\n\r\n";
+    private static final String PAGE =
+            "GET / HTTP/1.1\r\nHost: localhost\r\nUser-Agent: Mozilla/5.0\r\n\r\n";
 
     @TempDir Path directory;
     private final int consolePort = FreePorts.next();
@@ -73,6 +74,18 @@ class GrpcOverHttp1Test {
             assertThat(proxy.getApplicationProtocol()).isEqualTo("h2");
             assertThat(browser.getApplicationProtocol()).isEqualTo("http/1.1");
             assertThat(headers(browser, PAGE)).startsWith("HTTP/1.1 200").contains("text/html");
+        }
+    }
+
+    @Test
+    void registryClientThatOffersBothVersionsIsServedWithoutConsole() throws IOException {
+        try (var node = start(false, "insecure.listeners", "false");
+                var client = node.admin.open(node.port(), "h2", "http/1.1")) {
+            client.startHandshake();
+
+            assertThat(client.getApplicationProtocol()).isEqualTo("http/1.1");
+            assertThat(headers(client, "GET /subjects HTTP/1.1\r\n\r\n"))
+                    .startsWith("HTTP/1.1 200");
         }
     }
 

@@ -1,0 +1,435 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.http;
+
+import dev.weir.broker.foundation.limits.connection.ReceiveBufferLimiter;
+import dev.weir.broker.foundation.metrics.ConnectionRefusals;
+import dev.weir.broker.foundation.metrics.RefusalCause;
+import dev.weir.broker.foundation.security.tls.TlsAcceptor;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufUtil;
+import io.netty.buffer.Unpooled;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelDuplexHandler;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.channel.ChannelPromise;
+import io.netty.handler.codec.http.DefaultFullHttpResponse;
+import io.netty.handler.codec.http.DefaultHttpHeadersFactory;
+import io.netty.handler.codec.http.FullHttpResponse;
+import io.netty.handler.codec.http.HttpContent;
+import io.netty.handler.codec.http.HttpDecoderConfig;
+import io.netty.handler.codec.http.HttpHeaderNames;
+import io.netty.handler.codec.http.HttpMessageDecoderResult;
+import io.netty.handler.codec.http.HttpObject;
+import io.netty.handler.codec.http.HttpRequest;
+import io.netty.handler.codec.http.HttpResponseStatus;
+import io.netty.handler.codec.http.HttpServerCodec;
+import io.netty.handler.codec.http.HttpUtil;
+import io.netty.handler.codec.http.HttpVersion;
+import io.netty.handler.codec.http.LastHttpContent;
+import io.netty.util.ReferenceCountUtil;
+
+import org.jspecify.annotations.Nullable;
+
+import java.nio.ByteBuffer;
+import java.nio.channels.ClosedChannelException;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayDeque;
+import java.util.Objects;
+import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+
+import javax.net.ssl.SSLSession;
+
+/// The server side of an HTTP/1 connection. Its user asks for one request or piece of a body at a
+/// time, and the socket is read only while such a call waits. Pipelined requests are thus served in
+/// order, and a client cannot send faster than it is served.
+///
+/// Thread-safe; never blocks. Results complete on the connection's event loop. They fail with a
+/// [ClosedChannelException] if the client has disconnected, or was disconnected for being too slow.
+public final class HttpConnection extends ChannelDuplexHandler {
+
+    /// The time for waiting for a request's headers, and again for its body.
+    private static final long READ_TIMEOUT_NS = TimeUnit.SECONDS.toNanos(30);
+
+    private static final long WRITE_TIMEOUT_S = 60;
+    private static final int MAX_LINE_BYTES = 16 << 10;
+    private static final int MAX_HEADER_BYTES = 32 << 10;
+    private static final int MAX_HEADERS = 200;
+    private static final int MAX_PART_BYTES = 16 << 10;
+    private static final int MAX_DISCARDED_BYTES = 16 << 20;
+
+    /// One socket read yields more only if it holds a flood of pipelined requests or tiny chunks.
+    private static final int MAX_UNREAD_PARTS = 256;
+
+    /// The heap of a parsed header, apart from its text.
+    private static final int HEADER_OVERHEAD_BYTES = 128;
+
+    /// The input that the fixed charge for a connection covers.
+    private static final int UNCOUNTED_BYTES = 4 << 10;
+
+    private final Channel channel;
+    private final @Nullable SSLSession session;
+    private final BooleanSupplier isOpen;
+    private final ConnectionRefusals refusals;
+    private final @Nullable ReceiveBufferLimiter buffers;
+    private final Consumer<HttpConnection> onStarted;
+
+    // The remaining fields are confined to the event loop.
+    private final Queue<Part> input = new ArrayDeque<>();
+    private @Nullable ChannelHandlerContext context;
+    private @Nullable CompletableFuture<Part> reader;
+    private @Nullable Future<?> readTimer;
+    private long deadlineNs;
+    private boolean hasPartialRequest;
+    private int headerCount;
+    private int lastReadBytes;
+    private int currentHeadBytes;
+
+    /// An upper bound of the input that the decoder holds.
+    private long undecodedBytes;
+
+    /// A piece of the input.
+    sealed interface Part {
+        int sizeBytes();
+    }
+
+    private record Head(HttpRequest request, int sizeBytes) implements Part {}
+
+    /// A piece of a request's body. Every request ends with one, which may be empty.
+    public record Body(ByteBuffer bytes, boolean isLast) implements Part {
+        @Override
+        public int sizeBytes() {
+            return bytes.capacity();
+        }
+    }
+
+    /// Creates the last handler of the channel's pipeline.
+    ///
+    /// @param buffers is charged for unprocessed input; null if the number of connections bounds it
+    /// @param onStarted run on the event loop when requests can be read
+    public HttpConnection(
+            Channel channel,
+            ConnectionRefusals refusals,
+            @Nullable ReceiveBufferLimiter buffers,
+            Consumer<HttpConnection> onStarted) {
+        this.channel = channel;
+        this.session = TlsAcceptor.sessionOf(channel);
+        this.isOpen = channel::isOpen;
+        this.refusals = refusals;
+        this.buffers = buffers;
+        this.onStarted = onStarted;
+    }
+
+    @Override
+    public void handlerAdded(ChannelHandlerContext ctx) {
+        context = ctx;
+        channel.config().setAutoRead(false);
+        var arrivals =
+                new ChannelInboundHandlerAdapter() {
+                    @Override
+                    public void channelRead(ChannelHandlerContext arrival, Object bytes) {
+                        hasPartialRequest = true;
+                        lastReadBytes = ((ByteBuf) bytes).readableBytes();
+                        undecodedBytes += lastReadBytes;
+                        arrival.fireChannelRead(bytes);
+                    }
+                };
+        ctx.pipeline().addBefore(ctx.name(), null, arrivals).addBefore(ctx.name(), null, codec());
+        channel.closeFuture().addListener(_ -> deliver());
+        // Starts after the bytes that have already arrived have passed through the codec.
+        ctx.executor().execute(() -> onStarted.accept(this));
+    }
+
+    /// Limits the number of headers too, because tiny ones take many times their size in memory.
+    private HttpServerCodec codec() {
+        return new HttpServerCodec(
+                new HttpDecoderConfig()
+                        .setMaxInitialLineLength(MAX_LINE_BYTES)
+                        .setMaxHeaderSize(MAX_HEADER_BYTES)
+                        .setMaxChunkSize(MAX_PART_BYTES)
+                        .setHeadersFactory(counting(DefaultHttpHeadersFactory.headersFactory()))
+                        .setTrailersFactory(counting(DefaultHttpHeadersFactory.trailersFactory())));
+    }
+
+    private DefaultHttpHeadersFactory counting(DefaultHttpHeadersFactory headers) {
+        return headers.withNameValidator(
+                name -> {
+                    if (++headerCount > MAX_HEADERS) {
+                        throw new IllegalArgumentException("too many headers");
+                    }
+                    headers.getNameValidator().validateName(name);
+                });
+    }
+
+    @Override
+    public void channelRead(ChannelHandlerContext ctx, Object message) {
+        try {
+            undecodedBytes = lastReadBytes;
+            headerCount = 0;
+            // A part after a dropped one could complete a body that has a gap.
+            if (input.size() > MAX_UNREAD_PARTS || !channel.isOpen()) {
+                close();
+            } else if (message instanceof HttpRequest request) {
+                input.add(new Head(request, sizeBytes(request)));
+            } else if (message instanceof HttpContent content
+                    && content.decoderResult().isSuccess()) {
+                boolean isLast = content instanceof LastHttpContent;
+                hasPartialRequest = !isLast;
+                input.add(
+                        new Body(ByteBuffer.wrap(ByteBufUtil.getBytes(content.content())), isLast));
+            } else {
+                close();
+            }
+        } finally {
+            ReferenceCountUtil.release(message);
+        }
+    }
+
+    private static int sizeBytes(HttpRequest request) {
+        int textBytes =
+                request.decoderResult() instanceof HttpMessageDecoderResult decoded
+                        ? decoded.totalSize()
+                        : 0;
+        return textBytes + HEADER_OVERHEAD_BYTES * (request.headers().size() + 2);
+    }
+
+    @Override
+    public void channelReadComplete(ChannelHandlerContext ctx) {
+        deliver();
+    }
+
+    /// Drops the commands of gRPC's server, which still regards the connection as its own.
+    @Override
+    public void write(ChannelHandlerContext ctx, Object message, ChannelPromise promise) {
+        promise.trySuccess();
+    }
+
+    @Override
+    public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
+        close();
+    }
+
+    public Channel channel() {
+        return channel;
+    }
+
+    /// Returns the TLS session, or null if the connection is plaintext.
+    public @Nullable SSLSession session() {
+        return session;
+    }
+
+    /// Returns a test of whether the connection is open. It is the same object for every call.
+    public BooleanSupplier isOpen() {
+        return isOpen;
+    }
+
+    /// Reads the headers of the next request. The body of the previous one must have been read. A
+    /// malformed request and a [gRPC call][GrpcOverHttp1] are rejected, and end the connection.
+    public CompletableFuture<HttpRequest> nextRequest() {
+        return onEventLoop(
+                () -> {
+                    currentHeadBytes = 0;
+                    deadlineNs = System.nanoTime() + READ_TIMEOUT_NS;
+                    // A new task keeps a series of pipelined requests from deepening the stack.
+                    return input.isEmpty()
+                            ? take().thenCompose(this::begin)
+                            : take().thenComposeAsync(this::begin, channel.eventLoop());
+                });
+    }
+
+    private CompletableFuture<HttpRequest> begin(Part part) {
+        if (!(part instanceof Head(var request, int sizeBytes))) {
+            return abort();
+        }
+        currentHeadBytes = sizeBytes;
+        deadlineNs = System.nanoTime() + READ_TIMEOUT_NS;
+        if (request.decoderResult().isFailure()) {
+            return send(textError(400, "The request is malformed")).thenCompose(_ -> abort());
+        }
+        return GrpcOverHttp1.matches(request)
+                ? send(GrpcOverHttp1.rejection())
+                        .thenCompose(_ -> discardBody())
+                        .thenCompose(_ -> abort())
+                : CompletableFuture.completedFuture(request);
+    }
+
+    /// Reads the next piece of the current request's body.
+    public CompletableFuture<Body> nextBody() {
+        return onEventLoop(this::take)
+                .thenCompose(
+                        part ->
+                                part instanceof Body body
+                                        ? CompletableFuture.completedFuture(body)
+                                        : abort());
+    }
+
+    /// Passes the remaining pieces of the current request's body to `sink`. An exception of the
+    /// sink ends the reading, and fails the result.
+    public CompletableFuture<Void> readBody(Consumer<Body> sink) {
+        var result = new CompletableFuture<Void>();
+        readBody(sink, result);
+        return result;
+    }
+
+    private void readBody(Consumer<Body> sink, CompletableFuture<Void> result) {
+        var _ =
+                nextBody()
+                        .thenAccept(
+                                body -> {
+                                    sink.accept(body);
+                                    if (body.isLast()) {
+                                        result.complete(null);
+                                    } else {
+                                        channel.eventLoop().execute(() -> readBody(sink, result));
+                                    }
+                                })
+                        .whenComplete(
+                                (_, failure) -> {
+                                    if (failure != null) {
+                                        result.completeExceptionally(failure);
+                                    }
+                                });
+    }
+
+    /// Skips the rest of a body after an early response, because closing a socket with unread data
+    /// may lose that response.
+    public CompletableFuture<Void> discardBody() {
+        var discardedBytes = new AtomicLong();
+        return readBody(
+                body -> {
+                    if (discardedBytes.addAndGet(body.sizeBytes()) > MAX_DISCARDED_BYTES) {
+                        close();
+                    }
+                });
+    }
+
+    private CompletableFuture<Part> take() {
+        var result = new CompletableFuture<Part>();
+        reader = result;
+        deliver();
+        return result;
+    }
+
+    /// Gives the waiting reader its part, or reads more input for it.
+    private void deliver() {
+        var waiting = reader;
+        if (waiting != null && input.isEmpty() && channel.isOpen()) {
+            if (readTimer == null) {
+                long delayNs = deadlineNs - System.nanoTime();
+                readTimer =
+                        channel.eventLoop()
+                                .schedule(this::onTimeout, delayNs, TimeUnit.NANOSECONDS);
+            }
+            channel.read();
+        } else if (waiting != null) {
+            reader = null;
+            if (readTimer != null) {
+                readTimer.cancel(false);
+                readTimer = null;
+            }
+            if (input.isEmpty()) {
+                waiting.completeExceptionally(new ClosedChannelException());
+            } else {
+                waiting.complete(input.remove());
+            }
+        }
+        if (buffers != null && !buffers.update(Math.max(0, heldBytes() - UNCOUNTED_BYTES))) {
+            close();
+        }
+    }
+
+    private long heldBytes() {
+        long bytes = Math.min(undecodedBytes, MAX_LINE_BYTES + MAX_HEADER_BYTES);
+        bytes += currentHeadBytes + (long) headerCount * HEADER_OVERHEAD_BYTES;
+        for (var part : input) {
+            bytes += part.sizeBytes();
+        }
+        return bytes;
+    }
+
+    private void onTimeout() {
+        if (hasPartialRequest) {
+            refusals.record(RefusalCause.SLOW_REQUEST, channel.remoteAddress());
+        }
+        close();
+    }
+
+    /// Sends a message. The result completes when the socket has taken it.
+    public CompletableFuture<Void> send(HttpObject message) {
+        return onEventLoop(
+                () -> {
+                    var result = new CompletableFuture<Void>();
+                    var written = Objects.requireNonNull(context).writeAndFlush(message);
+                    if (!written.isDone()) {
+                        var timer =
+                                channel.eventLoop()
+                                        .schedule(() -> close(), WRITE_TIMEOUT_S, TimeUnit.SECONDS);
+                        written.addListener(_ -> timer.cancel(false));
+                    }
+                    written.addListener(
+                            _ -> {
+                                if (written.isSuccess()) {
+                                    result.complete(null);
+                                } else {
+                                    close();
+                                    result.completeExceptionally(new ClosedChannelException());
+                                }
+                            });
+                    return result;
+                });
+    }
+
+    /// Responds to a request whose body is unread with an error in plain text.
+    ///
+    /// @return false, because the connection cannot serve another request
+    public CompletableFuture<Boolean> reject(int status, String message) {
+        return send(textError(status, message))
+                .thenCompose(_ -> discardBody())
+                .thenApply(_ -> false);
+    }
+
+    private static FullHttpResponse textError(int status, String message) {
+        var body = Unpooled.copiedBuffer(message + "\n", StandardCharsets.UTF_8);
+        var response =
+                new DefaultFullHttpResponse(
+                        HttpVersion.HTTP_1_1, HttpResponseStatus.valueOf(status), body);
+        response.headers().set(HttpHeaderNames.CONTENT_TYPE, "text/plain");
+        HttpUtil.setContentLength(response, body.readableBytes());
+        HttpUtil.setKeepAlive(response, false);
+        return response;
+    }
+
+    private <T> CompletableFuture<T> onEventLoop(Supplier<CompletableFuture<T>> action) {
+        if (channel.eventLoop().inEventLoop()) {
+            return action.get();
+        }
+        try {
+            return CompletableFuture.supplyAsync(action, channel.eventLoop())
+                    .thenCompose(result -> result);
+        } catch (RejectedExecutionException _) {
+            // The listener has stopped.
+            return CompletableFuture.failedFuture(new ClosedChannelException());
+        }
+    }
+
+    private <T> CompletableFuture<T> abort() {
+        close();
+        return CompletableFuture.failedFuture(new ClosedChannelException());
+    }
+
+    /// Closes the connection, unless it is closed already.
+    public void close() {
+        if (channel.isOpen()) {
+            var _ = channel.close();
+        }
+    }
+}

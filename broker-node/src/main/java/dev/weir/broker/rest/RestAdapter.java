@@ -1,0 +1,72 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.rest;
+
+import dev.weir.broker.foundation.limits.NodeReadiness;
+import dev.weir.broker.foundation.limits.memory.ListenerMemoryBudgets;
+import dev.weir.broker.foundation.limits.quota.QuotaEnforcer;
+import dev.weir.broker.foundation.metrics.RequestMeters;
+import dev.weir.broker.foundation.security.authn.AuthenticationService;
+import dev.weir.broker.http.HttpApplication;
+import dev.weir.broker.http.HttpConnection;
+import dev.weir.broker.service.schema.model.SchemaResolver;
+import dev.weir.broker.service.schema.model.SchemaService;
+
+import io.netty.handler.codec.http.HttpHeaderNames;
+import io.netty.handler.codec.http.HttpHeaders;
+import io.netty.handler.codec.http.HttpRequest;
+
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import java.util.regex.Pattern;
+
+/// Serves Confluent's schema registry REST API at the client port, so that an application needs
+/// only a node's address as its `schema.registry.url`. Thread-safe.
+public final class RestAdapter implements HttpApplication {
+
+    /// The first segments of the API's paths. They include features that Weir lacks, because some
+    /// clients probe for those and expect a 404 in JSON.
+    private static final Pattern PATHS =
+            Pattern.compile(
+                    "/+(subjects|schemas|compatibility|config|mode|contexts"
+                            + "|associations|catalog|dek-registry|exporters|v1)([/?]|$)");
+
+    private final Dependencies dependencies;
+    private final boolean hasConsole;
+
+    /// The node components that the adapter uses.
+    ///
+    /// @param originCheck returns the reason to reject a request that a web page may have caused
+    public record Dependencies(
+            SchemaService service,
+            SchemaResolver resolver,
+            AuthenticationService authentication,
+            Function<HttpHeaders, Optional<String>> originCheck,
+            NodeReadiness state,
+            ListenerMemoryBudgets memory,
+            QuotaEnforcer quotas,
+            RequestMeters meters) {}
+
+    /// Creates the adapter.
+    ///
+    /// @param hasConsole whether the console serves the path `/` of TLS connections
+    public RestAdapter(Dependencies dependencies, boolean hasConsole) {
+        this.dependencies = dependencies;
+        this.hasConsole = hasConsole;
+    }
+
+    @Override
+    public boolean accepts(HttpConnection connection, HttpRequest request) {
+        if (!request.uri().equals("/")) {
+            return PATHS.matcher(request.uri()).lookingAt();
+        }
+        // Tools request the root to test the connection, but a browser is looking for the console.
+        return !(hasConsole && connection.session() != null)
+                && !request.headers().get(HttpHeaderNames.USER_AGENT, "").startsWith("Mozilla/");
+    }
+
+    @Override
+    public CompletableFuture<Boolean> serve(HttpConnection connection, HttpRequest request) {
+        return new RestExchange(dependencies, connection, request).run();
+    }
+}
