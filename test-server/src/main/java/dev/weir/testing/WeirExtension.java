@@ -69,6 +69,11 @@ public final class WeirExtension
         return server().bootstrapServers();
     }
 
+    /// Returns the `schema.registry.url` of the [running server][#server].
+    public String schemaRegistryUrl() {
+        return server().schemaRegistryUrl();
+    }
+
     @Override
     public void beforeAll(ExtensionContext context) {
         acquire(context);

@@ -48,6 +48,11 @@ public final class WeirTestServer implements AutoCloseable {
         return address;
     }
 
+    /// Returns `http://HOST:PORT`, for the `schema.registry.url` of serializers.
+    public String schemaRegistryUrl() {
+        return "http://" + address;
+    }
+
     /// Returns the last 1,000 lines of the node's log, also after [#close].
     public String log() {
         return process.log();

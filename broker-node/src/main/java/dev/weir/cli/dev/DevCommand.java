@@ -163,6 +163,7 @@ public final class DevCommand implements Callable<Integer> {
             err.printf("console: %s%n", console);
         }
         var first = cluster.address(cluster.ids().getFirst());
+        err.printf("schema registry: http://%s%n", first);
         if (!first.equals(ConnectionConfig.DEFAULT_BOOTSTRAP_SERVERS)) {
             err.printf("for commands in other terminals: export WEIR_BOOTSTRAP=%s%n", first);
         }
