@@ -211,6 +211,38 @@ final class RecordCursor implements AutoCloseable {
         return keyLength;
     }
 
+    int valuePosition() {
+        return valuePosition;
+    }
+
+    int valueLength() {
+        return valueLength;
+    }
+
+    /// See [RecordScanner#lastHeader].
+    @Nullable ByteBuffer lastHeader(ByteBuffer name) {
+        ByteBuffer found = null;
+        int recordEnd = next;
+        next = headersPosition;
+        for (int i = 0; i < headerCount; i++) {
+            int nameLength = readLength(recordEnd, "header key length");
+            boolean matches =
+                    nameLength == name.remaining() && buffer.slice(next, nameLength).equals(name);
+            next += nameLength;
+            int length = readLength(recordEnd, "header value length");
+            if (matches) {
+                found = length == ABSENT ? null : buffer.slice(next, length);
+            }
+            next += Math.max(length, 0);
+        }
+        return found;
+    }
+
+    /// Returns the size of [#bytes].
+    int sizeBytes() {
+        return next - recordPosition;
+    }
+
     @Nullable ByteBuffer key() {
         return keyLength == ABSENT ? null : buffer.slice(keyPosition, keyLength);
     }
