@@ -104,7 +104,8 @@ enum AllowedDifference {
                             && d.kafka().isMissingNode()
                             && d.configName()
                                     .matches(
-                                            "durability|conditional.append.enable|message\\.(downconversion.enable|format.version|timestamp.difference.max.ms)")),
+                                            "(confluent\\.)?(key|value)\\.(schema.validation|subject.name.strategy)|"
+                                                + "durability|conditional.append.enable|message\\.(downconversion.enable|format.version|timestamp.difference.max.ms)")),
     CONFIG_DEFAULTS(AllowedDifference::isOtherDefault),
     CONFIG_RANGES(AllowedDifference::isOutOfRange),
     CANONICAL_CONFIG_VALUES(

@@ -43,6 +43,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 import java.nio.file.Path;
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
@@ -187,6 +188,48 @@ class DeadLettersTest {
         assertThat(read("bad"))
                 .extracting(record -> record.getValue().toStringUtf8())
                 .containsExactly("first", "last");
+    }
+
+    @Test
+    @Tag("long")
+    void letterThatFailsSchemaValidationStopsResendingUntilItIsSkipped() {
+        create("typed", Map.of(ENABLE, "true"));
+        client.admin()
+                .alterConfigs(new ConfigResource.Topic("typed"), AvroStrings.VALIDATED, List.of());
+        var avro = AvroStrings.register(cluster.bootstrap(), "typed-value");
+        var groups = client.admin().shareGroups();
+        groups.resetShareOffsets("typed", Map.of(new TopicPartition("typed", 0), 0L));
+        var headers = new HashMap<>(origin("typed", "typed"));
+        append("typed-dead", "no schema", headers);
+        headers.put("__value_schema_id", "\0\0\0\0" + (char) avro.id());
+        append("typed-dead", "\2a", headers);
+
+        assertThatThrownBy(() -> resend("typed"))
+                .hasMessageContainingAll("at offset 0", "names no schema");
+        var response = groups.resendDeadLetters("typed", 0, List.of(), true);
+
+        assertThat(response.getSkipped()).isOne();
+        assertThat(read("typed"))
+                .extracting(record -> record.getValue().toStringUtf8())
+                .containsExactly("\2a");
+    }
+
+    @Test
+    @Tag("long")
+    void recordIsKeptWhileItsDeadLetterFailsSchemaValidation() {
+        create("strict", Map.of(ENABLE, "true", "value.schema.validation", "id"));
+        append("strict", "job", Map.of());
+
+        try (var _ = rejectAll("strict")) {
+            awaitState("strict", state -> state.getDeadLetterFailure().contains("INVALID_RECORD"));
+        }
+        client.admin()
+                .alterConfigs(
+                        new ConfigResource.Topic("strict-dead"),
+                        Map.of(),
+                        List.of("value.schema.validation"));
+
+        awaitDeadLetters("strict", 1);
     }
 
     @Test

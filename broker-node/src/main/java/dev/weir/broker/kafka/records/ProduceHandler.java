@@ -18,6 +18,7 @@ import dev.weir.broker.kafka.ProducerBatchOrder;
 import dev.weir.broker.service.produce.ProduceBatchListener;
 import dev.weir.broker.service.produce.ProduceService;
 import dev.weir.broker.service.produce.ProduceSession;
+import dev.weir.broker.service.produce.validation.ValidationQueue;
 import dev.weir.mailbox.OutputCork;
 import dev.weir.record.RecordBatch;
 import dev.weir.record.RecordBatchFormat;
@@ -107,11 +108,13 @@ public final class ProduceHandler implements KafkaApiHandler<ProduceRequestData>
         produceService.meters(call.caller()).produceReceived(sizeBytes);
         pending.remaining.set(batches.size() + 1);
         pending.unreleased.set(batches.size());
+        var queue = call.connectionAttribute(ValidationQueue.class, ValidationQueue::new);
         // Compressed batches are decompressed for validation, which is slow.
         call.runInOrder(
                 isHeavy,
                 () -> {
-                    var session = produceService.openLeaderOnlySession(call.caller());
+                    var session = produceService.openLeaderOnlySession(call.caller(), queue);
+                    session.onRequest();
                     OutputCork.forEach(batches, batch -> append(batch, request, session, call));
                     pending.countDown();
                 });
@@ -136,7 +139,11 @@ public final class ProduceHandler implements KafkaApiHandler<ProduceRequestData>
             batch.reject(error);
             return;
         }
-        long waitMs = Math.clamp(request.timeoutMs(), 1, ApiLimits.ACK_TIMEOUT_MS);
+        // Kafka uses the timeout only with acks=all, so other producers may leave it at 0.
+        long waitMs =
+                request.acks() == -1
+                        ? Math.clamp(request.timeoutMs(), 1, ApiLimits.ACK_TIMEOUT_MS)
+                        : ApiLimits.ACK_TIMEOUT_MS;
         var options =
                 new ProduceSession.Options(
                         acks(request.acks()),

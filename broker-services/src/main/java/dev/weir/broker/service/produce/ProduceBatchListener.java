@@ -22,7 +22,7 @@ public interface ProduceBatchListener {
     /// batch that was forwarded to another node.
     ///
     /// @param indexes positions in the batch, from 0; at most 10,000
-    /// @param reason what is wrong with each of them, in Kafka's words
+    /// @param reason what is wrong with each of them, in Kafka's words if Kafka has the same check
     default void onRecordsRejected(List<Integer> indexes, String reason) {}
 
     /// Called when the batch has failed. It was not stored, unless the error says that it may have

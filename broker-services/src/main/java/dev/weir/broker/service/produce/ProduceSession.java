@@ -5,12 +5,15 @@ import dev.weir.broker.cluster.routing.RequestPartitionResolver;
 import dev.weir.broker.foundation.error.ApiError;
 import dev.weir.broker.foundation.error.ApiException;
 import dev.weir.broker.foundation.error.ErrorReason;
+import dev.weir.broker.foundation.error.Failures;
 import dev.weir.broker.foundation.error.InternalErrors;
 import dev.weir.broker.foundation.metrics.RequestMeters;
 import dev.weir.broker.foundation.security.Authorizer.Operation;
 import dev.weir.broker.foundation.security.RequestContext;
 import dev.weir.broker.foundation.security.RequestedTopic;
 import dev.weir.broker.foundation.security.ResolvedTopic;
+import dev.weir.broker.service.produce.validation.SchemaValidator;
+import dev.weir.broker.service.produce.validation.ValidationQueue;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.log.producer.ProducerOwner;
 import dev.weir.record.RecordBatch;
@@ -25,7 +28,7 @@ import java.util.OptionalInt;
 
 /// Handles the record batches of one producer connection or call. Each batch is appended to the
 /// local leader or forwarded to a leader on another node, and batches for the same partition are
-/// stored in arrival order.
+/// stored in arrival order. If the topic has schema validation, the batch is validated first.
 ///
 /// Thread-safe, but batches whose order matters must not be submitted concurrently.
 public final class ProduceSession implements AutoCloseable {
@@ -35,18 +38,25 @@ public final class ProduceSession implements AutoCloseable {
     private final RequestContext caller;
     private final ProducerOwner writer;
     private final @Nullable ProduceForwarder forwarder;
+    private final @Nullable SchemaValidator validator;
+    private final ValidationQueue queue;
 
     /// @param forwarder null to reject batches for partitions that this node does not lead
+    /// @param validator null if another node has validated the batches
     ProduceSession(
             RequestPartitionResolver resolver,
             RequestMeters meters,
             RequestContext caller,
-            @Nullable ProduceForwarder forwarder) {
+            @Nullable ProduceForwarder forwarder,
+            @Nullable SchemaValidator validator,
+            ValidationQueue queue) {
         this.resolver = resolver;
         this.meters = meters;
         this.caller = caller;
         this.writer = new ProducerOwner(caller.owner());
         this.forwarder = forwarder;
+        this.validator = validator;
+        this.queue = queue;
     }
 
     /// The options for appending one batch.
@@ -104,6 +114,11 @@ public final class ProduceSession implements AutoCloseable {
         }
     }
 
+    /// Notes the start of a request, whose batches share a limit on inline validation work.
+    public void onRequest() {
+        queue.onRequest();
+    }
+
     /// Resolves a topic and checks that the caller may write to it.
     ///
     /// @throws ApiException see [dev.weir.broker.foundation.security.AccessControl#resolveTopic]
@@ -135,7 +150,7 @@ public final class ProduceSession implements AutoCloseable {
         TopicIdPartition id;
         try {
             if (options.keepsOffsets) {
-                // Such a batch is exempt from the topic's rules for timestamps and keys.
+                // Such a batch is exempt from the topic's rules for timestamps, keys and schemas.
                 var key = new RequestedTopic.ById(topic.topicId());
                 var _ = resolver.topic(key, caller, Operation.ALTER_CONFIGS);
             }
@@ -154,9 +169,48 @@ public final class ProduceSession implements AutoCloseable {
             listener.onRejected(e.error());
             return;
         }
-        var forward = forwarder(options);
         var submitted =
-                new SubmittedBatch(topic.name(), id, options, writer, listener, meters, forward);
+                new SubmittedBatch(
+                        topic.name(), id, options, writer, listener, meters, forwarder(options));
+        if (validator == null || validate(validator, topic, submitted, batch)) {
+            route(submitted, batch);
+        }
+    }
+
+    /// Returns true if the batch may be routed now. Otherwise, it has been queued or rejected.
+    private boolean validate(
+            SchemaValidator schemas,
+            ResolvedTopic topic,
+            SubmittedBatch submitted,
+            ByteBuffer batch) {
+        var id = submitted.partition;
+        try {
+            var check =
+                    submitted.options.keepsOffsets
+                            ? null
+                            : schemas.newCheck(caller, topic, id.partition(), batch);
+            if (queue.tryBypass(id, check)) {
+                return true;
+            }
+            queue.add(
+                    new ValidationQueue.Entry(
+                            id,
+                            check,
+                            schemas.executor(caller),
+                            submitted.options.deadlineMs,
+                            () -> route(submitted, batch),
+                            submitted::onValidationFailed));
+        } catch (RuntimeException | Error e) {
+            submitted.reject(Failures.toError("validating the batch", e));
+        }
+        return false;
+    }
+
+    /// Appends a batch to the local replica, or forwards it.
+    private void route(SubmittedBatch submitted, ByteBuffer batch) {
+        var id = submitted.partition;
+        var options = submitted.options;
+        var forward = forwarder(options);
         try {
             if (forward == null) {
                 var replica = resolver.replica(id, options.leaderEpoch);

@@ -4,6 +4,7 @@ package dev.weir.broker.service.produce;
 import dev.weir.broker.foundation.error.ApiError;
 import dev.weir.broker.foundation.error.PartitionErrors;
 import dev.weir.broker.foundation.metrics.RequestMeters;
+import dev.weir.broker.service.produce.validation.InvalidRecordErrors;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.log.producer.ProducerOwner;
 import dev.weir.replica.Partition;
@@ -15,6 +16,7 @@ import dev.weir.replica.core.ProduceReceipt;
 import org.jspecify.annotations.Nullable;
 
 import java.nio.ByteBuffer;
+import java.util.List;
 import java.util.OptionalInt;
 import java.util.concurrent.atomic.AtomicBoolean;
 
@@ -132,6 +134,16 @@ final class SubmittedBatch implements ProduceListener {
         if (complete()) {
             listener.onStored(receipt);
         }
+    }
+
+    /// Rejects a batch that has an invalid record, or that could not be validated.
+    void onValidationFailed(ApiError error) {
+        var index = InvalidRecordErrors.index(error);
+        if (index.isPresent()) {
+            listener.onRecordsRejected(
+                    List.of(index.getAsInt()), InvalidRecordErrors.reason(error));
+        }
+        reject(error);
     }
 
     void reject(ApiError error) {

@@ -116,7 +116,7 @@ final class DeadLetterResolver {
 
     private Resolution validate(Record record, Origin origin, TopicIdPartition source) {
         var stripped = DeadLetterFormat.strip(record);
-        var refusal = transfer.findRefusal(source.topicId(), stripped);
+        var refusal = transfer.findRefusal(source, stripped);
         return refusal.isEmpty()
                 ? new Resendable(source, stripped)
                 : new Invalid(
