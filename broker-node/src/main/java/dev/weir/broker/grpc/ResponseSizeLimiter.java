@@ -28,7 +28,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 
 /// A gRPC interceptor that limits the memory held by large responses until they are sent. It fails
 /// a call with `NODE_OVERLOADED` if its response does not fit. The calls that transfer records are
-/// exempt, because their handlers account for their own memory.
+/// exempt, because their handlers account for their own memory; that of `Encode` does not.
 ///
 /// Thread-safe.
 public record ResponseSizeLimiter(ResponseMemoryLimiter memory) implements ServerInterceptor {
@@ -39,11 +39,12 @@ public record ResponseSizeLimiter(ResponseMemoryLimiter memory) implements Serve
     public <Q, A> ServerCall.Listener<Q> interceptCall(
             ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
         var method = call.getMethodDescriptor();
+        var encode = ProduceServiceGrpc.getEncodeMethod().getFullMethodName();
         boolean hasRecords =
                 ProduceServiceGrpc.SERVICE_NAME.equals(method.getServiceName())
                         || FetchServiceGrpc.SERVICE_NAME.equals(method.getServiceName())
                         || DeliveryStreams.contains(method);
-        if (hasRecords) {
+        if (hasRecords && !method.getFullMethodName().equals(encode)) {
             return next.startCall(call, headers);
         }
         var counted = new CountedCall<>(call, memory, CallerInterceptor.caller());

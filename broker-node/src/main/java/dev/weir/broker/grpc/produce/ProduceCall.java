@@ -27,8 +27,8 @@ import java.util.UUID;
 public abstract class ProduceCall implements ProduceBatchListener {
 
     private final MemoryBudget budget;
-    private final long memoryBytes;
     private final RequestMeters meters;
+    private long memoryBytes;
 
     // Set before the batch is submitted, for its receipt.
     private @Nullable UUID topicId;
@@ -53,6 +53,11 @@ public abstract class ProduceCall implements ProduceBatchListener {
 
     /// Responds to a request that has failed. Nothing was stored unless the error says otherwise.
     protected abstract void respond(ApiError error);
+
+    /// Takes over further memory of the budget, before the request is submitted or rejected.
+    final void addMemory(long bytes) {
+        memoryBytes += bytes;
+    }
 
     final void expectReceipt(UUID topicId, int partition, boolean isAtLeastOnce) {
         this.topicId = topicId;

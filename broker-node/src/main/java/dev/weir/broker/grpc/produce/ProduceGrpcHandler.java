@@ -3,6 +3,8 @@ package dev.weir.broker.grpc.produce;
 
 import dev.weir.api.v1.AppendRequest;
 import dev.weir.api.v1.AppendResponse;
+import dev.weir.api.v1.EncodeRequest;
+import dev.weir.api.v1.EncodeResponse;
 import dev.weir.api.v1.InitProducerRequest;
 import dev.weir.api.v1.InitProducerResponse;
 import dev.weir.api.v1.ProduceRequest;
@@ -10,6 +12,7 @@ import dev.weir.api.v1.ProduceResponse;
 import dev.weir.api.v1.ProduceServiceGrpc;
 import dev.weir.api.v1.Receipt;
 import dev.weir.api.v1.RecordPosition;
+import dev.weir.api.v1.RecordSet;
 import dev.weir.broker.foundation.error.ApiError;
 import dev.weir.broker.foundation.error.ApiException;
 import dev.weir.broker.foundation.error.Failures;
@@ -18,6 +21,7 @@ import dev.weir.broker.foundation.limits.OverloadErrors;
 import dev.weir.broker.foundation.net.ApiErrorMapper;
 import dev.weir.broker.foundation.security.RequestContext;
 import dev.weir.broker.grpc.CallerInterceptor;
+import dev.weir.broker.service.produce.ProduceSession;
 import dev.weir.broker.service.produce.ProducerIdService;
 import dev.weir.common.security.QuotaKey;
 import dev.weir.time.Clock;
@@ -29,11 +33,13 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
 
-/// Implements the `weir.v1.ProduceService` gRPC API: produce streams, unary appends and producer id
-/// allocation. Never blocks; encoding and decompression run on worker threads.
+/// Implements the `weir.v1.ProduceService` gRPC API: produce streams, unary appends, encoding from
+/// JSON, and producer id allocation. Never blocks; encoding and decompression run on workers.
 public final class ProduceGrpcHandler extends ProduceServiceGrpc.ProduceServiceImplBase {
 
     private static final CompletableFuture<?> NO_DELAY = CompletableFuture.completedFuture(null);
+
+    private static final int MAX_ENCODE_RECORDS = 10_000;
 
     private final GrpcProduceDependencies context;
 
@@ -70,7 +76,19 @@ public final class ProduceGrpcHandler extends ProduceServiceGrpc.ProduceServiceI
             return;
         }
         long memoryBytes = ProduceRequestDispatcher.memoryBytes(produce);
-        Runnable admitted = () -> append(produce, caller, responseObserver, memoryBytes, delay);
+        admit(
+                caller,
+                memoryBytes,
+                responseObserver,
+                () -> append(produce, caller, responseObserver, memoryBytes, delay));
+    }
+
+    /// Runs `admitted` once the memory of a call is counted, or rejects the call.
+    private void admit(
+            RequestContext caller,
+            long memoryBytes,
+            StreamObserver<?> responseObserver,
+            Runnable admitted) {
         switch (context.budget(caller).acquire(memoryBytes, admitted)) {
             case ADMITTED -> admitted.run();
             case QUEUED -> context.meters(caller).budgetWait();
@@ -126,6 +144,25 @@ public final class ProduceGrpcHandler extends ProduceServiceGrpc.ProduceServiceI
                 };
         long nowMs = Clock.SYSTEM.monotonicMs();
         long deadlineMs = nowMs + caller.timeoutMs(nowMs, ApiLimits.ACK_TIMEOUT_MS);
+        if (!ProduceRequestDispatcher.hasJson(produce)) {
+            submit(produce, session, deadlineMs, call);
+            return;
+        }
+        var encoded =
+                context.dispatcher().encodeJson(produce, caller.withDeadline(deadlineMs), call);
+        var _ =
+                encoded.whenComplete(
+                        (request, failure) -> {
+                            if (failure == null) {
+                                submit(request, session, deadlineMs, call);
+                            } else {
+                                call.reject(Failures.toError("the produce request", failure));
+                            }
+                        });
+    }
+
+    private void submit(
+            ProduceRequest produce, ProduceSession session, long deadlineMs, ProduceCall call) {
         Runnable dispatch = () -> context.dispatcher().produce(produce, session, deadlineMs, call);
         if (!ProduceRequestDispatcher.needsWorker(produce)) {
             dispatch.run();
@@ -136,6 +173,60 @@ public final class ProduceGrpcHandler extends ProduceServiceGrpc.ProduceServiceI
         } catch (RejectedExecutionException full) {
             call.reject(OverloadErrors.ofWorkers());
         }
+    }
+
+    @Override
+    public void encode(EncodeRequest request, StreamObserver<EncodeResponse> responseObserver) {
+        ((ServerCallStreamObserver<?>) responseObserver).setOnCancelHandler(() -> {});
+        var caller = CallerInterceptor.caller();
+        if (request.getRecordsCount() > MAX_ENCODE_RECORDS) {
+            var problem =
+                    "must have at most %d entries, not %d"
+                            .formatted(MAX_ENCODE_RECORDS, request.getRecordsCount());
+            reject(responseObserver, caller, ApiError.badField("records", problem));
+            return;
+        }
+        var set = JsonRecordMessages.toRecordSet(request);
+        long memoryBytes = ProduceRequestDispatcher.memoryBytes(set, request.getSerializedSize());
+        admit(
+                caller,
+                memoryBytes,
+                responseObserver,
+                () -> encode(set, caller, memoryBytes, responseObserver));
+    }
+
+    private void encode(
+            RecordSet set,
+            RequestContext caller,
+            long memoryBytes,
+            StreamObserver<EncodeResponse> responseObserver) {
+        var service = context.dispatcher().produceService();
+        var timed = caller.withTimeout(Clock.SYSTEM.monotonicMs(), ApiLimits.ACK_TIMEOUT_MS);
+        var result =
+                service.encodeJson(
+                        timed,
+                        null,
+                        JsonRecordMessages.schemas(set),
+                        JsonRecordMessages.keysAndValues(set));
+        var _ =
+                result.whenComplete(
+                        (encoded, failure) -> {
+                            if (failure != null) {
+                                context.budget(caller).release(memoryBytes);
+                                reject(
+                                        responseObserver,
+                                        caller,
+                                        Failures.toError("Encode", failure));
+                                return;
+                            }
+                            // From here on, the records count towards the memory for responses.
+                            context.budget(caller).release(memoryBytes + encoded.chargedBytes());
+                            var records = JsonRecordMessages.withEncoded(set, encoded.records());
+                            var response = EncodeResponse.newBuilder();
+                            complete(
+                                    responseObserver,
+                                    response.addAllRecords(records.getRecordsList()).build());
+                        });
     }
 
     @Override

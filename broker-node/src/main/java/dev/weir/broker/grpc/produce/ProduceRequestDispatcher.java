@@ -2,12 +2,14 @@
 package dev.weir.broker.grpc.produce;
 
 import dev.weir.api.v1.ProduceRequest;
+import dev.weir.api.v1.RecordSet;
 import dev.weir.broker.foundation.error.ApiError;
 import dev.weir.broker.foundation.error.ApiException;
 import dev.weir.broker.foundation.error.Failures;
 import dev.weir.broker.foundation.limits.request.ParsedRequestLimits;
 import dev.weir.broker.foundation.net.TopicRefs;
 import dev.weir.broker.foundation.net.WritableBytes;
+import dev.weir.broker.foundation.security.RequestContext;
 import dev.weir.broker.foundation.security.ResolvedTopic;
 import dev.weir.broker.grpc.produce.ProtoRecordBatchEncoder.Partitioner;
 import dev.weir.broker.service.produce.ProduceService;
@@ -20,6 +22,7 @@ import dev.weir.replica.core.ProduceCondition;
 import org.jspecify.annotations.Nullable;
 
 import java.util.OptionalInt;
+import java.util.concurrent.CompletableFuture;
 
 /// Converts gRPC produce requests to record batches, appends them through a [ProduceSession], and
 /// reports the results to a [ProduceCall]. Serves both streams and unary calls.
@@ -61,11 +64,68 @@ public final class ProduceRequestDispatcher {
         if (!request.hasRecords()) {
             return sizeBytes;
         }
+        return memoryBytes(request.getRecords(), sizeBytes);
+    }
+
+    /// Like [#memoryBytes(ProduceRequest)], for the records of a request of `sizeBytes`. JSON
+    /// records are held once more, in their encoded form.
+    static long memoryBytes(RecordSet records, long sizeBytes) {
         long parts = 0;
-        for (var record : request.getRecords().getRecordsList()) {
+        for (var record : records.getRecordsList()) {
             parts += 2 + record.getHeadersCount();
         }
-        return 3 * sizeBytes + parts * ParsedRequestLimits.PART_BYTES;
+        long objectBytes = sizeBytes + parts * ParsedRequestLimits.PART_BYTES;
+        return 2 * sizeBytes + (JsonRecordMessages.isJson(records) ? 2 : 1) * objectBytes;
+    }
+
+    /// Returns whether the request must pass through [#encodeJson] before it is executed.
+    static boolean hasJson(ProduceRequest request) {
+        return JsonRecordMessages.isJson(recordSet(request));
+    }
+
+    private static RecordSet recordSet(ProduceRequest request) {
+        return request.hasConditional()
+                ? request.getConditional().getRecords()
+                : request.getRecords();
+    }
+
+    /// Encodes the JSON records of a request with their schemas, by the caller's deadline.
+    ///
+    /// @param call takes over the memory by which the records grow
+    /// @return a request without JSON; fails with an [ApiException]
+    CompletableFuture<ProduceRequest> encodeJson(
+            ProduceRequest request, RequestContext caller, ProduceCall call) {
+        if (!hasJson(request)) {
+            return CompletableFuture.completedFuture(request);
+        }
+        var set = recordSet(request);
+        try {
+            return produceService
+                    .encodeJson(
+                            caller,
+                            TopicRefs.key(request.getTopic()),
+                            JsonRecordMessages.schemas(set),
+                            JsonRecordMessages.keysAndValues(set))
+                    .thenApply(
+                            encoded -> {
+                                call.addMemory(encoded.chargedBytes());
+                                return withRecords(
+                                        request,
+                                        JsonRecordMessages.withEncoded(set, encoded.records()));
+                            });
+        } catch (RuntimeException | Error e) {
+            return CompletableFuture.failedFuture(e);
+        }
+    }
+
+    private static ProduceRequest withRecords(ProduceRequest request, RecordSet records) {
+        var result = request.toBuilder();
+        if (request.hasConditional()) {
+            result.getConditionalBuilder().setRecords(records);
+        } else {
+            result.setRecords(records);
+        }
+        return result.build();
     }
 
     /// Executes a request. The request cannot be reused, because its batch is modified in place.
@@ -75,6 +135,7 @@ public final class ProduceRequestDispatcher {
     public void produce(
             ProduceRequest received, ProduceSession session, long deadlineMs, ProduceCall call) {
         var request = withoutCondition(received);
+        session.onRequest();
         Runnable append;
         try {
             var topic = session.topic(TopicRefs.key(request.getTopic()));

@@ -14,6 +14,7 @@ import dev.weir.broker.cluster.routing.model.PartitionCount;
 import dev.weir.broker.cluster.routing.wire.PartitionCountProtos;
 import dev.weir.broker.foundation.error.ApiError;
 import dev.weir.broker.foundation.error.ErrorReason;
+import dev.weir.broker.foundation.error.Failures;
 import dev.weir.broker.foundation.error.StreamErrors;
 import dev.weir.broker.foundation.limits.ApiLimits;
 import dev.weir.broker.foundation.limits.OpenStreamRegistry;
@@ -34,6 +35,7 @@ import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
 
@@ -51,6 +53,8 @@ import java.util.concurrent.atomic.AtomicBoolean;
 final class ProduceStream implements StreamObserver<ProduceRequest>, OpenStreamRegistry.Stream {
 
     private static final int UNSET = -1;
+    private static final CompletableFuture<?> NO_JSON_ENCODING =
+            CompletableFuture.completedFuture(null);
 
     private final GrpcProduceDependencies context;
     private final RequestContext caller;
@@ -65,6 +69,9 @@ final class ProduceStream implements StreamObserver<ProduceRequest>, OpenStreamR
 
     private final ProduceStreamThrottle throttle;
     private final AtomicBoolean closed = new AtomicBoolean();
+
+    /// Completes when no request is being encoded from JSON or waits behind such a request.
+    private volatile CompletableFuture<?> jsonEncoding = NO_JSON_ENCODING;
 
     @GuardedBy("this")
     private long creditBytes;
@@ -203,6 +210,39 @@ final class ProduceStream implements StreamObserver<ProduceRequest>, OpenStreamR
 
     private void process(ProduceRequest request, int size, long memoryBytes) {
         var pending = new PendingRequest(request, size, memoryBytes);
+        var earlier = jsonEncoding;
+        if (!earlier.isDone()) {
+            encodeJsonAfter(earlier, request, pending);
+        } else if (ProduceRequestDispatcher.hasJson(request)) {
+            encodeJsonAfter(NO_JSON_ENCODING, request, pending);
+        } else {
+            submit(request, pending);
+        }
+    }
+
+    private void encodeJsonAfter(
+            CompletableFuture<?> earlier, ProduceRequest request, PendingRequest pending) {
+        var timed = caller.withDeadline(Clock.SYSTEM.monotonicMs() + ackTimeoutMs);
+        jsonEncoding =
+                earlier.thenCompose(_ -> context.dispatcher().encodeJson(request, timed, pending))
+                        .thenAccept(encoded -> submit(encoded, pending))
+                        .exceptionallyCompose(failure -> onEncodingFailed(pending, failure));
+    }
+
+    /// Passes a temporary error on to the waiting requests, which would otherwise be stored before
+    /// the retry of this one.
+    private static CompletableFuture<Void> onEncodingFailed(
+            PendingRequest pending, Throwable failure) {
+        var error = Failures.toError("the produce request", failure);
+        pending.reject(error);
+        return switch (error.reason()) {
+            case SCHEMA_REGISTRY_UNAVAILABLE, NODE_OVERLOADED ->
+                    CompletableFuture.failedFuture(failure);
+            default -> CompletableFuture.completedFuture(null);
+        };
+    }
+
+    private void submit(ProduceRequest request, PendingRequest pending) {
         if (!ProduceRequestDispatcher.needsWorker(request) && encoding.isIdle()) {
             dispatch(request, pending);
             return;

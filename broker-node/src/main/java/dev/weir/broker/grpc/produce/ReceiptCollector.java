@@ -7,6 +7,7 @@ import dev.weir.api.v1.RecordSet;
 import dev.weir.broker.foundation.error.ApiError;
 import dev.weir.broker.grpc.produce.ProtoRecordBatchEncoder.EncodedBatch;
 import dev.weir.broker.service.produce.ProduceBatchListener;
+import dev.weir.broker.service.produce.validation.InvalidRecordErrors;
 
 import org.jspecify.annotations.Nullable;
 
@@ -67,7 +68,10 @@ final class ReceiptCollector {
 
             @Override
             public void onRejected(ApiError error) {
-                onOutcome(index, new Outcome.Rejected(error));
+                var indexes = batches.get(index).recordIndexes();
+                onOutcome(
+                        index,
+                        new Outcome.Rejected(InvalidRecordErrors.mapIndex(error, indexes::get)));
             }
 
             @Override

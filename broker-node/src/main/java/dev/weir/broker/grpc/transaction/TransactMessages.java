@@ -12,6 +12,7 @@ import dev.weir.broker.foundation.error.ApiError;
 import dev.weir.broker.foundation.error.ApiException;
 import dev.weir.broker.foundation.net.ApiErrorMapper;
 import dev.weir.broker.foundation.net.TopicRefs;
+import dev.weir.broker.grpc.produce.JsonRecordMessages;
 import dev.weir.broker.grpc.produce.ProtoRecordBatchEncoder;
 import dev.weir.broker.service.transaction.session.OutputRecord;
 import dev.weir.broker.service.transaction.session.SessionRequest;
@@ -99,7 +100,8 @@ public final class TransactMessages {
                 TopicRefs.key(output.getTopic()),
                 output.hasPartition() ? OptionalInt.of(output.getPartition()) : OptionalInt.empty(),
                 ProtoRecordBatchEncoder.compression(set),
-                records);
+                records,
+                JsonRecordMessages.schemas(set));
     }
 
     static TransactResponse started(ProducerIdentity producer) {

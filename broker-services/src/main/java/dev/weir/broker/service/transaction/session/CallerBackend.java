@@ -11,6 +11,8 @@ import dev.weir.broker.foundation.security.ResolvedTopic;
 import dev.weir.broker.service.group.model.TransactionalOffsetCommit;
 import dev.weir.broker.service.produce.ProduceBatchListener;
 import dev.weir.broker.service.produce.ProduceSession;
+import dev.weir.broker.service.produce.encoding.EncodedRecords;
+import dev.weir.broker.service.produce.encoding.KeyAndValue;
 import dev.weir.broker.service.transaction.core.TransactionResult;
 import dev.weir.replica.core.Acks;
 import dev.weir.replica.core.ProduceReceipt;
@@ -88,7 +90,20 @@ final class CallerBackend implements TransactionBackend {
 
     @Override
     public ResolvedTopic topic(RequestedTopic topic) {
+        produce.onRequest();
         return produce.topic(topic);
+    }
+
+    @Override
+    public CompletableFuture<EncodedRecords> encodeJson(
+            SessionRequest.Write write, long deadlineMs) {
+        var records =
+                write.records().stream()
+                        .map(each -> new KeyAndValue(each.key(), each.value()))
+                        .toList();
+        return services.produce()
+                .encodeJson(
+                        caller.withDeadline(deadlineMs), write.topic(), write.schemas(), records);
     }
 
     @Override

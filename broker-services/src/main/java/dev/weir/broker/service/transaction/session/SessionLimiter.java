@@ -75,9 +75,12 @@ final class SessionLimiter implements AutoCloseable {
     /// Counts memory without waiting, even above the limits.
     void charge(long memoryBytes) {
         budget.charge(memoryBytes);
-        synchronized (this) {
-            heldBytes += memoryBytes;
-        }
+        adopt(memoryBytes);
+    }
+
+    /// Takes over memory that has been acquired from the budget directly.
+    synchronized void adopt(long memoryBytes) {
+        heldBytes += memoryBytes;
     }
 
     /// Runs `read` as soon as the stream may take another request.

@@ -5,10 +5,13 @@ import dev.weir.broker.foundation.error.ApiError;
 import dev.weir.broker.foundation.limits.request.ParsedRequestLimits;
 import dev.weir.broker.foundation.security.RequestedTopic;
 import dev.weir.broker.service.group.model.OffsetToSet;
+import dev.weir.broker.service.produce.encoding.KeyAndValue;
+import dev.weir.broker.service.produce.encoding.RecordSchemas;
 import dev.weir.broker.service.transaction.model.TransactionErrors;
 import dev.weir.record.Compression;
 import dev.weir.replica.core.ProducerIdentity;
 
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
@@ -56,11 +59,13 @@ public sealed interface SessionRequest {
     ///
     /// @param partition if empty, records are partitioned by key, and all records of the
     ///   transaction without a key go to one partition of the topic
+    /// @param schemas selects the parts of the records that are JSON and must be encoded first
     record Write(
             RequestedTopic topic,
             OptionalInt partition,
             Compression compression,
-            List<OutputRecord> records)
+            List<OutputRecord> records,
+            RecordSchemas schemas)
             implements SessionRequest {
 
         @Override
@@ -70,7 +75,25 @@ public sealed interface SessionRequest {
 
         @Override
         public long memoryBytes() {
-            return partBytes(topic) + records.stream().mapToLong(OutputRecord::memoryBytes).sum();
+            return partBytes(topic)
+                    + schemas.memoryBytes()
+                    + records.stream().mapToLong(OutputRecord::memoryBytes).sum();
+        }
+
+        /// Returns a copy that has the encoded keys and values, and selects no schemas.
+        Write withEncoded(List<KeyAndValue> encoded) {
+            var result = new ArrayList<OutputRecord>(records.size());
+            for (var record : records) {
+                var parts = encoded.get(result.size());
+                var headers =
+                        record.headers().stream()
+                                .filter(header -> !schemas.supersedesHeader(header.key()))
+                                .toList();
+                result.add(
+                        new OutputRecord(
+                                record.timestampMs(), parts.key(), parts.value(), headers));
+            }
+            return new Write(topic, partition, compression, result, RecordSchemas.NONE);
         }
     }
 

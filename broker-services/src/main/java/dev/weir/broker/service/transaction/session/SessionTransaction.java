@@ -56,9 +56,14 @@ final class SessionTransaction {
         return hasRequests;
     }
 
+    /// Returns whether the transaction cannot commit, so that [#write] drops its records.
+    boolean hasFailed() {
+        return offsets.isCompletedExceptionally();
+    }
+
     void write(SessionRequest.Write write) {
         hasRequests = true;
-        if (offsets.isCompletedExceptionally()) {
+        if (hasFailed()) {
             release.accept(write.memoryBytes());
             return;
         }
@@ -89,7 +94,7 @@ final class SessionTransaction {
     /// Prevents the transaction from committing.
     void fail(ApiError error) {
         hasRequests = true;
-        if (!offsets.isCompletedExceptionally()) {
+        if (!hasFailed()) {
             offsets = CompletableFuture.failedFuture(new ApiException(error));
         }
     }

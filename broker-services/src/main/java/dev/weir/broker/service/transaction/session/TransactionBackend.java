@@ -3,6 +3,7 @@ package dev.weir.broker.service.transaction.session;
 
 import dev.weir.broker.foundation.security.RequestedTopic;
 import dev.weir.broker.foundation.security.ResolvedTopic;
+import dev.weir.broker.service.produce.encoding.EncodedRecords;
 import dev.weir.broker.service.transaction.core.TransactionResult;
 import dev.weir.replica.core.ProducerIdentity;
 import dev.weir.time.Clock;
@@ -44,8 +45,13 @@ interface TransactionBackend extends AutoCloseable {
     CompletableFuture<Void> commitOffsets(
             String transactionalId, ProducerIdentity producer, SessionRequest.Offsets offsets);
 
-    /// Resolves a topic that the client may write to.
+    /// Resolves a topic that the client may write to. Called once for each write.
     ResolvedTopic topic(RequestedTopic topic);
+
+    /// Encodes the JSON records of a write with their schemas.
+    ///
+    /// @param deadlineMs monotonic time
+    CompletableFuture<EncodedRecords> encodeJson(SessionRequest.Write write, long deadlineMs);
 
     /// Chooses a partition for records without a key.
     int keylessPartition(ResolvedTopic topic);

@@ -4,6 +4,7 @@ package dev.weir.broker.service.transaction.session;
 import dev.weir.broker.foundation.error.ApiError;
 import dev.weir.broker.foundation.error.ErrorReason;
 import dev.weir.broker.foundation.error.Failures;
+import dev.weir.broker.service.produce.encoding.EncodedRecords;
 import dev.weir.mailbox.SerialExecutor;
 import dev.weir.replica.core.ProducerIdentity;
 
@@ -66,6 +67,8 @@ public final class TransactionSession {
     private enum State {
         /// The next request can be handled.
         READY,
+        /// The JSON records of a write are being encoded.
+        ENCODING,
         /// A commit is waiting for its writes and offsets.
         STORING,
         /// A request to the coordinator is in flight.
@@ -187,7 +190,7 @@ public final class TransactionSession {
             return;
         }
         switch (request) {
-            case SessionRequest.Write write -> current.write(write);
+            case SessionRequest.Write write -> write(current, write);
             case SessionRequest.Offsets offsets -> current.commitOffsets(offsets);
             case SessionRequest.Refused(var error) -> current.fail(error);
             case SessionRequest.Commit() -> commit(current);
@@ -224,6 +227,46 @@ public final class TransactionSession {
 
     private void begin(String transactionalId, ProducerIdentity producer) {
         transaction = new SessionTransaction(backend, transactionalId, producer, limiter::release);
+    }
+
+    /// Holds back later requests while JSON records are encoded, so that they stay in order.
+    private void write(SessionTransaction current, SessionRequest.Write write) {
+        if (write.schemas().isEmpty() || current.hasFailed()) {
+            current.write(write);
+            return;
+        }
+        state = State.ENCODING;
+        var result =
+                RetryingCall.start(
+                        backend.clock(),
+                        backend.scheduler(),
+                        () -> isClosing,
+                        deadlineMs -> backend.encodeJson(write, deadlineMs));
+        var _ =
+                result.whenComplete(
+                        (encoded, failure) ->
+                                executor.run(() -> onEncoded(current, write, encoded, failure)));
+    }
+
+    private void onEncoded(
+            SessionTransaction current,
+            SessionRequest.Write json,
+            EncodedRecords encoded,
+            @Nullable Throwable failure) {
+        long growthBytes = failure == null ? encoded.chargedBytes() : 0;
+        limiter.adopt(growthBytes);
+        if (state != State.CLOSED) {
+            state = State.READY;
+            if (failure == null) {
+                var write = json.withEncoded(encoded.records());
+                limiter.charge(write.memoryBytes());
+                current.write(write);
+            } else {
+                current.fail(Failures.toError("the transaction", failure));
+            }
+        }
+        limiter.release(json.memoryBytes() + growthBytes);
+        advance();
     }
 
     private void commit(SessionTransaction current) {

@@ -4,7 +4,9 @@ package dev.weir.broker.service.transaction.session;
 import dev.weir.broker.foundation.error.ApiError;
 import dev.weir.broker.foundation.error.ApiException;
 import dev.weir.broker.foundation.error.ErrorReason;
+import dev.weir.broker.foundation.error.Failures;
 import dev.weir.broker.foundation.security.ResolvedTopic;
+import dev.weir.broker.service.produce.validation.InvalidRecordErrors;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.mailbox.SerialExecutor;
 import dev.weir.record.Compression;
@@ -24,6 +26,7 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.LongConsumer;
+import java.util.stream.IntStream;
 
 /// Acts as a transactional producer inside the broker: encodes the records of one client
 /// transaction into batches, and appends them to their partitions.
@@ -71,6 +74,10 @@ final class TransactionWriter {
     private static final class Batch {
         final RecordBatchBuilder builder;
         final Compression compression;
+
+        /// The index of each record in its write request, for errors.
+        final IntStream.Builder requestIndexes = IntStream.builder();
+
         long memoryBytes;
         boolean isFull;
 
@@ -147,12 +154,14 @@ final class TransactionWriter {
                 // Sending after the writes that are already queued combines them.
                 executor.run(this::sendAdded);
             }
+            int index = 0;
             for (var record : write.records()) {
                 var id = topic.partition(partitionOf(record, write, topic));
                 var queue =
                         partitions.computeIfAbsent(
                                 id, _ -> new PartitionQueue(topic, id.partition()));
                 enqueue(queue, record, write.compression(), maxBatchBytes);
+                queue.waiting.getLast().requestIndexes.add(index++);
                 unusedBytes -= record.memoryBytes();
                 added.add(queue);
             }
@@ -226,6 +235,7 @@ final class TransactionWriter {
             fail(e);
             return;
         }
+        var indexes = queue.waiting.getFirst().requestIndexes;
         long memoryBytes = queue.waiting.removeFirst().memoryBytes;
         queue.isSending = true;
         queue.nextSequence = (queue.nextSequence + recordCount) & Integer.MAX_VALUE;
@@ -243,7 +253,13 @@ final class TransactionWriter {
                                                 deadlineMs))
                         .whenComplete(
                                 (_, failure) ->
-                                        executor.run(() -> onResult(queue, memoryBytes, failure)));
+                                        executor.run(
+                                                () ->
+                                                        onResult(
+                                                                queue,
+                                                                memoryBytes,
+                                                                indexes,
+                                                                failure)));
     }
 
     /// A leader modifies the batch, and may still be replicating it after a failed attempt.
@@ -251,10 +267,16 @@ final class TransactionWriter {
         return ByteBuffer.allocate(batch.remaining()).put(batch.duplicate()).flip();
     }
 
-    private void onResult(PartitionQueue queue, long memoryBytes, @Nullable Throwable failure) {
+    private void onResult(
+            PartitionQueue queue,
+            long memoryBytes,
+            IntStream.Builder requestIndexes,
+            @Nullable Throwable failure) {
         release.accept(memoryBytes);
         if (failure != null) {
-            fail(failure);
+            var error = Failures.toError("the transaction", failure);
+            var indexes = requestIndexes.build().toArray();
+            fail(new ApiException(InvalidRecordErrors.mapIndex(error, index -> indexes[index])));
             return;
         }
         queue.isSending = false;

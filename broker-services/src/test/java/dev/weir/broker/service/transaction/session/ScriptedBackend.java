@@ -13,6 +13,9 @@ import dev.weir.broker.foundation.security.Principal;
 import dev.weir.broker.foundation.security.RequestContext;
 import dev.weir.broker.foundation.security.RequestedTopic;
 import dev.weir.broker.foundation.security.ResolvedTopic;
+import dev.weir.broker.service.produce.encoding.EncodedRecords;
+import dev.weir.broker.service.produce.encoding.KeyAndValue;
+import dev.weir.broker.service.produce.encoding.RecordSchemas;
 import dev.weir.broker.service.transaction.core.TransactionResult;
 import dev.weir.common.security.QuotaKey;
 import dev.weir.record.Compression;
@@ -73,7 +76,19 @@ final class ScriptedBackend implements TransactionBackend, Scheduler {
                 new RequestedTopic.ByName(topic),
                 OptionalInt.of(partition),
                 Compression.NONE,
-                records);
+                records,
+                RecordSchemas.NONE);
+    }
+
+    static SessionRequest.Write jsonWrite() {
+        var plain = write(0, "{}");
+        var latest = new RecordSchemas.Selector(OptionalInt.empty(), "", 0, "");
+        return new SessionRequest.Write(
+                plain.topic(),
+                plain.partition(),
+                plain.compression(),
+                plain.records(),
+                new RecordSchemas(null, latest));
     }
 
     static SessionRequest.Offsets offsets(String group) {
@@ -99,6 +114,13 @@ final class ScriptedBackend implements TransactionBackend, Scheduler {
 
     void complete(String call) {
         take(call).complete(null);
+    }
+
+    /// Completes the encoding of a [#jsonWrite], which makes its record larger.
+    void encoded() {
+        budget.charge(300);
+        var record = new KeyAndValue(null, ByteBuffer.allocate(100));
+        take("encode").complete(new EncodedRecords(List.of(record), 300));
     }
 
     void initialized(String call, int epoch) {
@@ -173,6 +195,12 @@ final class ScriptedBackend implements TransactionBackend, Scheduler {
             throw new ApiException(ApiError.of(ErrorReason.ACL_DENIED, "scripted"));
         }
         return new ResolvedTopic(new UUID(0, 1), "t", 2);
+    }
+
+    @Override
+    public CompletableFuture<EncodedRecords> encodeJson(
+            SessionRequest.Write write, long deadlineMs) {
+        return call("encode", EncodedRecords.class);
     }
 
     @Override

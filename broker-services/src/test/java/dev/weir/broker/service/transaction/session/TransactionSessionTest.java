@@ -61,6 +61,34 @@ class TransactionSessionTest implements TransactionSession.Listener {
     }
 
     @Test
+    void laterRequestsWaitUntilJsonIsEncoded() {
+        start();
+        send(ScriptedBackend.jsonWrite(), write(0, "b", "c"), COMMIT);
+
+        backend.fail("encode", ErrorReason.SCHEMA_REGISTRY_UNAVAILABLE);
+        backend.runTimers();
+        assertThat(backend.pending()).containsExactly("encode");
+        backend.encoded();
+        backend.complete("append e0 p0 s0 n1");
+        backend.complete("append e0 p0 s1 n2");
+
+        assertThat(backend.pending()).containsExactly("commit e0");
+        assertThat(backend.budget.usedBytes()).isZero();
+    }
+
+    @Test
+    void closeDuringEncodingReleasesTheMemoryAndWritesNothing() {
+        start();
+        send(ScriptedBackend.jsonWrite(), COMMIT);
+
+        session.close(ApiError.of(ErrorReason.NODE_STOPPING, "stopping"));
+        backend.encoded();
+
+        assertThat(backend.pending()).containsExactly("abandon e0");
+        assertThat(backend.budget.usedBytes()).isZero();
+    }
+
+    @Test
     void commitWaitsForEveryWriteAndOffset() {
         start();
         send(write(0, "a"), write(1, "b"), offsets("first"), offsets("second"), COMMIT);
