@@ -148,6 +148,7 @@ final class ErrorsDocGenerator {
                 | `producer_id` | `OUT_OF_ORDER_SEQUENCE`, `UNKNOWN_PRODUCER_ID`; `PRODUCER_FENCED`, for a batch | The producer ID of the rejected batch. |
                 | `expected_sequence`, `actual_sequence` | `OUT_OF_ORDER_SEQUENCE` | The sequence number that the next new batch must have, and the one that was received. |
                 | `isr`, `min_insync_replicas` | `NOT_ENOUGH_REPLICAS` | The current and the required number of in-sync replicas. |
+                | `record_index` | `INVALID_RECORD`, for a schema violation | The position of the first invalid record in its batch or `RecordSet`, from 0. |
                 | `stored_partitions` | Any reason, for a `RecordSet` whose records went to several partitions | The partitions that stored their records despite the error. |
                 | `rejected_partitions` | `FENCED_MEMBER_EPOCH` | The partitions whose offsets were not committed, as a comma-separated list of `TOPIC-PARTITION`. |
                 | `topic`, `partition` | `STORED_BATCH_CORRUPT` | The topic name and the number of the corrupt partition. |
