@@ -25,6 +25,8 @@ import picocli.CommandLine.Command;
             LatencyScenario.class,
             TransactionScenario.class,
             QueueScenario.class,
+            ValidationScenario.class,
+            SchemaLookupScenario.class,
             FailoverScenario.class,
             BaselineScenario.class,
             FlushScenario.class

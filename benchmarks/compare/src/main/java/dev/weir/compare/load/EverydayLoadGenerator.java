@@ -83,6 +83,11 @@ public final class EverydayLoadGenerator implements AutoCloseable {
         return (received.get() - before) / load.groups();
     }
 
+    /// Returns the number of records that have been sent.
+    public long sentRecords() {
+        return sent;
+    }
+
     /// Waits until every group has received every record.
     ///
     /// @throws IllegalStateException if that takes two minutes, because a record is lost or failed
