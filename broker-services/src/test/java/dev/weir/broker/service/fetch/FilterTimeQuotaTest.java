@@ -29,7 +29,9 @@ class FilterTimeQuotaTest {
             assertThat(node.service.throttledIfForwarded(caller, () -> done)).isCompleted();
             var filter = new FilterSpec(FilterSpec.Mode.REGEX, "a{100}");
 
-            node.service.workers(caller, filter).execute(() -> RecordMatcher.compile(filter));
+            node.service
+                    .workers(caller, filter, false)
+                    .execute(() -> RecordMatcher.compile(filter));
 
             await("a delay")
                     .until(() -> !node.service.throttledIfForwarded(caller, () -> done).isDone());
@@ -45,7 +47,9 @@ class FilterTimeQuotaTest {
             assertThat(quota.delayMs()).isZero();
             var filter = new FilterSpec(FilterSpec.Mode.REGEX, "a{100}");
 
-            node.service.workers(caller, filter).execute(() -> RecordMatcher.compile(filter));
+            node.service
+                    .workers(caller, filter, false)
+                    .execute(() -> RecordMatcher.compile(filter));
 
             await("a delay").until(() -> quota.delayMs() > 0);
         }
