@@ -408,6 +408,7 @@ public final class HttpConnection extends ChannelDuplexHandler {
         return response;
     }
 
+    @SuppressWarnings("FutureReturnValueIgnored") // thenCompose unwraps the nested future.
     private <T> CompletableFuture<T> onEventLoop(Supplier<CompletableFuture<T>> action) {
         if (channel.eventLoop().inEventLoop()) {
             return action.get();

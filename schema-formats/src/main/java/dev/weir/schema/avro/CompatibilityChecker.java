@@ -31,7 +31,7 @@ final class CompatibilityChecker {
                     CompatibilityRule.WRITER_FIELD_INVALID_DEFAULT_VALUE.at(
                             rootPath,
                             "Java consumers cannot apply the reader's aliases to a writer's schema"
-                                + " with an invalid default: "
+                                    + " with an invalid default: "
                                     + e.getMessage()));
         } catch (AvroRuntimeException e) {
             return List.of(

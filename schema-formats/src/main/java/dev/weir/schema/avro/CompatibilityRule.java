@@ -11,20 +11,20 @@ enum CompatibilityRule {
     MISSING_ENUM_SYMBOLS("Keep the symbols in both schemas, or give the reader's enum a default."),
     READER_FIELD_MISSING_DEFAULT_VALUE(
             "Give the field a default in the reader's schema, or an alias if it was renamed, or"
-                + " keep it in both schemas."),
+                    + " keep it in both schemas."),
     TYPE_MISMATCH(
             "Keep the type, use a union of both types in the reader's schema, or add a new field"
-                + " with a default."),
+                    + " with a default."),
     MISSING_UNION_BRANCH(
             "Keep the type in the reader's union, or give a renamed type its old full name as an"
-                + " alias."),
+                    + " alias."),
     READER_FIELD_INVALID_DEFAULT_VALUE(
             "Correct the default. In a union, put the default's type first."),
     WRITER_FIELD_INVALID_DEFAULT_VALUE(
             "Remove all aliases from the reader's schema, or correct the writer's default."),
     LOGICAL_TYPE_MISMATCH(
             "Keep the logical type, because readers do not convert the values, or add a new field"
-                + " with a default."),
+                    + " with a default."),
     AMBIGUOUS_ALIAS("Remove the alias.");
 
     private final String advice;

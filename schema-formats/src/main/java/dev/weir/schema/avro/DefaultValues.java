@@ -129,39 +129,39 @@ final class DefaultValues {
         if (value == null || depth > SchemaLimits.MAX_DEPTH) {
             return false;
         }
-        switch (type.getType()) {
+        return switch (type.getType()) {
             case RECORD -> {
                 for (Field field : type.getFields()) {
                     if (!isReadable(
                             field.schema(), fieldValue(field, value, budget), depth + 1, budget)) {
-                        return false;
+                        yield false;
                     }
                 }
-                return true;
+                yield true;
             }
             case ARRAY, MAP -> {
                 for (JsonNode item : value) {
                     if (!isReadable(children.getFirst(), item, depth + 1, budget)) {
-                        return false;
+                        yield false;
                     }
                 }
-                return value.isEmpty() || value.isArray() == (type.getType() == Schema.Type.ARRAY);
+                yield value.isEmpty() || value.isArray() == (type.getType() == Schema.Type.ARRAY);
             }
             case UNION -> {
                 for (Schema branch : children) {
                     if (isCandidate(branch, value)) {
-                        return isReadable(branch, value, depth, budget);
+                        yield isReadable(branch, value, depth, budget);
                     }
                 }
-                return false;
+                yield false;
             }
             default -> {
                 budget.spend(LibraryCost.steps(value.textValue()));
-                return type.getType() == Schema.Type.ENUM
+                yield type.getType() == Schema.Type.ENUM
                         ? type.hasEnumSymbol(value.textValue())
                         : isCandidate(type, value);
             }
-        }
+        };
     }
 
     /// Returns whether Apache Avro for Java tries to read a default as this type.

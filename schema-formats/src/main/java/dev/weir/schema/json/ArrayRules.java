@@ -75,7 +75,7 @@ record ArrayRules(
                                         + index
                                         + " that the reader's schema rejects.",
                         "Keep the items of the writer's schema. Append items only to a tuple that"
-                            + " forbids additional items."));
+                                + " forbids additional items."));
     }
 
     private void checkContains() {

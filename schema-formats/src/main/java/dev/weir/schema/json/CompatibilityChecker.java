@@ -274,7 +274,7 @@ final class CompatibilityChecker {
                                             + Types.describe(type)
                                             + " that the writer's schema allows.",
                             "Keep each alternative of the writer's schema, and change it only"
-                                + " compatibly."));
+                                    + " compatibly."));
         }
         if (union == Applicator.ONE_OF) {
             Pointer matched = match.pointer;
@@ -292,7 +292,7 @@ final class CompatibilityChecker {
                                                     + " in the reader's schema, which oneOf"
                                                     + " rejects.",
                                     "Use anyOf, or give each alternative a required property with"
-                                        + " its own const."));
+                                            + " its own const."));
                 }
             }
         }

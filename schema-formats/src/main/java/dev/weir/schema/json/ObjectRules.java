@@ -58,8 +58,8 @@ record ObjectRules(
                                                 + name
                                                 + "\", but the writer's schema does not.",
                                 "Remove the property from \"required\" in the reader's schema. A"
-                                    + " default is not enough, because most validators do not"
-                                    + " insert it."));
+                                        + " default is not enough, because most validators do not"
+                                        + " insert it."));
             }
         }
     }
@@ -94,7 +94,7 @@ record ObjectRules(
                                 + "\", and the reader's schema does not accept it as an additional"
                                 + " property.",
                 "Declare it as an optional property in the reader's schema, or allow it with"
-                    + " additionalProperties.");
+                        + " additionalProperties.");
     }
 
     private Violation added(String name, boolean isOpen) {

@@ -27,7 +27,7 @@ final class ScalarRules {
                                             + Types.describe(missing)
                                             + ", but the reader's schema does not.",
                             "Allow the type in the reader's schema, or use a new property for the"
-                                + " new type."));
+                                    + " new type."));
         }
         if (reader.values != null) {
             violations.add(Violation.stricter(reader, "enum", "ENUM_ARRAY_NARROWED"));

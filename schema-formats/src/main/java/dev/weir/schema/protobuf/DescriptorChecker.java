@@ -141,7 +141,7 @@ final class DescriptorChecker {
                 !message.getOptions().getMapEntry() || isValidMapEntry(message),
                 name,
                 "a map entry must consist of key = 1, which is an integer, bool or string, and"
-                    + " value = 2");
+                        + " value = 2");
         members(
                 name,
                 message.getNestedTypeList(),
