@@ -51,9 +51,10 @@ final class Payload {
     private static final String SERVICES = "META-INF/services/";
     private static final String VERSIONS = "META-INF/versions/";
 
-    /// Weir and gRPC use only the package `google.rpc` of Google's common protos.
+    /// Weir uses two packages of Google's common protos: `google.rpc` for errors, and
+    /// `google.type`, which registered Protobuf schemas can import.
     private static final String UNUSED_PROTOS =
-            "(com/)?google/(api|apps|cloud|geo|logging|longrunning|shopping|type)/.*";
+            "(com/)?google/(api|apps|cloud|geo|logging|longrunning|shopping)/.*";
 
     /// Entries up to this size are not compressed in the jar, which compresses each entry alone.
     /// They become much smaller when `pack.sh` compresses them together with their neighbors.

@@ -50,7 +50,7 @@ class BinaryIT {
     }
 
     @Test
-    void binaryIsUnder125MegabytesAndUnpacksIntoOneDirectory() throws IOException {
+    void binaryIsUnder150MegabytesAndUnpacksIntoOneDirectory() throws IOException {
         assertThat(WeirBinary.FILE)
                 .satisfies(file -> assertThat(Files.size(file)).isLessThan(MAX_SIZE_BYTES));
         assertThat(list(cacheIn(home)))
@@ -203,11 +203,45 @@ class BinaryIT {
             try (var page = URI.create(console.getAsString()).toURL().openStream()) {
                 assertThat(new String(page.readAllBytes(), UTF_8)).contains("<html");
             }
+            assertServesEverySchemaType(node);
 
             assertThat(node.stop()).isZero();
             assertThat(node.config().resolveSibling("server.log"))
                     .content()
                     .doesNotContain(" ERROR ", "Cannot preload");
+        }
+    }
+
+    /// The binary omits parts of the JDK and of the libraries that other tests have available.
+    private void assertServesEverySchemaType(DevNodeProcess node) throws IOException {
+        var schemas =
+                Map.of(
+                        "avro",
+                        """
+                        {"type":"record","name":"Order","fields":[{"name":"id","type":"int"}]}
+                        """,
+                        "protobuf",
+                        """
+                        syntax = "proto3";
+                        import "google/type/money.proto";
+                        message Order { int32 id = 1; google.type.Money price = 2; }
+                        """,
+                        "json",
+                        """
+                        {"type":"object","properties":{"id":{"type":"integer"}}}
+                        """);
+        var order = "{\"id\":7}\n".getBytes(UTF_8);
+        for (var schema : schemas.entrySet()) {
+            var type = schema.getKey();
+            var subject = type + "-value";
+            var file = Files.writeString(directory.resolve(type), schema.getValue()).toString();
+            node.run("schema", "register", subject, file, "--type", type).assertSucceeded();
+            node.run("topic", "create", type, "--partitions", "1").assertSucceeded();
+            node.runWithInput(order, "produce", type, "--schema", subject).assertSucceeded();
+
+            var read = node.run("consume", type, "--from-beginning", "--until-end", "--decode");
+
+            assertThat(read.assertSucceeded().outText()).startsWith("{\"id\":7");
         }
     }
 
