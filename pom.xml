@@ -469,10 +469,10 @@
         </exclusions>
       </dependency>
       <dependency>
-        <!-- The version that Okio uses; Wire requests an older one. -->
+        <!-- The version that Lincheck needs; Okio and Wire request older ones. -->
         <groupId>org.jetbrains.kotlin</groupId>
         <artifactId>kotlin-stdlib</artifactId>
-        <version>2.1.21</version>
+        <version>2.2.0</version>
       </dependency>
       <dependency>
         <groupId>com.networknt</groupId>
