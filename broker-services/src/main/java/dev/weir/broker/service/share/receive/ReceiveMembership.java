@@ -11,6 +11,7 @@ import dev.weir.broker.service.group.model.GroupApiErrors;
 import dev.weir.broker.service.group.share.core.ShareEvent;
 import dev.weir.broker.service.group.share.core.ShareResult;
 import dev.weir.broker.service.share.model.ShareService;
+import dev.weir.time.Clock;
 
 import org.jspecify.annotations.Nullable;
 
@@ -24,7 +25,6 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
-import java.util.function.LongSupplier;
 
 /// Keeps the client of a [ReceiveStream] in its share group by sending heartbeats for it, and
 /// learns the current ids of its topics from the responses.
@@ -45,7 +45,7 @@ final class ReceiveMembership {
     private final ShareService service;
     private final ReceiveOptions options;
     private final RequestContext caller;
-    private final LongSupplier clockMs;
+    private final Clock clock;
     private final Runnable wake;
     private final Consumer<ApiError> fail;
 
@@ -65,13 +65,13 @@ final class ReceiveMembership {
             ShareService service,
             ReceiveOptions options,
             RequestContext caller,
-            LongSupplier clockMs,
+            Clock clock,
             Runnable wake,
             Consumer<ApiError> fail) {
         this.service = service;
         this.options = options;
         this.caller = caller;
-        this.clockMs = clockMs;
+        this.clock = clock;
         this.wake = wake;
         this.fail = fail;
     }
@@ -105,7 +105,7 @@ final class ReceiveMembership {
             return;
         }
         try {
-            poll(clockMs.getAsLong());
+            poll(clock.monotonicMs());
         } catch (RuntimeException | Error e) {
             hasStopped = true;
             fail.accept(Failures.toError("the share group heartbeat", e));

@@ -128,7 +128,7 @@ public final class ReceiveStream implements OpenStreamRegistry.Stream {
                 new ResponseAllowance(service.resources, caller, this::wake, this::resetIfUnread);
         this.membership =
                 new ReceiveMembership(
-                        service.members, options, caller, this::nowMs, this::wake, this::fail);
+                        service.members, options, caller, service.clock, this::wake, this::fail);
         this.decoding = new ReceiveDecoding(service.decoders.open(caller), options.decodes());
     }
 
