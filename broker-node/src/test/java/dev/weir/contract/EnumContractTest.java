@@ -39,12 +39,16 @@ class EnumContractTest {
                     "MetadataRecordType",
                     "ReplicationLane",
                     // These are used only within one process, or in its output.
+                    "Applicator",
+                    "Bound",
                     "CertificateExpiry.Kind",
+                    "Draft",
                     "FailoverBenchPlan.Victim",
                     "RefusalCause",
                     "SegmentRecoveryPolicy.Rule",
                     "ShareGroupSnapshot.Limit",
                     "ShareProblemTracker.Kind",
+                    "TemporalType",
                     "TransactionState.Phase");
 
     private static final ClassLoader LOADER = EnumContractTest.class.getClassLoader();

@@ -1,12 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.schema;
 
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.equivalentTo;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
+
+import dev.weir.common.StableConstants;
 
 import org.junit.jupiter.api.Test;
 
@@ -26,8 +30,9 @@ class ArchitectureTest {
                 .that()
                 .resideInAPackage("dev.weir.schema")
                 .should()
-                .onlyDependOnClassesThat()
-                .resideInAnyPackage("dev.weir.schema", "java..", "org.jspecify.annotations")
+                .onlyDependOnClassesThat(
+                        resideInAnyPackage("dev.weir.schema", "java..", "org.jspecify.annotations")
+                                .or(equivalentTo(StableConstants.class)))
                 .because("a node without schemas must not load the libraries of the formats")
                 .check(CLASSES);
     }

@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.schema.avro;
 
+import dev.weir.common.StableConstants;
 import dev.weir.schema.Incompatibility;
 import dev.weir.schema.SchemaLimits;
 
 /// The reasons for an incompatibility, with their remedies. The first six are Apache Avro's.
+@StableConstants
 enum CompatibilityRule {
     NAME_MISMATCH("Keep the name, or give the reader's type the old full name as an alias."),
     FIXED_SIZE_MISMATCH("Keep the size, or add a new field with a default."),

@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.schema.protobuf;
 
+import dev.weir.common.StableConstants;
 import dev.weir.schema.Incompatibility;
 import dev.weir.schema.SchemaLimits;
 
 /// The incompatible changes, under the names that Confluent's registry reports.
+@StableConstants
 enum CompatibilityRule {
     PACKAGE_CHANGED("Keep the package, or use a new subject."),
     MESSAGE_REMOVED("Keep the message in both schemas, and mark it as deprecated if it is unused."),

@@ -4,12 +4,14 @@ package dev.weir.broker.service.schema.model;
 import dev.weir.broker.foundation.error.ApiError;
 import dev.weir.broker.foundation.error.ApiException;
 import dev.weir.broker.foundation.error.ErrorReason;
+import dev.weir.common.StableConstants;
 
 import java.util.Arrays;
 import java.util.Optional;
 
 /// The exact causes for which the registry rejects a request. Several share an [ErrorReason], so an
 /// error carries its cause as metadata, also between nodes.
+@StableConstants
 public enum SchemaError {
     SUBJECT_NOT_FOUND(ErrorReason.SCHEMA_NOT_FOUND),
     VERSION_NOT_FOUND(ErrorReason.SCHEMA_NOT_FOUND),

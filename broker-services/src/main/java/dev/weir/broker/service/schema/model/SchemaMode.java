@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.service.schema.model;
 
+import dev.weir.common.StableConstants;
+
 /// The changes that a subject or the registry accepts.
+@StableConstants
 public enum SchemaMode {
     READWRITE,
     READONLY,
