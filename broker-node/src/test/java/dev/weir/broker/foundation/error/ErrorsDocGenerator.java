@@ -149,6 +149,9 @@ final class ErrorsDocGenerator {
                 | `expected_sequence`, `actual_sequence` | `OUT_OF_ORDER_SEQUENCE` | The sequence number that the next new batch must have, and the one that was received. |
                 | `isr`, `min_insync_replicas` | `NOT_ENOUGH_REPLICAS` | The current and the required number of in-sync replicas. |
                 | `record_index` | `INVALID_RECORD`, for a schema violation | The position of the first invalid record in its batch or `RecordSet`, from 0. |
+                | `schema_error` | Any reason for which the schema registry rejects a request | The exact cause, such as `SUBJECT_NOT_FOUND` or `REFERENCE_EXISTS`. |
+                | `unconfirmed` | `SCHEMA_REGISTRY_UNAVAILABLE` | `true` if the registry's coordinator cannot confirm with other nodes that it has all schemas. |
+                | `denied_resource` | `ACL_DENIED` | The type of the resource: `cluster`, `topic`, `group`, `transactional_id` or `user`. |
                 | `stored_partitions` | Any reason, for a `RecordSet` whose records went to several partitions | The partitions that stored their records despite the error. |
                 | `rejected_partitions` | `FENCED_MEMBER_EPOCH` | The partitions whose offsets were not committed, as a comma-separated list of `TOPIC-PARTITION`. |
                 | `topic`, `partition` | `STORED_BATCH_CORRUPT` | The topic name and the number of the corrupt partition. |

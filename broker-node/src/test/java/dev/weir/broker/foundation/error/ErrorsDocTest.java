@@ -91,7 +91,7 @@ class ErrorsDocTest {
         for (var module : List.of("../broker-services", ".")) {
             try (var files = Files.walk(Path.of(module, "src/main/java/dev/weir/broker"))) {
                 files.filter(file -> file.toString().endsWith(".java"))
-                        .flatMap(file -> names("\\.with\\(\\s*\"(\\w+)\"", text(file)))
+                        .flatMap(file -> metadataKeys(text(file)))
                         .forEach(carried::add);
             }
         }
@@ -104,6 +104,14 @@ class ErrorsDocTest {
 
         assertThat(rows.flatMap(cell -> names("`(\\w+)`", cell)).collect(toSet()))
                 .isEqualTo(carried);
+    }
+
+    /// Returns the keys that a source file adds to errors, as literals or as its own constants.
+    private static Stream<String> metadataKeys(String source) {
+        return Stream.concat(
+                names("\\.with\\(\\s*\"(\\w+)\"", source),
+                names("\\.with\\(\\s*([A-Z_]+),", source)
+                        .flatMap(name -> names("String " + name + " = \"(\\w+)\"", source)));
     }
 
     private static Stream<String> names(String regex, String text) {
