@@ -17,6 +17,7 @@ import dev.weir.schema.ParsedSchema;
 
 import org.jspecify.annotations.Nullable;
 
+import java.lang.ref.SoftReference;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -51,6 +52,11 @@ final class CachingSchemaResolver implements SchemaResolver {
         /// Keeps the parsed schema in memory if it fits into the cache. Shared like [#parsed].
         final AtomicReference<@Nullable ParsedSchema> retained;
 
+        final Optional<ResolvedSchema.Content> content;
+
+        /// The only reference to this entry that a waiting call may hold; see [ResolvedSchema].
+        final SoftReference<CachedSchema> reference = new SoftReference<>(this);
+
         CachedSchema(Loaded loaded, @Nullable CachedSchema previous) {
             if (previous != null
                     && previous.loaded.source().equals(loaded.source())
@@ -68,6 +74,7 @@ final class CachingSchemaResolver implements SchemaResolver {
                 retained = new AtomicReference<@Nullable ParsedSchema>();
                 this.loaded = loaded;
             }
+            content = Optional.of(new ResolvedSchema.Content(parsed, loaded.subjects()));
             var texts =
                     Stream.concat(
                             loaded.subjects().stream(),
@@ -80,7 +87,11 @@ final class CachingSchemaResolver implements SchemaResolver {
         }
 
         ResolvedSchema resolved() {
-            return new ResolvedSchema(loaded.schema().id(), parsed, loaded.subjects());
+            // A local variable, so that the lambda does not capture this entry.
+            var soft = reference;
+            return new ResolvedSchema(
+                    loaded.schema().id(),
+                    () -> Optional.ofNullable(soft.get()).flatMap(entry -> entry.content));
         }
 
         long sizeBytes() {
@@ -124,13 +135,20 @@ final class CachingSchemaResolver implements SchemaResolver {
 
     private CompletableFuture<Optional<CachedSchema>> fetch(SchemaKey key) {
         return loader.load(key)
-                .thenApply(found -> found.map(each -> new CachedSchema(each, schemas.peek(key))))
+                .thenApply(found -> found.map(each -> toEntry(each, schemas.peek(key))))
                 .whenComplete(
                         (_, failure) -> {
                             if (failure != null) {
                                 monitor.onLoadFailed();
                             }
                         });
+    }
+
+    /// Keeps an unchanged entry, so that a refresh does not evict it from the calls that use it.
+    private static CachedSchema toEntry(Loaded loaded, @Nullable CachedSchema previous) {
+        return previous != null && previous.loaded.equals(loaded)
+                ? previous
+                : new CachedSchema(loaded, previous);
     }
 
     /// Returns the text of a schema if it is cached and the caller may see it, and otherwise null.
@@ -172,15 +190,29 @@ final class CachingSchemaResolver implements SchemaResolver {
             return CompletableFuture.completedFuture(loaded.map(Loaded::schema));
         }
         // A schema can have thousands of subjects, which is too many for an event loop.
-        return CompletableFuture.supplyAsync(
-                () ->
-                        loaded.filter(
-                                        each ->
+        return onPool(
+                caller,
+                entry.orElseThrow().reference,
+                each ->
+                        Optional.of(each.loaded.schema())
+                                .filter(
+                                        schema ->
                                                 access.maySee(
                                                         caller,
-                                                        each.schema().id(),
-                                                        each.subjects()))
-                                .map(Loaded::schema),
+                                                        schema.id(),
+                                                        each.loaded.subjects())));
+    }
+
+    /// Runs a task in the caller's own queue, without keeping its entry in memory while it waits.
+    private <T> CompletableFuture<T> onPool(
+            RequestContext caller,
+            SoftReference<CachedSchema> entry,
+            Function<CachedSchema, T> task) {
+        return CompletableFuture.supplyAsync(
+                () ->
+                        task.apply(
+                                Optional.ofNullable(entry.get())
+                                        .orElseThrow(ResolvedSchema::reclaimed)),
                 executor(caller));
     }
 
@@ -201,11 +233,9 @@ final class CachingSchemaResolver implements SchemaResolver {
 
     private CompletableFuture<Optional<ResolvedSchema>> resolve(
             RequestContext caller, SchemaKey key, Optional<CachedSchema> found) {
-        // Each caller has its own task, so that it does not wait in the queue of another user.
-        boolean needsParsing = found.isPresent() && found.get().parsed.peek() == null;
-        return CompletableFuture.supplyAsync(
-                () -> found.map(entry -> parse(key, entry)),
-                needsParsing ? executor(caller) : Runnable::run);
+        return found.isPresent() && found.get().parsed.peek() == null
+                ? onPool(caller, found.get().reference, entry -> Optional.of(parse(key, entry)))
+                : CompletableFuture.completedFuture(found.map(entry -> parse(key, entry)));
     }
 
     private ResolvedSchema parse(SchemaKey key, CachedSchema entry) {

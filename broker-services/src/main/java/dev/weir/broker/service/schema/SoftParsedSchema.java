@@ -11,8 +11,8 @@ import java.util.function.Supplier;
 
 /// Holds a parsed schema in a soft reference, and parses it again if the JVM has needed the memory.
 ///
-/// A parsed schema can be a hundred times as large as its text. Any number of waiting calls can
-/// refer to schemas that the cache has evicted, so strong references could exhaust the heap.
+/// A parsed schema can be a hundred times as large as its text. The cache therefore keeps only the
+/// text of a schema whose parsed form would evict most other entries.
 ///
 /// Thread-safe.
 final class SoftParsedSchema implements Supplier<ParsedSchema> {

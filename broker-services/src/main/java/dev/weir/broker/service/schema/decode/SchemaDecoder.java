@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.service.schema.decode;
 
+import dev.weir.broker.foundation.error.ApiException;
 import dev.weir.broker.service.schema.model.SchemaEnvelope;
 import dev.weir.broker.service.schema.model.SchemaKey;
 import dev.weir.broker.service.schema.model.SchemaMemoryPermit;
@@ -48,6 +49,8 @@ public final class SchemaDecoder {
     }
 
     /// Decodes the record for which [#isReady] has just returned true.
+    ///
+    /// @throws ApiException a retriable error if the JVM has reclaimed the schema since then
     public DecodedParts decode(Record record, DecodeScope scope) {
         var key = convert(key(record, scope), MAX_KEY_BYTES);
         var value = convert(value(record, scope), MAX_VALUE_BYTES);

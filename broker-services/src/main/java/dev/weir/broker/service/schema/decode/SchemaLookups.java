@@ -92,12 +92,14 @@ public final class SchemaLookups {
     /// one.
     boolean tryFind(Query query) {
         collectLoad();
-        if (found.get(query) != null) {
+        var known = found.get(query);
+        if (known != null && known.content().get().isPresent()) {
             return true;
         }
+        found.remove(query);
         var cached = resolver.cached(query.key);
         // The cached subjects can be out of date, so only a load proves that a schema is unusable.
-        if (cached != null && isUsable(query, cached)) {
+        if (cached != null && isUsable(query, cached).orElse(false)) {
             remember(query, cached);
         } else if (unusable.contains(query) || needsNoLoad(query)) {
             remember(query, null);
@@ -223,9 +225,13 @@ public final class SchemaLookups {
     private void collectLoad() {
         if (load != null && load.state() == Future.State.SUCCESS) {
             var completed = load.resultNow();
-            remember(
-                    completed.query,
-                    completed.schema.filter(each -> isUsable(completed.query, each)).orElse(null));
+            var schema = completed.schema.orElse(null);
+            if (schema == null) {
+                remember(completed.query, null);
+            } else {
+                isUsable(completed.query, schema)
+                        .ifPresent(usable -> remember(completed.query, usable ? schema : null));
+            }
             registry = completed.registry;
             steps += completed.steps;
             missing = null;
@@ -234,10 +240,15 @@ public final class SchemaLookups {
         }
     }
 
-    private boolean isUsable(Query query, ResolvedSchema schema) {
-        return query.subject == null
-                ? resolver.isVisible(caller, schema)
-                : schema.subjects().contains(query.subject);
+    /// Returns nothing if the schema was reclaimed, and must be loaded again.
+    private Optional<Boolean> isUsable(Query query, ResolvedSchema schema) {
+        var subject = query.subject;
+        return schema.pin()
+                .map(
+                        pinned ->
+                                subject == null
+                                        ? resolver.isVisible(caller, pinned)
+                                        : pinned.subjects().contains(subject));
     }
 
     private void remember(Query query, @Nullable ResolvedSchema schema) {
@@ -247,6 +258,7 @@ public final class SchemaLookups {
                 unusable.removeFirst();
             }
         } else {
+            unusable.remove(query);
             found.put(query, schema);
             if (found.size() > MAX_FOUND) {
                 found.pollFirstEntry();

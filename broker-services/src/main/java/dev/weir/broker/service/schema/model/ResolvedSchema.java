@@ -1,23 +1,63 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.service.schema.model;
 
+import dev.weir.broker.foundation.error.ApiError;
+import dev.weir.broker.foundation.error.ApiException;
+import dev.weir.broker.foundation.error.ErrorReason;
 import dev.weir.schema.ParsedSchema;
 
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Supplier;
 
-/// A parsed schema with the subjects that it had when it was last loaded. Immutable.
+/// A reference to a parsed schema and to the subjects that it had when it was last loaded.
 ///
-/// @param subjects includes those in which the schema is soft-deleted; not filtered for any caller
-public record ResolvedSchema(int id, Supplier<ParsedSchema> parser, Set<String> subjects) {
+/// Any number of waiting calls can refer to schemas that the cache has evicted, and each schema can
+/// have megabytes of text. Only the cache therefore keeps the content in memory. The JVM reclaims
+/// evicted content if it needs the memory, and the schema must then be loaded again.
+///
+/// Thread-safe.
+///
+/// @param content empty once the content has been reclaimed
+public record ResolvedSchema(int id, Supplier<Optional<Content>> content) {
 
+    /// The data of a schema.
+    ///
+    /// @param subjects includes those in which the schema is soft-deleted; not filtered for any
+    ///   caller
+    public record Content(Supplier<ParsedSchema> parser, Set<String> subjects) {}
+
+    /// Creates a schema that is never reclaimed.
     public ResolvedSchema(int id, ParsedSchema parsed, Set<String> subjects) {
-        this(id, () -> parsed, subjects);
+        this(id, () -> Optional.of(new Content(() -> parsed, subjects)));
     }
 
-    /// Returns the parsed schema. Callers must not keep it while they wait, so that the JVM can
-    /// reclaim it once it has left the cache. It is then parsed again.
+    /// Returns a copy that cannot be reclaimed, or nothing if this schema already was. Callers must
+    /// not keep the copy while they wait.
+    public Optional<ResolvedSchema> pin() {
+        var current = content.get();
+        return current.map(_ -> new ResolvedSchema(id, () -> current));
+    }
+
+    /// Returns the parsed schema, which callers must not keep while they wait.
+    ///
+    /// @throws ApiException the error of [#reclaimed]
     public ParsedSchema parsed() {
-        return parser.get();
+        return content.get().orElseThrow(ResolvedSchema::reclaimed).parser().get();
+    }
+
+    /// Returns [Content#subjects].
+    ///
+    /// @throws ApiException the error of [#reclaimed]
+    public Set<String> subjects() {
+        return content.get().orElseThrow(ResolvedSchema::reclaimed).subjects();
+    }
+
+    /// Returns the retriable error for a call whose schema was reclaimed.
+    public static ApiException reclaimed() {
+        return new ApiException(
+                ApiError.of(
+                        ErrorReason.SCHEMA_REGISTRY_UNAVAILABLE,
+                        "the node has discarded a schema of this request to free memory; retry"));
     }
 }

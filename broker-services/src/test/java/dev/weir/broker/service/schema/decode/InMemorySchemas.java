@@ -45,6 +45,7 @@ public final class InMemorySchemas implements SchemaResolver {
     public volatile boolean isAvailable = true;
     public volatile int featureLevel = FeatureLevels.SCHEMA_REGISTRY_LEVEL;
 
+    private final AtomicInteger collections = new AtomicInteger();
     private final Map<SchemaKey, ResolvedSchema> schemas = new ConcurrentHashMap<>();
 
     /// Encodes a value of [#NUMBER] from 0 to 63.
@@ -78,6 +79,18 @@ public final class InMemorySchemas implements SchemaResolver {
         }
     }
 
+    /// Discards the content of all loaded schemas, as the JVM does when it needs the memory.
+    public void reclaim() {
+        collections.incrementAndGet();
+    }
+
+    private ResolvedSchema reclaimable(ResolvedSchema schema) {
+        int loadedAt = collections.get();
+        return new ResolvedSchema(
+                schema.id(),
+                () -> schema.content().get().filter(_ -> collections.get() == loadedAt));
+    }
+
     @Override
     public @Nullable ResolvedSchema cached(SchemaKey key) {
         return null;
@@ -88,7 +101,8 @@ public final class InMemorySchemas implements SchemaResolver {
         boolean responds = isAvailable;
         loads.incrementAndGet();
         return responds
-                ? CompletableFuture.completedFuture(Optional.ofNullable(schemas.get(key)))
+                ? CompletableFuture.completedFuture(
+                        Optional.ofNullable(schemas.get(key)).map(this::reclaimable))
                 : CompletableFuture.failedFuture(
                         new ApiException(
                                 ApiError.of(

@@ -39,6 +39,24 @@ class SchemaDecoderTest {
     private final InMemorySchemas schemas = new InMemorySchemas();
 
     @Test
+    void schemaThatIsReclaimedWhileAReaderWaitsIsLoadedAgain() {
+        schemas.register(1, "t-value", NUMBER);
+        var record = record(null, number(1, 7));
+        var decoder = schemas.decoders().open(TestCallers.ANONYMOUS);
+        assertThat(decoder.isReady(record, GROUP)).isFalse();
+        decoder.lookups().loadMissing().join();
+
+        for (var moment : List.of("before its first use", "after its use")) {
+            schemas.reclaim();
+
+            assertThat(decoder.isReady(record, GROUP)).as(moment).isFalse();
+            decoder.lookups().loadMissing().join();
+            assertThat(decoder.isReady(record, GROUP)).isTrue();
+            assertThat(valueOf(decoder.decode(record, GROUP)).json()).isEqualTo("{\"n\":7}");
+        }
+    }
+
+    @Test
     void hiddenSchemaLooksLikeAnUnknownOne() {
         var record = record(null, number(1, 7));
         var unknown = decode(record, DecodeScope.ALL);
