@@ -4,10 +4,17 @@ package dev.weir.broker.rest;
 import dev.weir.broker.foundation.error.ApiException;
 import dev.weir.broker.foundation.limits.OverloadErrors;
 import dev.weir.broker.foundation.limits.memory.ResponseMemoryLimiter;
+import dev.weir.broker.service.schema.model.RegisteredSchema;
+import dev.weir.broker.service.schema.model.SchemaDetails;
+import dev.weir.broker.service.schema.model.SchemaService;
+import dev.weir.broker.service.schema.model.SchemaVersion;
+import dev.weir.broker.service.schema.model.SubjectSummary;
 import dev.weir.common.limits.ResourceOwner;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
+
+import org.jspecify.annotations.Nullable;
 
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -19,10 +26,13 @@ import java.util.List;
 /// Not thread-safe.
 final class ResponseBody {
 
+    private static final int ITEM_BYTES = 16;
+
     private final ResponseMemoryLimiter memory;
     private final ResponseMemoryLimiter.Lease lease;
     private final List<byte[]> parts = new ArrayList<>();
     private long sizeBytes;
+    private long reservedBytes;
 
     ResponseBody(ResponseMemoryLimiter memory, ResourceOwner owner) {
         this.memory = memory;
@@ -35,10 +45,52 @@ final class ResponseBody {
     void append(String text) {
         var bytes = text.getBytes(StandardCharsets.UTF_8);
         sizeBytes += bytes.length;
-        if (!lease.trySet(sizeBytes)) {
-            throw new ApiException(OverloadErrors.ofResponses(memory, sizeBytes));
-        }
+        reservedBytes = 0;
+        charge(sizeBytes);
         parts.add(bytes);
+    }
+
+    /// Charges a result of the service until the next [#append], and returns it. A result from
+    /// another node is a copy, and hundreds of them can wait for their user's turn on the event
+    /// loop.
+    ///
+    /// @throws ApiException if it does not fit into the caller's share of the memory
+    <T> T reserve(T result) {
+        reservedBytes = Math.max(reservedBytes, sizeOf(result));
+        charge(sizeBytes + reservedBytes);
+        return result;
+    }
+
+    private void charge(long bytes) {
+        if (!lease.trySet(bytes)) {
+            throw new ApiException(OverloadErrors.ofResponses(memory, bytes));
+        }
+    }
+
+    /// Estimates the size of a result in bytes.
+    private static long sizeOf(@Nullable Object result) {
+        return switch (result) {
+            case String text -> text.length();
+            case List<?> items -> items.stream().mapToLong(ResponseBody::sizeOf).sum();
+            case SchemaService.Page<?> page -> sizeOf(page.items());
+            case RegisteredSchema schema ->
+                    ITEM_BYTES
+                            + sizeOf(schema.definition().text())
+                            + sizeOf(schema.definition().metadataJson())
+                            + sizeOf(schema.definition().ruleSetJson());
+            case SchemaVersion version -> sizeOf(version.subject()) + sizeOf(version.schema());
+            case SchemaDetails details ->
+                    sizeOf(details.schema())
+                            + sizeOf(details.usages())
+                            + sizeOf(details.dependencies());
+            case SchemaDetails.Usage usage -> ITEM_BYTES + sizeOf(usage.subject());
+            case SubjectSummary subject ->
+                    sizeOf(subject.subject())
+                            + sizeOf(subject.versions())
+                            + sizeOf(subject.deletedVersions())
+                            + sizeOf(subject.settings().extraJson());
+            case null, default -> ITEM_BYTES;
+        };
     }
 
     /// Returns the complete body.

@@ -54,18 +54,20 @@ record RestCall(
 
     <T> CompletableFuture<Void> respondWithText(
             CompletableFuture<T> result, Function<T, String> toText) {
-        return result.thenAcceptAsync(value -> response.append(toText.apply(value)), turns);
+        return result.thenApply(response::reserve)
+                .thenAcceptAsync(value -> response.append(toText.apply(value)), turns);
     }
 
     <T> CompletableFuture<Void> respondWithList(
             CompletableFuture<T> result, Function<T, Stream<JsonElement>> toItems) {
-        return result.thenAcceptAsync(
-                value -> {
-                    var list = new ListResponse(response, target);
-                    var _ = list.add(toItems.apply(value));
-                    list.end();
-                },
-                turns);
+        return result.thenApply(response::reserve)
+                .thenAcceptAsync(
+                        value -> {
+                            var list = new ListResponse(response, target);
+                            var _ = list.add(toItems.apply(value));
+                            list.end();
+                        },
+                        turns);
     }
 
     <T> CompletableFuture<Void> respondWithPages(
@@ -83,6 +85,7 @@ record RestCall(
     private <T> CompletableFuture<Void> scanAfter(
             Optional<T> last, Pages<T> pages, Predicate<List<T>> visitor) {
         return pages.after(last)
+                .thenApply(response::reserve)
                 .thenComposeAsync(
                         page ->
                                 visitor.test(page.items()) && page.hasMore()
@@ -115,7 +118,7 @@ record RestCall(
     ///
     /// @param schema a result of the service, which has thus authorized the caller
     CompletableFuture<String> textOf(RegisteredSchema schema) {
-        var definition = schema.definition();
+        var definition = response.reserve(schema).definition();
         if (definition.type() != SchemaType.PROTOBUF
                 || !target.parameter("format").equalsIgnoreCase("serialized")) {
             return CompletableFuture.completedFuture(definition.text());

@@ -151,14 +151,14 @@ final class RoutingSchemaService implements SchemaService {
 
     private CompletableFuture<RegisteredSchema> uncachedSchema(
             RequestContext caller, SchemaKey key) {
-        return router.call(caller, (target, context) -> target.schema(context, key));
+        return router.read(caller, (target, context) -> target.schema(context, key));
     }
 
     @Override
     public CompletableFuture<SchemaDetails> details(RequestContext caller, SchemaKey key) {
         return serve(
                 caller,
-                () -> router.call(caller, (target, context) -> target.details(context, key)));
+                () -> router.read(caller, (target, context) -> target.details(context, key)));
     }
 
     @Override
@@ -169,7 +169,7 @@ final class RoutingSchemaService implements SchemaService {
                 () -> {
                     access.require(caller, Operation.DESCRIBE, subject);
                     requireVersion(version);
-                    return router.call(
+                    return router.read(
                             caller,
                             (target, context) ->
                                     target.version(context, subject, version, includesDeleted));
@@ -183,7 +183,7 @@ final class RoutingSchemaService implements SchemaService {
                 caller,
                 () -> {
                     requireValidOrEmpty(prefix, afterSubject);
-                    return router.call(
+                    return router.read(
                             caller,
                             (target, context) ->
                                     target.subjects(
@@ -201,7 +201,7 @@ final class RoutingSchemaService implements SchemaService {
                         access.require(caller, Operation.DESCRIBE, query.subject());
                     }
                     requireValidOrEmpty(query.subject(), query.afterSubject());
-                    return router.call(
+                    return router.read(
                             caller, (target, context) -> target.versions(context, query));
                 });
     }

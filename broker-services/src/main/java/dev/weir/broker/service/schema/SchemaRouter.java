@@ -29,6 +29,7 @@ import java.util.concurrent.TimeoutException;
 /// Thread-safe; never blocks.
 final class SchemaRouter {
     private static final long TIMEOUT_MS = 20_000;
+    private static final int MAX_READS_PER_OWNER = 8;
 
     /// Invokes one method of the service that holds the state.
     interface Call<T> {
@@ -39,12 +40,24 @@ final class SchemaRouter {
     private final CoordinatorRouter routes;
     private final SchemaService local;
     private final SchemaService empty;
+    private final OwnerTaskLimiter reads = new OwnerTaskLimiter(MAX_READS_PER_OWNER);
 
     SchemaRouter(SchemaRegistry.Dependencies node, SchemaService local, SchemaService empty) {
         this.node = node;
         this.local = local;
         this.empty = empty;
         routes = new CoordinatorRouter(SchemaCoordinator.TOPIC, node.metadata(), node.leaders());
+    }
+
+    /// Executes a client's read whose response can have megabytes. Each owner has only a few in
+    /// progress, because the responses of all users share one connection from the coordinator.
+    <T> CompletableFuture<T> read(RequestContext caller, Call<T> call) {
+        if (caller.isForwarded()) {
+            return call(caller, call);
+        }
+        var bounded = caller.withTimeout(node.leaders().clock().monotonicMs(), TIMEOUT_MS);
+        return SchemaFutures.withClientErrors(
+                reads.submit(caller.owner(), node.remainingMs(bounded), () -> call(bounded, call)));
     }
 
     /// Executes a request that is safe to repeat.
