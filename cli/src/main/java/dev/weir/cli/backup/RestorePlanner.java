@@ -29,6 +29,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
@@ -69,9 +70,11 @@ final class RestorePlanner {
         var shortfall = checkShortfall(manifest, selected);
         var verified = new BackupVerifier(directory, listener).verify(rename(selected));
         var topics = verified.stream().map(VerifiedTopic::topic).toList();
-        var schemas =
-                new SchemaCopier(client, directory, retrier)
-                        .plan(manifest, !options.filter().included().isEmpty());
+        Optional<List<String>> selection =
+                options.filter().included().isEmpty()
+                        ? Optional.empty()
+                        : Optional.of(topics.stream().map(TopicBackup::name).toList());
+        var schemas = new SchemaCopier(client, directory, retrier).plan(manifest, selection);
         warnings.addAll(schemas.warnings());
         var existing =
                 admin.listTopics(false).getTopicsList().stream()

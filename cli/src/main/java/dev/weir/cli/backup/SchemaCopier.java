@@ -16,10 +16,14 @@ import dev.weir.client.WeirClient;
 
 import org.jspecify.annotations.Nullable;
 
+import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /// Copies a cluster's schema registry into a backup, and back into a cluster. Records that were
 /// written with a schema cannot be decoded without it, so a backup never drops a schema. Not
@@ -97,19 +101,28 @@ final class SchemaCopier {
 
     /// Checks the backup's schemas against the cluster's, without changing anything.
     ///
-    /// @param selectsTopics whether only some topics are restored. In the original cluster, that
-    ///   must not bring back settings which were removed since the backup
-    SchemaImportPlan plan(BackupManifest manifest, boolean selectsTopics) {
+    /// @param selection present if only some topics are restored; their names in the cluster. In
+    ///   the original cluster, that must not bring back settings which were removed since the
+    ///   backup
+    SchemaImportPlan plan(BackupManifest manifest, Optional<List<String>> selection) {
         boolean isInPlace = client.admin().serverInfo().getClusterId().equals(manifest.clusterId());
         var stored = directory.readSchemas(manifest);
-        var export = isInPlace && selectsTopics ? stored.withoutSettings() : stored;
+        var export = isInPlace && selection.isPresent() ? stored.withoutSettings() : stored;
         var purpose = isInPlace ? Purpose.RESTORE_IN_PLACE : Purpose.RESTORE;
+        var subjects = selection.map(SchemaCopier::subjectsOf);
         try {
             return retrier.call(
-                    "compare the schemas", () -> new SchemaImporter(client).plan(export, purpose));
+                    "compare the schemas",
+                    () -> new SchemaImporter(client).plan(export, purpose, subjects));
         } catch (CommandFailedException e) {
             throw withAlternative(e);
         }
+    }
+
+    private static Set<String> subjectsOf(List<String> topics) {
+        return topics.stream()
+                .flatMap(topic -> Stream.of(topic + "-key", topic + "-value"))
+                .collect(Collectors.toSet());
     }
 
     /// Carries out the result of [#plan].

@@ -58,7 +58,7 @@ class SchemaCommandsTest {
                             "money.proto",
                             "syntax = 'proto3'; message Money { int32 cents = 1; }",
                             "syntax = 'proto3'; import 'money.proto'; message Order { Money price ="
-                                + " 1; }"),
+                                    + " 1; }"),
                     new Format(
                             "schema.json",
                             "money.json",
@@ -217,7 +217,7 @@ class SchemaCommandsTest {
         register(source, "numbers", "'int'");
         var produce =
                 "produce lines --key-separator = --null-value - --key-schema numbers --schema"
-                    + " numbers:1 ";
+                        + " numbers:1 ";
 
         assertFails(
                 run(source, produce + file("txt", "1=10\n2=-\n3=true\n4=40\n")),
@@ -246,6 +246,15 @@ class SchemaCommandsTest {
     void everyRecordDecodesAfterARestoreIntoANewCluster() throws IOException {
         var backup = directory.resolve("backup");
         createTopic("purged", AVRO);
+        // Together, these versions exceed one page of a listing.
+        for (var letter : List.of("a", "b")) {
+            register(
+                    source,
+                    "paged",
+                    "{'type':'record','name':'R','fields':[],'doc':'"
+                            + letter.repeat(600_000)
+                            + "'}");
+        }
         run("schema config avsc-value --compatibility full --mode readonly");
         run("backup create " + backup);
         // The cluster forgets the schemas of a topic, and gives their version numbers to others.
@@ -264,6 +273,8 @@ class SchemaCommandsTest {
             run(target, "backup restore " + backup).succeeded();
 
             assertDecodes(target, "purged");
+            assertThat(run(target, "schema list --prefix paged").succeeded())
+                    .containsPattern("paged +AVRO +2 +0");
             for (var format : FORMATS) {
                 assertDecodes(target, format.ending);
                 produceOrders(target, format.ending);
@@ -278,6 +289,31 @@ class SchemaCommandsTest {
         run("topic delete proto");
         run("backup restore " + backup + " --topic proto");
         assertDecodes(source, "proto");
+    }
+
+    @Test
+    void restoreOfOneTopicKeepsTheLatestVersionsOfOtherSubjects() throws IOException {
+        var backup = directory.resolve("backup");
+        createTopic("single", AVRO);
+        register(source, "bystander", "{'type':'enum','name':'E','symbols':['KEPT']}");
+        int id =
+                register(
+                        source,
+                        "bystander",
+                        "{'type':'enum','name':'E','symbols':['KEPT','GONE']}");
+        run("backup create " + backup + " --topic single");
+        run("schema delete bystander --version 2");
+        run("schema delete bystander --version 2 --permanent --yes");
+        run("topic delete single");
+        purge("single-value");
+        purge("z/single");
+
+        run("backup restore " + backup + " --topic single");
+
+        assertThat(run("schema get bystander")).doesNotContain("GONE");
+        assertThat(run("schema get --id " + id)).contains("GONE");
+        assertDecodes(source, "single");
+        produceOrders(source, "single");
     }
 
     @Test

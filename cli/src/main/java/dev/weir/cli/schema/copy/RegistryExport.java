@@ -8,6 +8,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 
@@ -48,6 +49,20 @@ public record RegistryExport(
     /// Returns a copy without settings.
     public RegistryExport withoutSettings() {
         return new RegistryExport(versions, Map.of(), highestId);
+    }
+
+    /// Returns a copy in which all other subjects have no settings and only soft-deleted versions.
+    public RegistryExport withOnlyActive(Set<String> subjects) {
+        var kept = new TreeMap<>(settings);
+        kept.keySet().retainAll(subjects);
+        var changed =
+                versions.stream()
+                        .map(
+                                each ->
+                                        subjects.contains(each.getSubject())
+                                                ? each
+                                                : each.toBuilder().setDeleted(true).build());
+        return new RegistryExport(changed.toList(), kept, highestId);
     }
 
     /// Returns one version for each schema id.

@@ -58,17 +58,37 @@ public final class SchemaImporter {
 
     /// Compares an export with the cluster's registry, without changing anything.
     public SchemaImportPlan plan(RegistryExport source, Purpose purpose) {
-        if (source.equals(RegistryExport.EMPTY)) {
+        return plan(source, purpose, Optional.empty());
+    }
+
+    /// Like [#plan(RegistryExport, Purpose)], for a restore that may concern only some subjects.
+    ///
+    /// Records can name a schema of any subject, so all are copied. A cluster in use may have
+    /// deleted some on purpose, so those of other subjects are added as soft-deleted versions.
+    /// Their ids then decode, and the latest versions of those subjects do not change.
+    public SchemaImportPlan plan(
+            RegistryExport export, Purpose purpose, Optional<Set<String>> subjects) {
+        if (export.equals(RegistryExport.EMPTY)) {
             return SchemaImportPlan.EMPTY;
         }
         requireFeatureLevel();
         var target = new RegistryExporter(schemas).export();
-        requireSameSchemas(source, target);
+        requireSameSchemas(export, target);
         var warnings = new ArrayList<String>();
-        boolean isInUse = hasOwnVersions(source, target, warnings);
+        boolean isInUse = hasOwnVersions(export, target, warnings);
+        var source =
+                subjects.filter(_ -> isInUse || mayHaveDeletions(target, purpose))
+                        .map(export::withOnlyActive)
+                        .orElse(export);
         var versions = new ArrayList<SchemaVersion>();
         for (var placement : VersionPlacement.of(source, target)) {
             planVersion(placement, purpose, isInUse, warnings).ifPresent(versions::add);
+        }
+        var deleted = versions.stream().filter(SchemaVersion::getDeleted).toList();
+        if (!deleted.isEmpty() && !source.equals(export)) {
+            warnings.add(
+                    "%d schema version(s), such as %s, are restored as soft-deleted: their records can be decoded; register them again to make them active"
+                            .formatted(deleted.size(), VersionKey.of(deleted.getFirst())));
         }
         boolean keepsNextId =
                 source.highestId() == 0
@@ -79,6 +99,14 @@ public final class SchemaImporter {
                 keepsNextId ? 0 : Math.min(source.highestId(), MAX_NEXT_ID - ID_MARGIN) + ID_MARGIN;
         var settings = planSettings(source, target, isInUse, warnings);
         return new SchemaImportPlan(purpose, source, nextId, versions, settings, warnings);
+    }
+
+    /// Returns false for a new registry, and for a new cluster whose first restore was interrupted.
+    /// That cluster has no topics yet, because a restore copies the schemas first.
+    private boolean mayHaveDeletions(RegistryExport target, Purpose purpose) {
+        return target.highestId() > 0
+                && (purpose == Purpose.RESTORE_IN_PLACE
+                        || admin.listTopics(false).getTopicsCount() > 0);
     }
 
     private void requireFeatureLevel() {
@@ -94,7 +122,7 @@ public final class SchemaImporter {
     private static boolean hasOwnVersions(
             RegistryExport source, RegistryExport target, List<String> warnings) {
         var own =
-                VersionPlacement.of(target, source).stream()
+                VersionPlacement.of(/* source= */ target, /* target= */ source).stream()
                         .filter(each -> !each.isPresent())
                         .map(VersionPlacement::source)
                         .toList();
