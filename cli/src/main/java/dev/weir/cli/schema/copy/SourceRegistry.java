@@ -20,6 +20,7 @@ import dev.weir.common.text.TextEscaper;
 import java.net.HttpURLConnection;
 import java.net.URLEncoder;
 import java.util.HashMap;
+import java.util.LinkedHashSet;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
@@ -37,6 +38,9 @@ public final class SourceRegistry {
 
     private static final String NOT_RETURNED =
             " is not copied, because the source lists it but does not return it";
+
+    /// The number of consecutive unused ids at which a search by id ends.
+    private static final int MAX_ID_GAP = 1_000;
 
     private final RegistryHttpClient http;
 
@@ -66,6 +70,7 @@ public final class SourceRegistry {
     private RegistryExport read(Consumer<String> warnings) {
         var subjects = http.get("/subjects?deleted=true").json().getAsJsonArray();
         var versions = new VersionCollector();
+        var unreturned = new LinkedHashSet<VersionKey>();
         var settings = new HashMap<String, SchemaSettings>();
         // A registry is often made read-only for a migration, and its subjects may then report that
         // mode.
@@ -78,13 +83,16 @@ public final class SourceRegistry {
                                 + " is not copied, because Weir does not support contexts");
                 continue;
             }
-            readSubject(subject, versions, warnings);
+            readSubject(subject, versions, unreturned, warnings);
             var own = config(subject, warnings);
             if (copiesModes && mode(subject).equals("READONLY")) {
                 own.setMode(SchemaMode.SCHEMA_MODE_READONLY);
             }
             settings.put(subject, own.build());
         }
+        searchById(unreturned, versions);
+        unreturned.forEach(
+                key -> warnings.accept(key + NOT_RETURNED + "; its records may not be decodable"));
         var global = config("", warnings);
         if (global.getCompatibility() == SchemaCompatibility.SCHEMA_COMPATIBILITY_BACKWARD) {
             global.clearCompatibility();
@@ -96,7 +104,11 @@ public final class SourceRegistry {
                 0);
     }
 
-    private void readSubject(String subject, VersionCollector versions, Consumer<String> warnings) {
+    private void readSubject(
+            String subject,
+            VersionCollector versions,
+            Set<VersionKey> unreturned,
+            Consumer<String> warnings) {
         // In this order, a version that is registered meanwhile does not appear deleted.
         var all = numbers(subject, "?deleted=true");
         var live = numbers(subject, "");
@@ -106,8 +118,36 @@ public final class SourceRegistry {
         }
         for (int number : all) {
             var key = new VersionKey(subject, number);
-            version(key, live)
-                    .ifPresentOrElse(versions::add, () -> warnings.accept(key + NOT_RETURNED));
+            version(key, live).ifPresentOrElse(versions::add, () -> unreturned.add(key));
+        }
+    }
+
+    /// Finds soft-deleted versions through their ids, and removes them from `wanted`. Apicurio
+    /// returns them in no other way, although records can still use them.
+    private void searchById(Set<VersionKey> wanted, VersionCollector versions) {
+        int lastUsedId = 0;
+        for (int id = 1; !wanted.isEmpty() && id - lastUsedId <= MAX_ID_GAP; id++) {
+            var path = "/schemas/ids/" + id;
+            var usages = http.get(path + "/versions?deleted=true");
+            if (usages.status() != HttpURLConnection.HTTP_OK) {
+                continue;
+            }
+            for (var each : usages.json().getAsJsonArray()) {
+                lastUsedId = id;
+                var usage = each.getAsJsonObject();
+                var key =
+                        new VersionKey(
+                                required(usage, "subject").getAsString(),
+                                required(usage, "version").getAsInt());
+                if (wanted.remove(key)) {
+                    versions.add(
+                            toVersion(
+                                    key,
+                                    id,
+                                    canonical(http.get(path).json()).getAsJsonObject(),
+                                    true));
+                }
+            }
         }
     }
 
@@ -133,15 +173,19 @@ public final class SourceRegistry {
             return Optional.empty();
         }
         var json = canonical(response.json()).getAsJsonObject();
-        return Optional.of(
-                SchemaVersion.newBuilder()
-                        .setSubject(key.subject())
-                        .setVersion(key.version())
-                        .setId(required(json, "id").getAsInt())
-                        .setGuid(text(json, "guid", "").toLowerCase(Locale.ROOT))
-                        .setDefinition(definition(json))
-                        .setDeleted(!isLive)
-                        .build());
+        return Optional.of(toVersion(key, required(json, "id").getAsInt(), json, !isLive));
+    }
+
+    private static SchemaVersion toVersion(
+            VersionKey key, int id, JsonObject json, boolean isDeleted) {
+        return SchemaVersion.newBuilder()
+                .setSubject(key.subject())
+                .setVersion(key.version())
+                .setId(id)
+                .setGuid(text(json, "guid", "").toLowerCase(Locale.ROOT))
+                .setDefinition(definition(json))
+                .setDeleted(isDeleted)
+                .build();
     }
 
     private static SchemaDefinition definition(JsonObject json) {
