@@ -7,13 +7,13 @@ import java.util.List;
 ///
 /// @param text the schema. For Protobuf, a `.proto` file or a `FileDescriptorProto` in Base64
 /// @param dependencies the direct and indirect references, with distinct names, each after the
-///     schemas that it refers to itself
+///   schemas that it refers to itself
 public record SchemaSource(SchemaType type, String text, List<Dependency> dependencies) {
 
     /// A referenced schema.
     ///
     /// @param name the name by which other schemas refer to it: a full type name in Avro, an import
-    ///     path in Protobuf, and the URL of a `$ref` in JSON Schema
+    ///   path in Protobuf, and the URL of a `$ref` in JSON Schema
     public record Dependency(String name, String text) {}
 
     public SchemaSource {
