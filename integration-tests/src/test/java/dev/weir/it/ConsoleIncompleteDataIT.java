@@ -5,6 +5,7 @@ import static dev.weir.it.ClusterAwait.awaitCluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.weir.api.v1.RegisterSchemaRequest;
 import dev.weir.client.ConfigResource;
 import dev.weir.client.NewTopic;
 import dev.weir.client.ProducerRecord;
@@ -50,6 +51,7 @@ class ConsoleIncompleteDataIT {
 
     private static ConsoleFixture console;
     private static ConsolePage page;
+    private static int schemaId;
 
     /// A group without lag, whose coordinator is node 3.
     private static String finishedGroup;
@@ -68,6 +70,9 @@ class ConsoleIncompleteDataIT {
         page.call(
                 "AdminService/AlterConfigs",
                 "{scope: {cluster: true}, set: {'replica.balance.on.join.enable': 'false'}}");
+        var schema = RegisterSchemaRequest.newBuilder().setSubject("safe-value");
+        schema.getDefinitionBuilder().setText("\"string\"");
+        schemaId = console.client().schemas().registerSchema(schema.build()).getVersion().getId();
         page.call("SecurityService/CreateUser", "{name: 'alice', password: 'a long password'}");
         page.call(
                 "SecurityService/AlterQuotas",
@@ -309,6 +314,7 @@ class ConsoleIncompleteDataIT {
                     checkNodes();
                     checkReassignments();
                     checkAccess();
+                    checkSchemas();
                 });
     }
 
@@ -502,6 +508,19 @@ class ConsoleIncompleteDataIT {
         tour.dialog("Balance", byQuorum("No partition needs|Reassigns.* unknown unknown", NO_PLAN));
         tour.dialog("Elect preferred", "all topics");
         tour.dialog("Change throttle", "MB/s per node");
+    }
+
+    /// Without a quorum, the registry may be unavailable, but it must never appear to be empty.
+    private void checkSchemas() {
+        var orFailure = byQuorum("", "|Retrying automatically|Cannot load the schema");
+        tour.open("schemas", "safe-value Avro 1" + orFailure);
+        tour.dialog("New schema", "Only check compatibility");
+        tour.open("subject?name=safe-value", "1 version\\." + orFailure);
+        tour.dialog("Settings…", byQuorum("In effect", "In effect|settings are unknown"));
+        tour.dialog("Delete…", byQuorum("Delete version 1", "Delete version 1|are unknown"));
+        tour.open("topic?name=safe&tab=schemas", "version 1: Avro" + orFailure);
+        tour.dialog("Validate values", "rejects its whole batch");
+        tour.open("schema?id=" + schemaId, "Subjects safe-value, version 1" + orFailure);
     }
 
     private void checkAccess() {
