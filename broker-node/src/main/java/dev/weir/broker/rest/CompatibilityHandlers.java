@@ -5,6 +5,7 @@ import com.google.gson.JsonArray;
 import com.google.gson.JsonObject;
 
 import dev.weir.broker.foundation.error.ApiException;
+import dev.weir.broker.foundation.error.Failures;
 import dev.weir.broker.service.schema.model.SchemaError;
 import dev.weir.broker.service.schema.model.SchemaService;
 import dev.weir.broker.service.schema.model.SchemaVersion;
@@ -45,7 +46,7 @@ final class CompatibilityHandlers {
     }
 
     private static boolean isAbsent(Throwable failure) {
-        return RestException.unwrap(failure) instanceof ApiException rejected
+        return Failures.unwrap(failure) instanceof ApiException rejected
                 && SchemaError.of(rejected.error()).filter(ABSENT::contains).isPresent();
     }
 

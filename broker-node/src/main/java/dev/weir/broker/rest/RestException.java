@@ -7,9 +7,6 @@ import dev.weir.broker.foundation.error.ApiError;
 import dev.weir.broker.foundation.error.ErrorReason;
 import dev.weir.broker.service.schema.model.SchemaError;
 
-import java.util.Objects;
-import java.util.concurrent.CompletionException;
-
 /// An error response of the REST API. Its code is an HTTP status, or a status followed by two more
 /// digits. It has no stack trace, because a rejection is an expected result.
 final class RestException extends RuntimeException {
@@ -87,13 +84,6 @@ final class RestException extends RuntimeException {
     /// Returns the error for a path that the API does not have.
     static RestException unknownPath() {
         return new RestException(404, "HTTP 404 Not Found");
-    }
-
-    /// Returns the exception with which a future has failed.
-    static Throwable unwrap(Throwable failure) {
-        return failure instanceof CompletionException
-                ? Objects.requireNonNullElse(failure.getCause(), failure)
-                : failure;
     }
 
     int status() {

@@ -4,6 +4,7 @@ package dev.weir.broker.rest;
 import dev.weir.broker.foundation.error.ApiError;
 import dev.weir.broker.foundation.error.ApiException;
 import dev.weir.broker.foundation.error.ErrorReason;
+import dev.weir.broker.foundation.error.Failures;
 import dev.weir.broker.foundation.error.InternalErrors;
 import dev.weir.broker.foundation.limits.OverloadErrors;
 import dev.weir.broker.foundation.limits.connection.ConnectionSlot;
@@ -40,10 +41,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
 
-/// Takes one HTTP request through the login, the quota, the reading of its body, its handler and
-/// the response. The login comes first, so that only a known user can occupy memory. If no step has
-/// to wait, as for a cached schema, the response is sent before [#run] returns.
+/// Serves one REST request: authenticates the caller, applies its quota, reads the body, runs the
+/// handler and sends the response. Authentication comes first, so that only a known user can occupy
+/// memory. If no step has to wait, as for a cached schema, the response is sent before [#run]
+/// returns.
 ///
 /// Not thread-safe: its steps run one after another.
 final class RestExchange {
@@ -62,6 +65,18 @@ final class RestExchange {
     /// The heap for one piece of a body, apart from its bytes.
     private static final int PART_OVERHEAD_BYTES = 128;
 
+    /// Bodies up to this size wait for memory. Larger ones are charged only as they arrive, so that
+    /// a client cannot occupy much memory with headers alone.
+    private static final int MAX_RESERVED_BODY_BYTES = 256 << 10;
+
+    /// Covers the JSON objects of a small request.
+    private static final int RESERVED_OVERHEAD_BYTES = 2 << 10;
+
+    /// Leaves a third of the connection's read timeout for the body.
+    private static final long MAX_MEMORY_WAIT_MS = 20_000;
+
+    private static final long MEMORY_RETRY_MS = 100;
+
     /// Shorter than the timeouts of common clients, so that they receive the error.
     private static final long TIMEOUT_MS = 25_000;
 
@@ -75,6 +90,7 @@ final class RestExchange {
     private final HttpRequest request;
     private final List<ByteBuffer> body = new ArrayList<>();
     private int bodyBytes;
+    private long reservedBytes;
     private boolean isBodyRead;
     private String responseType = MediaTypes.DEFAULT;
 
@@ -143,7 +159,9 @@ final class RestExchange {
         var requestMemory = new ReceiveBufferAccount(budget);
         var response = new ResponseBody(node.memory().responses(), caller.owner());
         Executor turns = task -> onEventLoop(() -> runInTurn(caller, task));
+        long waitUntilMs = Clock.SYSTEM.monotonicMs() + MAX_MEMORY_WAIT_MS;
         return awaitQuota(caller)
+                .thenCompose(_ -> reserveBody(requestMemory, waitUntilMs))
                 .thenCompose(_ -> readBody(requestMemory))
                 .thenComposeAsync(
                         _ -> handle(withDeadline(caller), requestMemory, response, turns), turns)
@@ -164,6 +182,29 @@ final class RestExchange {
                 : CompletableFuture.completedFuture(null);
     }
 
+    /// Waits until the body fits into the caller's memory. Hundreds of instances of an application
+    /// can register a schema at once, and many clients do not retry an error. After `untilMs`, the
+    /// body is read without a reservation, and is rejected if it still does not fit.
+    private CompletableFuture<Void> reserveBody(ReceiveBufferAccount memory, long untilMs) {
+        long sizeBytes = HttpUtil.getContentLength(request, 0L);
+        if (sizeBytes <= 0
+                || sizeBytes > MAX_RESERVED_BODY_BYTES
+                || !channel.isOpen()
+                || Clock.SYSTEM.monotonicMs() >= untilMs) {
+            return CompletableFuture.completedFuture(null);
+        }
+        // The additional multiple covers the body's pieces and JSON objects.
+        long heapBytes = sizeBytes * (HEAP_FACTOR + 1) + RESERVED_OVERHEAD_BYTES;
+        if (memory.update(heapBytes)) {
+            reservedBytes = heapBytes;
+            return CompletableFuture.completedFuture(null);
+        }
+        memory.shrinkTo(0);
+        return new CompletableFuture<Boolean>()
+                .completeOnTimeout(true, MEMORY_RETRY_MS, TimeUnit.MILLISECONDS)
+                .thenComposeAsync(_ -> reserveBody(memory, untilMs), channel.eventLoop());
+    }
+
     private CompletableFuture<Void> readBody(ReceiveBufferAccount memory) {
         checkBodySize(HttpUtil.getContentLength(request, 0L));
         if (HttpUtil.is100ContinueExpected(request)) {
@@ -178,7 +219,8 @@ final class RestExchange {
                     bodyBytes += part.sizeBytes();
                     checkBodySize(bodyBytes);
                     long heapBytes = (long) bodyBytes * (isBodyRead ? HEAP_FACTOR : 1);
-                    if (!memory.update(heapBytes + (long) body.size() * PART_OVERHEAD_BYTES)) {
+                    heapBytes += (long) body.size() * PART_OVERHEAD_BYTES;
+                    if (!memory.update(Math.max(reservedBytes, heapBytes))) {
                         throw new ApiException(OverloadErrors.ofMemory(node.memory().requests()));
                     }
                     body.add(part.bytes());
@@ -260,7 +302,7 @@ final class RestExchange {
 
     private CompletableFuture<Boolean> sendError(Throwable failure) {
         body.clear();
-        var cause = RestException.unwrap(failure);
+        var cause = Failures.unwrap(failure);
         if (cause instanceof ClosedChannelException || !channel.isOpen()) {
             return CompletableFuture.completedFuture(false);
         }

@@ -9,6 +9,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.weir.broker.SharedCluster;
 import dev.weir.broker.TestCluster;
 import dev.weir.broker.TestNode;
+import dev.weir.broker.foundation.security.Authorizer;
+import dev.weir.client.WeirClient;
+import dev.weir.common.validation.TopicNameValidator;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -23,7 +26,9 @@ import java.net.InetAddress;
 import java.net.Socket;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /// Tests the HTTP features and limits of the schema registry's REST API on a plaintext port.
@@ -124,6 +129,66 @@ class RestHttpTest {
                 }
             }
             await("the memory is released").until(() -> statusOf(small, "127.0.0.1", body) == 200);
+        }
+    }
+
+    @Test
+    @Tag("long")
+    void instancesThatStartAtOnceWaitForMemoryAndNeedNoRetry(@TempDir Path directory)
+            throws IOException {
+        var doc = "x".repeat(20_000);
+        var body = schema("AVRO", "{'type':'fixed','name':'F','size':1,'doc':'" + doc + "'}");
+        var instances = new ArrayList<RestClient>();
+        try (var small =
+                TestCluster.singleNode(directory, Map.of("in.flight.memory.percent", "3"))) {
+            for (int i = 0; i < 500; i++) {
+                instances.add(RestClient.connect(small));
+            }
+            for (var call : List.of("POST /subjects/a/versions", "POST /subjects/a")) {
+                for (var each : instances) {
+                    each.write(each.request(call, body));
+                }
+                for (var each : instances) {
+                    assertThat(each.read().json().get("version").getAsInt()).isEqualTo(1);
+                }
+            }
+        } finally {
+            for (var each : instances) {
+                each.close();
+            }
+        }
+    }
+
+    @Test
+    @Tag("long")
+    void deniedSubjectGets403AndIsolatedCoordinator503(@TempDir Path directory) throws IOException {
+        var secret = new Authorizer.Resource.Topic("secret");
+        var body = schema("AVRO", "'int'");
+        try (var cluster =
+                TestCluster.builder(directory)
+                        .nodes(3)
+                        .authorizer((_, action) -> !action.resource().equals(secret))
+                        .start()) {
+            try (var rest = RestClient.connect(cluster.member(1))) {
+                rest.register("secret-value", body).assertError(40301);
+                rest.get("/subjects/secret-value/versions/1").assertError(40301);
+                await("a registration").until(() -> rest.register("open", body).status() == 200);
+            }
+            cluster.awaitMetadataSync();
+            int leader;
+            try (var weir = WeirClient.connect(cluster.bootstrap())) {
+                var topic = weir.admin().describeTopic(TopicNameValidator.SCHEMAS_TOPIC).getTopic();
+                leader = topic.getPartitions(0).getLeader();
+            }
+
+            cluster.stopWithoutTransfers(
+                    IntStream.of(1, 2, 3).filter(each -> each != leader).toArray());
+
+            try (var rest = RestClient.connect(cluster.member(leader))) {
+                var response = rest.get("/subjects/unknown/versions/1");
+                assertThat(response.status()).as(response.body()).isEqualTo(503);
+                assertThat(response.body()).startsWith("{\"error_code\":50003,");
+            }
         }
     }
 
