@@ -36,6 +36,7 @@ public final class ManualSchemaResolver implements SchemaResolver {
     private final Map<String, ResolvedSchema> cachedLatest = new HashMap<>();
     private final Queue<Runnable> tasks = new ConcurrentLinkedQueue<>();
     private CompletableFuture<Void> response = CompletableFuture.completedFuture(null);
+    private boolean hasCache = true;
 
     /// Registers an Avro schema without caching it. Its GUID is `new UUID(0, id)`.
     public void register(int id, String text, String subject) {
@@ -59,6 +60,11 @@ public final class ManualSchemaResolver implements SchemaResolver {
         cachedLatest.putAll(latest);
     }
 
+    /// Treats all schemas as too large for the cache.
+    public void disableCache() {
+        hasCache = false;
+    }
+
     /// Delays loads until the returned future completes or fails.
     public CompletableFuture<Void> holdLoads() {
         response = new CompletableFuture<>();
@@ -78,7 +84,7 @@ public final class ManualSchemaResolver implements SchemaResolver {
 
     @Override
     public @Nullable ResolvedSchema cached(SchemaKey key) {
-        return cache.get(key);
+        return hasCache ? cache.get(key) : null;
     }
 
     @Override

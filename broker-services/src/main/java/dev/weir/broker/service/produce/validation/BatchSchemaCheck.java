@@ -28,7 +28,7 @@ import java.util.concurrent.atomic.AtomicLong;
 /// Most batches are small and use cached schemas, so [#tryInline] accepts them on the thread that
 /// received them. That thread serves other clients too, so it does little work and never decides on
 /// a rejection. [#start] continues on a pool that divides its time fairly among users. It works in
-/// slices, and loads missing schemas between them.
+/// short tasks, called slices, and loads missing schemas between them.
 ///
 /// Each record has its own limit on work, so its validity does not depend on how the producer has
 /// batched it. Only the deadline limits the whole batch.

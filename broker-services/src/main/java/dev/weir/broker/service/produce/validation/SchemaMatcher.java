@@ -13,7 +13,9 @@ import dev.weir.schema.SchemaType;
 import org.jspecify.annotations.Nullable;
 
 import java.nio.ByteBuffer;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -37,6 +39,10 @@ final class SchemaMatcher {
     private final ValidationRule rule;
     private final SchemaResolver resolver;
     private final RequestContext caller;
+
+    /// The results of this batch's loads, which the cache may be too small to keep. It has at most
+    /// [BatchSchemaCheck#MAX_LOADS] entries, and does not keep their content in memory.
+    private final Map<SchemaKey, ResolvedSchema> loaded = new HashMap<>();
 
     /// The schema that the current record names.
     private @Nullable SchemaKey key;
@@ -111,6 +117,7 @@ final class SchemaMatcher {
     }
 
     void onLoaded(Optional<ResolvedSchema> result) {
+        result.ifPresent(found -> loaded.put(Objects.requireNonNull(key), found));
         use(result.orElse(null));
         isLoaded = true;
     }
@@ -135,8 +142,9 @@ final class SchemaMatcher {
         }
         if (!envelope.schema().equals(key)) {
             key = envelope.schema();
-            use(resolver.cached(envelope.schema()));
-            isLoaded = false;
+            var earlier = loaded.get(envelope.schema());
+            isLoaded = earlier != null && earlier.content().get().isPresent();
+            use(isLoaded ? earlier : resolver.cached(envelope.schema()));
         }
         return envelope.payload();
     }

@@ -208,6 +208,16 @@ class SchemaValidatorTest {
     }
 
     @Test
+    void batchMayAlternateBetweenSchemasThatDoNotFitIntoTheCache() {
+        resolver.register(2, INT, "orders-value");
+        resolver.disableCache();
+        var values = new byte[3 * BatchSchemaCheck.MAX_LOADS][];
+        Arrays.setAll(values, i -> data(1 + i % 2, 0));
+
+        assertThat(validate(batch(values))).isEqualTo(VALID);
+    }
+
+    @Test
     void laterBatchesOfThePartitionWaitEvenAfterValidationIsDisabledAndTheConnectionCloses() {
         resolver.register(2, INT, "orders-value");
         var loads = resolver.holdLoads();
