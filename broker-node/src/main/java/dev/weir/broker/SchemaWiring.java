@@ -30,7 +30,7 @@ final class SchemaWiring implements AutoCloseable {
             LeaderRouter leaders,
             PeerClient peers,
             NodeBudgets budgets) {
-        // Separate from that of the replicas, so that schema requests cannot fill its queue.
+        // A separate instance, so that schema requests cannot fill the replicas' confirmer queue.
         var confirmer =
                 new LeadershipConfirmer(
                         leaders.nodeId(),
@@ -58,6 +58,7 @@ final class SchemaWiring implements AutoCloseable {
                                 external),
                         dependencies.metrics(),
                         dependencies.node().resourceUsage());
+        dependencies.node().problems().addSource(registry::problem);
     }
 
     private record Barrier(LeadershipConfirmer confirmer) implements MetadataBarrier {

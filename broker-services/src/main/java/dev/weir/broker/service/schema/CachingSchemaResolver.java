@@ -38,7 +38,7 @@ final class CachingSchemaResolver implements SchemaResolver {
     private static final int ENTRY_BYTES = 1 << 10;
     private static final int STRING_BYTES = 100;
 
-    /// The part of the memory for the ids of versions.
+    /// The map from subject versions to schema ids gets the cache's size divided by this number.
     private static final int VERSIONS_DIVISOR = 8;
 
     /// A schema as of one load.
@@ -139,7 +139,7 @@ final class CachingSchemaResolver implements SchemaResolver {
                 .whenComplete(
                         (_, failure) -> {
                             if (failure != null) {
-                                monitor.onLoadFailed();
+                                monitor.onLoadFailed(failure);
                             }
                         });
     }
@@ -219,7 +219,14 @@ final class CachingSchemaResolver implements SchemaResolver {
     @Override
     public @Nullable ResolvedSchema cached(SchemaKey key) {
         var entry = schemas.get(key);
-        return entry == null || entry.parsed.peek() == null ? null : entry.resolved();
+        return entry == null || entry.parsed.peek() == null ? null : use(entry);
+    }
+
+    private ResolvedSchema use(CachedSchema entry) {
+        if (entry.parsed.peek() instanceof UnparsableSchema schema && schema.needsMoreHeap()) {
+            monitor.onHeapTooSmall(entry.loaded.schema().id());
+        }
+        return entry.resolved();
     }
 
     @Override
@@ -245,7 +252,7 @@ final class CachingSchemaResolver implements SchemaResolver {
                 && entry.retained.compareAndSet(null, schema)) {
             schemas.resize(key);
         }
-        return entry.resolved();
+        return use(entry);
     }
 
     @Override

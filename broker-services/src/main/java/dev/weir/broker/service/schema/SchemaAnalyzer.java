@@ -22,8 +22,8 @@ import java.util.List;
 /// registry's terms. A call can take a second, so it belongs on the registry's thread pool.
 final class SchemaAnalyzer {
 
-    /// A step can retain 8 bytes, so this is an eighth of the heap. A comparison also holds two
-    /// parsed schemas.
+    /// A step can retain 8 bytes, so this allows at most an eighth of the heap. A comparison also
+    /// holds two parsed schemas.
     private static final long MAX_STEPS =
             Math.min(WorkBudget.SCHEMA_STEPS, Runtime.getRuntime().maxMemory() / 64);
 
@@ -57,18 +57,30 @@ final class SchemaAnalyzer {
 
     /// Like [#parse], but returns an [UnparsableSchema] instead of failing.
     static ParsedSchema parseStored(SchemaSource source) {
-        try {
-            return parse(source);
-        } catch (ApiException _) {
-            return unparsable(source);
+        return parseStored(source, MAX_STEPS);
+    }
+
+    static ParsedSchema parseStored(SchemaSource source, long maxSteps) {
+        var budget = new WorkBudget(maxSteps);
+        try (var permit = new SchemaMemoryPermit()) {
+            return SchemaParser.parse(source, permit.attach(budget));
+        } catch (InvalidSchemaException | WorkBudget.ExceededException _) {
+            return unparsable(
+                    source, budget.spentSteps() == maxSteps && maxSteps < WorkBudget.SCHEMA_STEPS);
         }
     }
 
     /// Returns the substitute for a schema that [#parse] has refused.
     static ParsedSchema unparsable(SchemaSource source) {
+        return unparsable(source, false);
+    }
+
+    private static ParsedSchema unparsable(SchemaSource source, boolean needsMoreHeap) {
         try (var permit = new SchemaMemoryPermit()) {
             return new UnparsableSchema(
-                    source.type(), SchemaParser.withoutLayout(source.text(), budget(permit)));
+                    source.type(),
+                    SchemaParser.withoutLayout(source.text(), budget(permit)),
+                    needsMoreHeap);
         }
     }
 

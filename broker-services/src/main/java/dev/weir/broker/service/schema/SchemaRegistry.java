@@ -9,6 +9,7 @@ import dev.weir.broker.foundation.limits.request.FairThreadPool;
 import dev.weir.broker.foundation.metadata.MetadataSource;
 import dev.weir.broker.foundation.metrics.NodeMetrics;
 import dev.weir.broker.foundation.net.PeerClient;
+import dev.weir.broker.foundation.problem.core.NodeProblem;
 import dev.weir.broker.foundation.security.AccessControl;
 import dev.weir.broker.foundation.security.AuditLog;
 import dev.weir.broker.foundation.security.RequestContext;
@@ -76,6 +77,7 @@ public final class SchemaRegistry implements AutoCloseable {
         }
     }
 
+    private final SchemaRegistryMonitor monitor;
     private final SchemaCoordinator coordinator;
     private final CachingSchemaResolver resolver;
     private final SchemaService service;
@@ -90,7 +92,7 @@ public final class SchemaRegistry implements AutoCloseable {
                         RESERVED_THREADS);
         Function<RequestContext, Executor> executors = caller -> pool.forOwner(caller.owner());
         var access = new SubjectAccess(node.access());
-        var monitor = new SchemaRegistryMonitor(node, metrics, resources);
+        monitor = new SchemaRegistryMonitor(node, metrics, resources);
         coordinator = new SchemaCoordinator(node, monitor);
         var router =
                 new SchemaRouter(
@@ -109,6 +111,11 @@ public final class SchemaRegistry implements AutoCloseable {
 
     public SchemaResolver resolver() {
         return resolver;
+    }
+
+    /// Returns a problem while this node repeatedly fails to load or parse schemas. Never blocks.
+    public Optional<NodeProblem> problem() {
+        return monitor.problem();
     }
 
     @Override

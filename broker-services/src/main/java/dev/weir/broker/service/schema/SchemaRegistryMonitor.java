@@ -1,24 +1,28 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.service.schema;
 
+import dev.weir.broker.foundation.error.ErrorReason;
 import dev.weir.broker.foundation.limits.ResourceUsageRegistry;
 import dev.weir.broker.foundation.metrics.NodeMetric;
 import dev.weir.broker.foundation.metrics.NodeMetrics;
+import dev.weir.broker.foundation.problem.core.NodeProblem;
 import dev.weir.broker.service.schema.state.RegistryState;
 import dev.weir.broker.service.schema.state.RegistryUsage;
 import dev.weir.common.limits.FairShare;
 import dev.weir.common.limits.LimitUsage;
 import dev.weir.common.limits.ResourceUsage;
 
+import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
 
-/// Reports the schema registry in this node's metrics, and its size among the node's limits, for
-/// which the cluster's health warns. Thread-safe.
+/// Publishes the schema registry's metrics and size on this node. With this data, the cluster's
+/// health reports a registry that is nearly full, and schemas that stay unavailable. Thread-safe.
 final class SchemaRegistryMonitor {
     private static final String RESOURCE = "schemas";
 
     private final SchemaRegistry.Dependencies node;
     private final ResourceUsageRegistry resources;
+    private final SchemaFailureTracker failures;
     private final AtomicLong changes = new AtomicLong();
     private final AtomicLong failedLoads = new AtomicLong();
 
@@ -31,6 +35,7 @@ final class SchemaRegistryMonitor {
             ResourceUsageRegistry resources) {
         this.node = node;
         this.resources = resources;
+        failures = new SchemaFailureTracker(node.leaders().clock());
         metrics.count(NodeMetric.SCHEMA_CHANGES, changes::get);
         metrics.count(NodeMetric.SCHEMA_LOAD_FAILURES, failedLoads::get);
     }
@@ -49,8 +54,26 @@ final class SchemaRegistryMonitor {
         changes.incrementAndGet();
     }
 
-    void onLoadFailed() {
+    void onLoadFailed(Throwable failure) {
         failedLoads.incrementAndGet();
+        // Health already covers the built-in registry's partition and the metadata quorum.
+        if (node.externalLoader().isPresent()
+                && SchemaFutures.hasReason(failure, ErrorReason.SCHEMA_REGISTRY_UNAVAILABLE)) {
+            failures.onFailure(
+                    "requests to the external schema registry fail, so producers and consumers"
+                            + " that need an uncached schema wait",
+                    "Check that registry and schema.registry.url.");
+        }
+    }
+
+    void onHeapTooSmall(int schemaId) {
+        failures.onFailure(
+                "the heap is too small to parse schema " + schemaId + ", which clients use",
+                "Set WEIR_HEAP to at least 768m.");
+    }
+
+    Optional<NodeProblem> problem() {
+        return failures.problem();
     }
 
     private ResourceUsage owners() {

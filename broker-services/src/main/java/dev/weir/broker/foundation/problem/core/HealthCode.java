@@ -85,6 +85,9 @@ public enum HealthCode {
     // Group and transaction coordinators.
     COORDINATOR_STATE_TOO_LARGE,
 
+    // Schemas.
+    SCHEMAS_UNAVAILABLE,
+
     /// A problem that a newer node reports with a code that this version does not know.
     OTHER;
 
