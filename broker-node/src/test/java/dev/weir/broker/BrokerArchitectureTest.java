@@ -100,7 +100,7 @@ class BrokerArchitectureTest {
     void corePackagesUseNoClockRandomnessOrThreads() {
         noClasses()
                 .that()
-                .resideInAPackage("dev.weir.broker..core")
+                .resideInAnyPackage("dev.weir.broker..core", "dev.weir.broker..schema.state")
                 .should()
                 .callMethod(System.class, "currentTimeMillis")
                 .orShould()

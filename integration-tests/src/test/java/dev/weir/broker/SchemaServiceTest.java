@@ -114,7 +114,7 @@ class SchemaServiceTest {
         var inline = protobuf("map<string, string> m = 1;");
         var entry =
                 "MEntry m = 1; message MEntry { option map_entry = true; string key = 1; string"
-                    + " value = 2; }";
+                        + " value = 2; }";
         var declared = protobuf("repeated " + entry);
         alice.register("alice-inline", inline);
         int id = alice.register("alice-declared", declared);
@@ -276,6 +276,45 @@ class SchemaServiceTest {
                         ErrorReason.SCHEMA_NOT_FOUND,
                         ErrorReason.SCHEMA_REGISTRY_UNAVAILABLE);
         CliRunResult.await(() -> run("cluster health"), out -> out.contains("limit on schemas"));
+    }
+
+    @Test
+    void userHasEightReadsInProgressAndItsFurtherReadsWait() {
+        var alice = at(1, "alice");
+        var carol = at(1, "carol");
+        alice.register("alice-slow", withField("slow"));
+        carol.register("carol", withField("slow"));
+        var slow = new Authorizer.Resource.Topic("alice-slow");
+        var resumed = new CompletableFuture<Boolean>();
+        // A list is authorized on the registry's thread pool, which reading a version does not use.
+        cluster.useAuthorizer(
+                (caller, action) ->
+                        caller.principal().name().equals("carol") && action.resource().equals(slow)
+                                ? resumed.join()
+                                : allows(caller, action));
+        var reads = new ArrayList<CompletableFuture<?>>();
+        try {
+            for (int i = 0; i < 8; i++) {
+                reads.add(carol.service().subjects(carol.context(), "alice-slow", false, ""));
+            }
+            for (int i = 0; i < 1_000; i++) {
+                reads.add(firstVersion(carol, "carol"));
+            }
+
+            assertThat(reads.stream().filter(CompletableFuture::isDone).count()).isZero();
+            assertThat(catchThrowable(firstVersion(carol, "carol")::join))
+                    .hasMessageContaining("are waiting");
+            assertThat(retry(() -> firstVersion(alice, "alice-slow")).version()).isEqualTo(1);
+        } finally {
+            resumed.complete(false);
+            cluster.useAuthorizer(SchemaServiceTest::allows);
+        }
+        assertThat(retry(() -> firstVersion(carol, "carol")).version()).isEqualTo(1);
+    }
+
+    private static CompletableFuture<SchemaVersion> firstVersion(
+            TestSchemaCaller caller, String subject) {
+        return caller.service().version(caller.context(), subject, 1, false);
     }
 
     @Test

@@ -10,6 +10,7 @@ import dev.weir.broker.SharedCluster;
 import dev.weir.broker.TestCluster;
 import dev.weir.broker.api.AvroStrings;
 import dev.weir.broker.kafka.protocol.KafkaApi;
+import dev.weir.cli.CliRunResult;
 import dev.weir.record.Compression;
 import dev.weir.record.RecordBatchBuilder;
 import dev.weir.testkit.Await;
@@ -20,6 +21,9 @@ import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.clients.producer.RecordMetadata;
 import org.apache.kafka.common.InvalidRecordException;
+import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.message.AlterConfigsRequestData;
+import org.apache.kafka.common.message.AlterConfigsResponseData;
 import org.apache.kafka.common.message.ProduceResponseData;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 import org.junit.jupiter.api.Tag;
@@ -120,6 +124,32 @@ class KafkaSchemaValidationTest {
 
             var result = response.responses().iterator().next().partitionResponses().getFirst();
             assertThat(result.errorMessage()).startsWith("record 150000 is invalid");
+        }
+    }
+
+    @Test
+    void replacingTheClusterConfigurationKeepsTheReservedIds(@TempDir Path directory) {
+        var request = new AlterConfigsRequestData();
+        request.resources()
+                .add(
+                        new AlterConfigsRequestData.AlterConfigsResource()
+                                .setResourceType(ConfigResource.Type.BROKER.id())
+                                .setResourceName(""));
+        try (var node = TestCluster.singleNode(directory)) {
+            var command = "cluster config --bootstrap " + node.address();
+            var _ = AvroStrings.register(node.address(), "reserved-value");
+            CliRunResult.of(command + " --config schema.registry.max.bytes=8000001").succeeded();
+
+            try (var raw = new RawKafkaClient(node.node().port())) {
+                var response =
+                        raw.call(
+                                KafkaApi.ALTER_CONFIGS, 2, request, new AlterConfigsResponseData());
+                assertThat(response.responses().getFirst().errorCode()).isZero();
+            }
+
+            assertThat(CliRunResult.of(command).out())
+                    .containsPattern("schema\\.registry\\.reserved\\.id\\W+[1-9]")
+                    .doesNotContain("8000001");
         }
     }
 
