@@ -75,22 +75,22 @@ class PackageDependenciesTest {
                     "transaction: coordinator error limits metadata metrics net problem routing"
                             + " security GRPC",
                     "session: schema error group limits metrics produce routing security"
-                        + " transaction GRPC",
+                            + " transaction GRPC",
                     "consume: schema error fetch group limits metrics net security session GRPC",
                     "catalog: admin coordinator error group limits metadata net security GRPC",
                     "gateway: coordinator error group limits metrics net routing security"
                             + " transaction",
                     "resend: schema error fetch GRPC",
                     "share: schema error fetch group limits metadata metrics net routing security"
-                        + " GRPC",
+                            + " GRPC",
                     "deadletter: schema admin error fetch group limits metadata produce routing"
-                        + " security share",
+                            + " security share",
                     "audit: admin coordinator error fetch limits metadata problem produce routing"
                             + " security",
                     "explain: admin coordinator error group metadata net routing security share"
                             + " GRPC",
                     "status: schema admin coordinator error explain group limits metadata metrics"
-                        + " net problem routing security share GRPC",
+                            + " net problem routing security share GRPC",
                     "health: admin explain group metadata problem security status",
                     "reassignment: admin error explain metadata net security status GRPC",
                     // Parts of the node that only the root package uses.
@@ -104,7 +104,7 @@ class PackageDependenciesTest {
                     "http: connection error limits metrics net security tls GRPC",
                     "rest: connection error http limits metrics net schema security",
                     "console: http schema connection catalog error fetch limits metadata metrics"
-                        + " net resend security tls GRPC",
+                            + " net resend security tls GRPC",
                     "kafka: connection admin catalog config coordinator error explain fetch gateway"
                         + " group limits metadata metrics net produce reassignment routing security"
                         + " share transaction");

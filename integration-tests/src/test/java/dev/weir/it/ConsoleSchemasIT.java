@@ -197,7 +197,7 @@ class ConsoleSchemasIT {
         page.call(
                 "AdminService/AlterTopic",
                 "{topic: {name: 'sales'}, setConfigs: {'confluent.key.schema.validation':"
-                    + " 'true'}}");
+                        + " 'true'}}");
         page.awaitText("payload: a record must");
         page.awaitText("id: a record must");
         page.awaitText("sales-value, version 1: Avro, schema " + id);
@@ -263,7 +263,7 @@ class ConsoleSchemasIT {
                         () ->
                                 page.isTrue(
                                         "document.querySelector('.details"
-                                            + " pre')?.textContent.includes(arguments[0])",
+                                                + " pre')?.textContent.includes(arguments[0])",
                                         "\"total\": 21"));
         page.show("topic?name=counts&tab=records&open=0:1");
         page.awaitText("Not decoded");

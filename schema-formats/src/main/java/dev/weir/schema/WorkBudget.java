@@ -8,7 +8,7 @@ package dev.weir.schema;
 /// of CPU time and 8 bytes of memory that stay in use until the operation ends. Unlike a timeout,
 /// the count gives the same result on every node and under any load.
 ///
-/// Several operations can share a budget, such as the validations of one batch. Not thread-safe.
+/// Not thread-safe.
 public final class WorkBudget {
 
     /// Enough to parse a realistic schema of the largest size, or to compare two of them.

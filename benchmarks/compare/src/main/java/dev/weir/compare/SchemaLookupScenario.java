@@ -30,7 +30,7 @@ import java.util.function.Function;
         mixinStandardHelpOptions = true,
         description =
                 "Alternately sends GET /schemas/ids/ID to Weir and to Apicurio Registry, on one and"
-                    + " on four connections. Each connection has one request in flight.")
+                        + " on four connections. Each connection has one request in flight.")
 final class SchemaLookupScenario implements Callable<Integer> {
     private static final int SCHEMAS = 20;
     private static final List<Integer> CONNECTIONS = List.of(1, 4);

@@ -28,8 +28,8 @@ import java.util.concurrent.CompletableFuture;
 /// Thread-safe.
 public final class ClientPortConsole implements HttpApplication {
 
-    /// The limit that users share. Super users, and connections that have not logged in, have their
-    /// own limits.
+    /// The connection limit that ordinary users share. Super users, and connections that have not
+    /// logged in, have their own limits.
     private static final int MAX_BROWSERS = 2 * HttpListener.MAX_CONNECTIONS;
 
     private static final AttributeKey<Boolean> IS_COUNTED = AttributeKey.valueOf("weir-browser");
@@ -65,8 +65,8 @@ public final class ClientPortConsole implements HttpApplication {
                 connection, browser -> BrowserExchange.serve(browser, request, console::handle));
     }
 
-    /// Counts a connection for its user, if that is known. Returns false if the user has its share
-    /// of the connections.
+    /// Counts a connection for its user, if that is known. Returns false if the user already has
+    /// its full share of the connections.
     private boolean tryCount(Channel channel) {
         if (!(ConnectionSlot.principalOf(channel) instanceof Principal.User(var name))
                 || channel.attr(IS_COUNTED).getAndSet(true) != null) {

@@ -49,7 +49,7 @@ import java.util.function.Supplier;
 
 import javax.net.ssl.SSLSession;
 
-/// The server side of an HTTP/1 connection. Its user asks for one request or piece of a body at a
+/// The server side of an HTTP/1 connection. The caller asks for one request or piece of a body at a
 /// time, and the socket is read only while such a call waits. Pipelined requests are thus served in
 /// order, and a client cannot send faster than it is served.
 ///
@@ -67,13 +67,14 @@ public final class HttpConnection extends ChannelDuplexHandler {
     private static final int MAX_PART_BYTES = 16 << 10;
     private static final int MAX_DISCARDED_BYTES = 16 << 20;
 
-    /// One socket read yields more only if it holds a flood of pipelined requests or tiny chunks.
+    /// The most decoded parts that may wait. One socket read yields more only if it holds a flood
+    /// of pipelined requests or tiny chunks.
     private static final int MAX_UNREAD_PARTS = 256;
 
     /// The heap of a parsed header, apart from its text.
     private static final int HEADER_OVERHEAD_BYTES = 128;
 
-    /// The input that the fixed charge for a connection covers.
+    /// The bytes of input that are already included in each connection's fixed memory charge.
     private static final int UNCOUNTED_BYTES = 4 << 10;
 
     private final Channel channel;

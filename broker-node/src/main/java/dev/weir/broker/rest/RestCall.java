@@ -22,8 +22,8 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
-/// An authenticated and parsed request, with the means to respond to it. The results of its methods
-/// complete when the response has been written to `response`.
+/// An authenticated and parsed request, with methods that write its response. The results of its
+/// methods complete when the response has been written to `response`.
 ///
 /// @param turns runs a step on the event loop, within the caller's share of its time; the service's
 ///   own threads must not build responses

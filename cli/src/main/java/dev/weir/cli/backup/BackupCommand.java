@@ -14,7 +14,7 @@ import java.util.List;
         mixinStandardHelpOptions = true,
         description =
                 "Backs up topics, groups, schemas, ACLs and quotas to a directory, and restores"
-                    + " them.",
+                        + " them.",
         footer = {
             "",
             "Examples:",

@@ -52,7 +52,7 @@ final class BackupOptions {
             names = "--skip-schemas",
             description =
                     "Leave out the schema registry. Records that were written with a schema cannot"
-                        + " be decoded without it.")
+                            + " be decoded without it.")
     private boolean skipsSchemas;
 
     boolean skipsSchemas() {

@@ -26,7 +26,7 @@ public final class OutputDecoder {
     /// The help text of the option.
     public static final String DESCRIPTION =
             "Write Avro, Protobuf and JSON Schema keys and values as JSON, using the schema"
-                + " registry.";
+                    + " registry.";
 
     /// Binary data without a schema can cause a warning for every record.
     private static final int MAX_WARNINGS = 10;

@@ -79,7 +79,7 @@ public final class MigrateCommand extends ClientCommand {
             paramLabel = "URL",
             description =
                     "Also copy the schemas of this registry, with their ids, as 'weir schema"
-                        + " import' does.")
+                            + " import' does.")
     private @Nullable String registryUrl;
 
     @Mixin private SourceRegistryOptions registry = new SourceRegistryOptions();

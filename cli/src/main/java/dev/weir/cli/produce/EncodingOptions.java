@@ -17,7 +17,7 @@ final class EncodingOptions {
             paramLabel = "SUBJECT[:VERSION]",
             description =
                     "Read each value as JSON, and encode it with this registered schema. Default"
-                        + " version: the latest.")
+                            + " version: the latest.")
     private @Nullable String valueSchema;
 
     @Option(
@@ -31,7 +31,7 @@ final class EncodingOptions {
             paramLabel = "NAME",
             description =
                     "The full name of the values' Protobuf message. Default: the first one of"
-                        + " --schema.")
+                            + " --schema.")
     private String valueMessage = "";
 
     @Option(

@@ -21,8 +21,8 @@ import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.LongFunction;
 
-/// Has a node encode the JSON input of `weir produce` with registered schemas, many records at a
-/// time. Without a schema, it passes each record on at once.
+/// Encodes the JSON input of `weir produce` with registered schemas, by sending it to a node in
+/// batches. Without a schema, it passes each record on at once.
 ///
 /// If a record is invalid, all earlier records are passed on first, so that the user can continue
 /// at that line. Not thread-safe.

@@ -13,7 +13,7 @@ import java.util.List;
         mixinStandardHelpOptions = true,
         description =
                 "Manages the schema registry. A subject is a named sequence of schema versions;"
-                    + " orders-value has the schemas of the values of the topic orders.",
+                        + " orders-value has the schemas of the values of the topic orders.",
         footer = {
             "",
             "Examples:",

@@ -20,7 +20,7 @@ import picocli.CommandLine.Parameters;
         name = "config",
         description =
                 "Shows or changes the settings of a subject. Without a subject, applies to the"
-                    + " registry's settings, which are the defaults of all subjects.",
+                        + " registry's settings, which are the defaults of all subjects.",
         footer = {
             "",
             "Examples:",

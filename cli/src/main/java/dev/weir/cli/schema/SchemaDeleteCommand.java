@@ -17,7 +17,7 @@ import picocli.CommandLine.Parameters;
         name = "delete",
         description =
                 "Deletes one version of a subject or, without --version, all of them. By default"
-                    + " the deletion is soft: records with these schemas can still be decoded.",
+                        + " the deletion is soft: records with these schemas can still be decoded.",
         footer = {
             "",
             "Examples:",
@@ -38,7 +38,7 @@ final class SchemaDeleteCommand extends ClientCommand {
             names = "--permanent",
             description =
                     "Remove versions that are already soft-deleted. Once a schema has no version in"
-                        + " any subject, its records cannot be decoded.")
+                            + " any subject, its records cannot be decoded.")
     private boolean isPermanent;
 
     @Option(names = "--yes", description = "Delete permanently without asking.")

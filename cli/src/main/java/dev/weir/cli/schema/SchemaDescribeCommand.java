@@ -25,7 +25,7 @@ import java.util.ArrayList;
         name = "describe",
         description =
                 "Shows a subject's settings and versions. Without a subject, shows the registry's"
-                    + " settings, size and highest id.",
+                        + " settings, size and highest id.",
         footer = {"", "Examples:", "  weir schema describe orders-value", "  weir schema describe"})
 final class SchemaDescribeCommand extends ClientCommand {
     @Parameters(

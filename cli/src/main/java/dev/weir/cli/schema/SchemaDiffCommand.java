@@ -24,7 +24,7 @@ import java.util.TreeSet;
         name = "diff",
         description =
                 "Compares two versions of a subject. Removed lines start with -, and added lines"
-                    + " with +.",
+                        + " with +.",
         footer = {
             "",
             "Examples:",

@@ -53,7 +53,7 @@ final class SchemaFileOptions {
             paramLabel = "TYPE",
             description =
                     "avro, protobuf or json. Default: by the file's ending, which is .avsc, .proto"
-                        + " or .schema.json.")
+                            + " or .schema.json.")
     private @Nullable Type type;
 
     @Option(
@@ -61,7 +61,7 @@ final class SchemaFileOptions {
             paramLabel = "NAME=SUBJECT[:VERSION]",
             description =
                     "A registered schema that the file uses. NAME is the Avro type name, Protobuf"
-                        + " import path or JSON Schema $ref. May be repeated.")
+                            + " import path or JSON Schema $ref. May be repeated.")
     private Map<String, String> references = new LinkedHashMap<>();
 
     String subject() {

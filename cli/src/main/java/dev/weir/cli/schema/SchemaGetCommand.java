@@ -23,7 +23,7 @@ import picocli.CommandLine.Parameters;
         name = "get",
         description =
                 "Prints a schema; by default, the subject's latest version. Its id, type and"
-                    + " references go to standard error.",
+                        + " references go to standard error.",
         footer = {
             "",
             "Examples:",

@@ -20,8 +20,8 @@ import java.security.GeneralSecurityException;
         name = "import",
         description =
                 "Copies the schemas and settings of a registry with Confluent's REST API. Schemas"
-                    + " keep their ids, so existing records stay readable. The command can be"
-                    + " repeated, and does not change the source.",
+                        + " keep their ids, so existing records stay readable. The command can be"
+                        + " repeated, and does not change the source.",
         footer = {
             "",
             "Examples:",

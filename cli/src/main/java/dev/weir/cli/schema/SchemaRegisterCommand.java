@@ -17,7 +17,7 @@ import java.io.IOException;
         name = "register",
         description =
                 "Adds a schema to a subject as its next version, if it is compatible. If the"
-                    + " subject already has the schema, prints that version.",
+                        + " subject already has the schema, prints that version.",
         footer = {
             "",
             "Examples:",

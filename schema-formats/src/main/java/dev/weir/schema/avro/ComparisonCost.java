@@ -16,8 +16,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/// Charges in advance for the pairs of types that Apache Avro's resolver and checker can visit. Not
-/// thread-safe.
+/// Charges a work budget in advance for the pairs of types that Apache Avro's resolver and checker
+/// can visit. Not thread-safe.
 ///
 /// Both try each branch of a union against each other branch. The checker also copies the findings
 /// of a record once for each use of it, so their number can double with each level of a small

@@ -21,9 +21,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/// Charges in advance for Apache Avro's work on one schema, because the library has no limits of
-/// its own. [ComparisonCost] covers pairs of schemas. Review both when the library changes. Not
-/// thread-safe.
+/// Charges a work budget in advance for Apache Avro's work on one schema, because the library has
+/// no limits of its own. [ComparisonCost] covers pairs of schemas. Review both when the library
+/// changes. Not thread-safe.
 final class LibraryCost {
 
     private static final int TYPE_STEPS = 4;

@@ -10,10 +10,10 @@ import java.util.stream.Stream;
 
 /// Runs `java.util.regex` with limits on its time, stack and memory. Thread-safe.
 ///
-/// The text counts the matcher's calls and ends the match with an exception. Counting `charAt` is
-/// not enough, because `(|)(|)(|)...` backtracks without reading. [PatternTranslator] therefore
-/// adds a [#PROBE] to every operator. The matcher then does little work, and adds only a few stack
-/// frames, between two calls.
+/// The input is wrapped in a `CharSequence` that counts the matcher's calls, and throws an
+/// exception at a limit. Counting `charAt` is not enough, because `(|)(|)(|)...` backtracks without
+/// reading. [PatternTranslator] therefore adds a [#PROBE] to every operator. The matcher then does
+/// little work, and adds only a few stack frames, between two calls.
 final class BacktrackingRegex {
 
     /// An empty lookahead. It always matches, and with transparent bounds it calls `length`.

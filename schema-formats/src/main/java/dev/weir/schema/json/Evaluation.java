@@ -22,8 +22,9 @@ import java.util.Collection;
 import java.util.Locale;
 import java.util.function.Supplier;
 
-/// The state of one validation, which the library passes from keyword to keyword. It enforces the
-/// budget and the depth for every subschema, and keeps only the first error. Not thread-safe.
+/// The state of one validation, which the networknt library passes from keyword to keyword. It
+/// enforces the budget and the depth for every subschema, and keeps only the first error. Not
+/// thread-safe.
 ///
 /// *Annotations* record the properties and items that keywords have evaluated. They are collected
 /// only for a value with `unevaluatedProperties` or `unevaluatedItems`, and each subschema sees

@@ -13,8 +13,8 @@ import java.util.TreeSet;
 
 /// Exact equality and arithmetic for JSON values, within a budget.
 ///
-/// The library's versions put trees into hash sets, where collisions take quadratic time, and round
-/// large integers.
+/// The networknt library's versions put trees into hash sets, where collisions take quadratic time,
+/// and round large integers.
 final class JsonValues {
 
     private JsonValues() {}

@@ -27,7 +27,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /// Finds the target of a `$ref` in a schema, in its registered references, or in the meta-schemas
-/// that the library bundles. A URI is only a name here, and is never opened. Not thread-safe.
+/// that the networknt library bundles. A URI is only a name here, and is never opened. Not
+/// thread-safe.
 final class ReferenceResolver {
 
     /// The name under which `$recursiveAnchor` counts as a dynamic anchor.

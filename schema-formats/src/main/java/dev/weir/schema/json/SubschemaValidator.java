@@ -12,9 +12,9 @@ import com.networknt.schema.path.NodePath;
 import java.util.ArrayList;
 import java.util.List;
 
-/// The library's view of a [Subschema]. Its keyword validators call this class for each of their
-/// subschemas, so no part of a validation bypasses the limits of [Evaluation]. Thread-safe once
-/// [ValidatorCompiler] has added the checks.
+/// Adapts a [Subschema] to the networknt library. The library's keyword validators call this class
+/// for each of their subschemas, so no part of a validation bypasses the limits of [Evaluation].
+/// Thread-safe once [ValidatorCompiler] has added the checks.
 final class SubschemaValidator extends Schema {
 
     /// A placeholder, because messages give the location in the data.

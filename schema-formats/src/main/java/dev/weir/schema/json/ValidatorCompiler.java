@@ -32,8 +32,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/// Creates the checks for one subschema from the library's keyword validators, and spends the cost
-/// of each before it runs. Not thread-safe.
+/// Creates the checks for one subschema from the networknt library's keyword validators, and spends
+/// the cost of each before it runs. Not thread-safe.
 ///
 /// The library never sees a reference, because its loader recurses along them and reads the class
 /// path. Its validators for `enum`, `const`, `uniqueItems`, `multipleOf`, `pattern` and

@@ -38,7 +38,8 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.stream.Collectors;
 
-/// Converts Wire's syntax tree to a descriptor whose type names and options are still as written.
+/// Converts the syntax tree of the Wire parser library to a descriptor whose type names and options
+/// are still as written.
 ///
 /// Wire keeps each kind of declaration in its own list. This class restores the source order,
 /// because the positions of map entries and groups among nested types determine message indexes.

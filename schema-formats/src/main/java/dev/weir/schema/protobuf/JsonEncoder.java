@@ -249,14 +249,16 @@ final class JsonEncoder {
             throw new InvalidDataException(
                     "\"" + text + "\" is not a time such as 2024-01-31T12:00:00Z");
         }
-        if (!Timestamps.isValid(time.getEpochSecond(), time.getNano())) {
+        long seconds = time.getEpochSecond();
+        int nanos = time.getNano();
+        if (!Timestamps.isValid(seconds, nanos)) {
             throw new InvalidDataException(text + " is outside the years 1 to 9999");
         }
-        if (time.getEpochSecond() != 0) {
-            out.number(type.findFieldByNumber(1), time.getEpochSecond());
+        if (seconds != 0) {
+            out.number(type.findFieldByNumber(1), seconds);
         }
-        if (time.getNano() != 0) {
-            out.number(type.findFieldByNumber(2), time.getNano());
+        if (nanos != 0) {
+            out.number(type.findFieldByNumber(2), nanos);
         }
     }
 

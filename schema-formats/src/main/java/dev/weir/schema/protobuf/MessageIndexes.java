@@ -24,8 +24,8 @@ import java.util.Map;
 ///
 /// Serializers disagree if a map field precedes a nested message: some count the map's entry type,
 /// and some do not. This class counts like Confluent's Java client, which includes the entry only
-/// if the registered text declares it. When reading, it uses the opposite count if the data fits
-/// that type better.
+/// if the registered text declares it. When reading, it also tries the other way of counting, and
+/// uses the resulting type if the data fits it better.
 final class MessageIndexes {
     private final List<Descriptor> topLevel;
 

@@ -18,8 +18,8 @@ import java.util.Deque;
 import java.util.List;
 import java.util.regex.Pattern;
 
-/// Parses `.proto` text with Wire, after a pass that limits Wire's recursion and charges for its
-/// work.
+/// Parses `.proto` text with the Wire library, after a pass that limits Wire's recursion and
+/// charges for its work.
 ///
 /// The pass also rewrites the input that Wire handles differently from protoc. It removes comments,
 /// which Wire joins in quadratic time, converts integers to decimal, and encodes string literals in

@@ -51,7 +51,8 @@ import java.util.function.Supplier;
 /// Thread-safe; never blocks.
 final class LocalSchemaService implements SchemaService {
 
-    /// The error metadata that marks a request which failed only for lack of a current state.
+    /// The error metadata key for a request that failed only because the coordinator could not
+    /// confirm that its state is current.
     private static final String UNCONFIRMED = "unconfirmed";
 
     /// The memory of a waiting call, apart from its schema or settings.
@@ -110,8 +111,8 @@ final class LocalSchemaService implements SchemaService {
         var reader = reader(caller, view);
         var subject = request.subject();
         var origin = request.origin();
-        // A migration or restore keeps even a schema that this node cannot parse, because the
-        // clients that have written records with it can.
+        // A migration or restore keeps even a schema that this node cannot parse, because its
+        // clients can parse it, and their records need its id.
         var analysis =
                 analyze(
                         caller,
@@ -489,7 +490,8 @@ final class LocalSchemaService implements SchemaService {
         return reader(caller, view);
     }
 
-    /// Runs a search whose result is valid in any state, but whose failure needs a current one.
+    /// Runs a search. A match is returned even from an outdated state, but "not found" is reported
+    /// only from a current one.
     private static <T> T findIn(View view, Supplier<T> search) {
         try {
             return search.get();
@@ -510,7 +512,8 @@ final class LocalSchemaService implements SchemaService {
         }
     }
 
-    /// Returns whether a request failed at a coordinator that can still return what it has.
+    /// Returns whether a request failed because the coordinator could not confirm its state. That
+    /// coordinator still returns the schemas that it has.
     static boolean isUnconfirmed(Throwable failure) {
         return Failures.unwrap(failure) instanceof ApiException e
                 && e.error().metadata().containsKey(UNCONFIRMED);

@@ -28,8 +28,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
-/// The schema registry as every node offers it. It validates and authorizes a request, and then
-/// answers from the node's cache or passes the request to the coordinator.
+/// The entry point for schema registry requests on every node. It validates and authorizes a
+/// request, and then answers from the node's cache or passes the request to the coordinator.
 ///
 /// A forwarded request passes through this class again at the coordinator's node. Thread-safe;
 /// never blocks.

@@ -14,7 +14,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
 
-/// Helpers for the asynchronous results of the schema registry.
+/// Chains the schema registry's futures, and translates their failures.
 final class SchemaFutures {
 
     /// The errors that are not leadership errors, but also mean only "try again later".

@@ -7,8 +7,7 @@ import dev.weir.broker.service.schema.state.RegistryState;
 
 import java.util.concurrent.CompletableFuture;
 
-/// The place where a [LocalSchemaService] reads and writes the registry's state. Thread-safe; never
-/// blocks.
+/// Reads and writes the registry's state for a [LocalSchemaService]. Thread-safe; never blocks.
 interface SchemaStore {
 
     /// A committed state.

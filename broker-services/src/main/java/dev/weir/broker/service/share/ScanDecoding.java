@@ -14,9 +14,10 @@ import java.util.function.Supplier;
 
 /// Provides the schemas for the filter of one [PartitionScan].
 ///
-/// A summary ends before a record whose schema is not loaded. This class then loads the schema and
-/// repeats the summary. If that fails, the group gets the shorter summary or an error, and so never
-/// passes a record because the registry is unavailable. Not thread-safe.
+/// The scan reports the records that it has read to a share group in a *summary*, which ends before
+/// a record whose schema is not loaded. This class then loads the schema and repeats the summary.
+/// If that fails, the group gets the shorter summary or an error, and so never skips a record
+/// because the registry is unavailable. Not thread-safe.
 final class ScanDecoding {
 
     /// A summary that has advanced is not repeated after this many loads, or after this time.

@@ -50,7 +50,7 @@ final class RegistryHttpClient {
                         case HttpURLConnection.HTTP_UNAUTHORIZED,
                                 HttpURLConnection.HTTP_FORBIDDEN ->
                                 "specify a user who may read all subjects with"
-                                    + " --registry-credentials";
+                                        + " --registry-credentials";
                         default -> "check the URL and the registry";
                     };
             throw new CommandFailedException(

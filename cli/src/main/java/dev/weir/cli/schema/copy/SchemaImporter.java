@@ -65,7 +65,7 @@ public final class SchemaImporter {
     ///
     /// Records can name a schema of any subject, so all are copied. A cluster in use may have
     /// deleted some on purpose, so those of other subjects are added as soft-deleted versions.
-    /// Their ids then decode, and the latest versions of those subjects do not change.
+    /// Their records can then be decoded, and the latest versions of those subjects do not change.
     public SchemaImportPlan plan(
             RegistryExport export, Purpose purpose, Optional<Set<String>> subjects) {
         if (export.equals(RegistryExport.EMPTY)) {

@@ -36,7 +36,7 @@ public final class SourceRegistryOptions {
             paramLabel = "DIR",
             description =
                     "A directory with the source registry's ca.crt and, for a client certificate,"
-                        + " tls.crt and tls.key.")
+                            + " tls.crt and tls.key.")
     private @Nullable Path tlsDirectory;
 
     /// Returns the registry at a URL, without contacting it.
@@ -47,7 +47,7 @@ public final class SourceRegistryOptions {
             // The URL is not quoted, because it may contain a password.
             throw new CommandFailedException(
                     "the registry's URL is invalid: use http(s)://HOST[:PORT][/PATH], and"
-                        + " --registry-credentials for a password");
+                            + " --registry-credentials for a password");
         }
         return new SourceRegistry(new RegistryHttpClient(url, authorization(), tls()));
     }

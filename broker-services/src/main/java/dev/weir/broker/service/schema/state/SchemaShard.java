@@ -245,7 +245,7 @@ public final class SchemaShard
                             ? SchemaErrors.outcomeUnknown()
                             : SchemaErrors.unavailable(
                                     "it cannot store changes, because a disk is full or too few"
-                                        + " replicas are in sync; see 'weir cluster health'");
+                                            + " replicas are in sync; see 'weir cluster health'");
             return new Failed(failure.error());
         }
     }

@@ -59,7 +59,7 @@ final class Requirements {
                 grpc("ProduceService/Encode", "DESCRIBE topic")
                         .note(
                                 "The topic is the subject without `-key` or `-value`. The same"
-                                    + " applies to the schemas of a `RecordSet`."),
+                                        + " applies to the schemas of a `RecordSet`."),
                 grpc("ProduceService/InitProducer", "IDEMPOTENT_WRITE cluster or WRITE topic")
                         .note(ANY_TOPIC),
                 grpc("FetchService/Fetch", "READ topic")
@@ -69,7 +69,7 @@ final class Requirements {
                 grpc("FetchService/Decode", "READ topic")
                         .note(
                                 "Only for `group_filter_topic`. Without it, a schema is used if the"
-                                    + " caller has `DESCRIBE` on one of its subjects."),
+                                        + " caller has `DESCRIBE` on one of its subjects."),
                 grpc("FetchService/ListOffsets", "DESCRIBE topic"),
                 grpc("GroupService/Consume", "READ group", "READ topic")
                         .note(PATTERN + " The outputs of a result need `WRITE` on their topics."),
@@ -120,7 +120,7 @@ final class Requirements {
                 grpc("SchemaService/RegisterSchema", "WRITE topic")
                         .note(
                                 "The topic of a subject is its name without a final `-key` or"
-                                    + " `-value`. References need `DESCRIBE`."),
+                                        + " `-value`. References need `DESCRIBE`."),
                 grpc("SchemaService/RegisterSchema", "ALTER_CONFIGS cluster")
                         .variant("import", "origin"),
                 grpc("SchemaService/LookupSchema", "DESCRIBE topic"),
@@ -128,7 +128,7 @@ final class Requirements {
                 grpc("SchemaService/GetSchema")
                         .note(
                                 "A schema is reported as unknown without `DESCRIBE` on one of its"
-                                    + " subjects."),
+                                        + " subjects."),
                 grpc("SchemaService/GetSchemaVersion", "DESCRIBE topic"),
                 grpc("SchemaService/ListSubjects").note("Shows only subjects with `DESCRIBE`."),
                 grpc("SchemaService/ListSchemaVersions")
