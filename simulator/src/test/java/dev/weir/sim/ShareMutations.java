@@ -43,7 +43,7 @@ final class ShareMutations {
                                     "PartitionDeliveries",
                                     "&& record.lock.holder.equals(holder)",
                                     "")
-                            .withLikelySeed(23),
+                            .withLikelySeed(46),
                     inShare(
                                     "confirms a renewal without a commit",
                                     "ACK",
