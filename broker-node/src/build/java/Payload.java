@@ -27,8 +27,9 @@ import java.util.zip.ZipOutputStream;
 /// A build tool that prepares the jars and AOT caches for the single-file `weir` binary. `pack.sh`
 /// runs it from source.
 ///
-/// - `merge DIRECTORY TARGET NATIVE` merges the jars in DIRECTORY into the jar TARGET and extracts
-///   their native libraries into the directory NATIVE. Libraries for other platforms are dropped.
+/// - `merge DIRECTORY LICENSE_INDEX IMAGE` merges the jars in DIRECTORY into `lib/libraries.jar`
+///   below IMAGE. It moves their licenses to `THIRD-PARTY-NOTICES`, and their native libraries to
+///   `native`. Libraries for other platforms are dropped.
 /// - `settle CACHE` clears timestamps in an AOT cache: readings of the build machine's clock, so
 ///   that builds are reproducible, and the jars' modification times, so that the cache stays valid
 ///   for a copy with different times.
@@ -60,27 +61,28 @@ final class Payload {
     /// They become much smaller when `pack.sh` compresses them together with their neighbors.
     private static final int MAX_STORED_BYTES = 2048;
 
-    /// The prefixes of file names that many libraries use, each with different contents.
-    private static final List<String> LEGAL_FILE_PREFIXES =
-            List.of("LICENSE", "NOTICE", "DEPENDENCIES", "COPYING");
-
     /// Merges all libraries into one jar. The JVM keeps a table of open jars keyed by inode. With
     /// sixty jars, its layout would depend on the build machine's file system, and so would the AOT
     /// cache.
-    private static void merge(Path libraries, Path target, Path natives) throws IOException {
+    private static void merge(Path libraries, Path licenseIndex, Path image) throws IOException {
         List<Path> jars;
         try (var files = Files.list(libraries)) {
             jars = files.filter(file -> file.toString().endsWith(".jar")).sorted().toList();
         }
         var merged = new TreeMap<String, byte[]>();
+        var notices = new ThirdPartyNotices(licenseIndex);
         for (var jar : jars) {
-            entriesOf(jar).forEach((name, bytes) -> add(merged, name, bytes, jar));
+            var entries = entriesOf(jar);
+            notices.takeFrom(jar.getFileName().toString(), entries);
+            entries.forEach((name, bytes) -> add(merged, name, bytes, jar));
         }
+        notices.write(image.resolve("THIRD-PARTY-NOTICES"));
         // Ratis bundles 3 MB of BoringSSL, which Weir never loads.
         merged.keySet().removeIf(name -> name.contains("tcnative") && name.endsWith(".so"));
         merged.keySet().removeIf(name -> name.matches(UNUSED_PROTOS));
-        moveNatives(merged, natives);
+        moveNatives(merged, image.resolve("native"));
         OldClasses.addStackMaps(merged);
+        var target = image.resolve("lib/libraries.jar");
         try (var out =
                 new ZipOutputStream(new BufferedOutputStream(Files.newOutputStream(target)))) {
             for (var entry : merged.entrySet()) {
@@ -141,7 +143,7 @@ final class Payload {
                 var name = entry.getName();
                 if (!entry.isDirectory() && isWanted(name)) {
                     try (var in = jar.getInputStream(entry)) {
-                        entries.put(nameOf(name, file), in.readAllBytes());
+                        entries.put(name, in.readAllBytes());
                     }
                 }
             }
@@ -153,17 +155,11 @@ final class Payload {
         var isJarMetadata =
                 name.equals(JarFile.MANIFEST_NAME)
                         || name.equals("META-INF/INDEX.LIST")
+                        || name.equals("META-INF/DEPENDENCIES")
                         || name.endsWith("module-info.class")
                         || name.startsWith(VERSIONS)
                         || name.matches("META-INF/[^/]*\\.(SF|RSA|DSA|EC)");
         return !isJarMetadata && !isForeignLibrary(name);
-    }
-
-    private static String nameOf(String name, Path jar) {
-        var file = name.substring(name.lastIndexOf('/') + 1).toUpperCase(Locale.ROOT);
-        return LEGAL_FILE_PREFIXES.stream().anyMatch(file::startsWith) && !file.endsWith(".CLASS")
-                ? "META-INF/legal/" + jar.getFileName() + "/" + name
-                : name;
     }
 
     /// Returns whether `name` is a native library for a platform other than Linux with glibc on

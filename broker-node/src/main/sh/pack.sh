@@ -37,7 +37,7 @@ payload() { "$java_home/bin/java" -XX:+UseSerialGC "$module/src/build/java/Paylo
 image=$PWD/image
 rm -rf "$image"
 mkdir -p "$image/lib"
-payload merge lib "$image/lib/libraries.jar" "$image/native" &
+payload merge lib "$module/src/main/resources/META-INF/licenses/index.txt" "$image" &
 
 # The runtime changes only with the JDK.
 runtime=runtime-$( (cat "$java_home/release"; echo "$modules") | sha256sum | cut -c 1-16)
