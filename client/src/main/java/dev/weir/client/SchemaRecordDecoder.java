@@ -28,7 +28,8 @@ public final class SchemaRecordDecoder {
     private static final int MAX_REQUEST_RECORDS = 1_000;
     private static final int MAX_REQUEST_BYTES = 256 << 10;
 
-    /// A node decodes no larger key or value, so it needs only this much to report the error.
+    /// A longer key or value is truncated to slightly more than a node decodes. That is enough for
+    /// the node to report it as too large.
     private static final int MAX_SENT_KEY_BYTES = 513 << 10;
 
     private static final int MAX_SENT_VALUE_BYTES = 3_073 << 10;

@@ -65,12 +65,12 @@ public final class AvroSchema implements ParsedSchema {
                 location = "in the reference " + dependency.name() + ": ";
                 if (parsedTexts.add(dependency.text())) {
                     // Unlike parse, this does not link all earlier references again.
-                    parser.parseInternal(SchemaText.prepare(dependency.text(), budget));
+                    parser.parseInternal(SchemaPreprocessor.prepare(dependency.text(), budget));
                 }
             }
             location = "";
             Collection<Schema> referenced = parser.getTypes().values();
-            String prepared = SchemaText.prepare(text, budget);
+            String prepared = SchemaPreprocessor.prepare(text, budget);
             long typesBytes = Long.BYTES * (budget.spentSteps() - startSteps);
             Schema schema = parser.parse(prepared);
             String canonical = schema.toString(referenced, false);

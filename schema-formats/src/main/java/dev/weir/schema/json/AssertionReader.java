@@ -91,7 +91,7 @@ final class AssertionReader {
         Iterable<JsonNode> names = value.isArray() ? value : List.of(value);
         int types = 0;
         for (JsonNode name : names) {
-            int named = name.isTextual() ? Types.named(name.textValue()) : 0;
+            int named = name.isTextual() ? TypeMasks.named(name.textValue()) : 0;
             expect(
                     named != 0,
                     pointer,
@@ -122,7 +122,7 @@ final class AssertionReader {
             if (value == null || (bound.isExclusive && value.isBoolean())) {
                 continue;
             }
-            if (bound.types == Types.NUMBER) {
+            if (bound.types == TypeMasks.NUMBER) {
                 // Draft 4 marks a minimum or maximum as exclusive with a boolean.
                 Bound exclusive = bound.isLower ? Bound.EXCLUSIVE_MINIMUM : Bound.EXCLUSIVE_MAXIMUM;
                 bounds.put(

@@ -5,20 +5,20 @@ import java.math.BigDecimal;
 
 /// A keyword that sets a lower or upper bound on a number, a length or a count.
 enum Bound {
-    MINIMUM("minimum", Types.NUMBER),
-    MAXIMUM("maximum", Types.NUMBER),
-    EXCLUSIVE_MINIMUM("exclusiveMinimum", Types.NUMBER),
-    EXCLUSIVE_MAXIMUM("exclusiveMaximum", Types.NUMBER),
-    MIN_LENGTH("minLength", Types.STRING),
-    MAX_LENGTH("maxLength", Types.STRING),
-    MIN_ITEMS("minItems", Types.ARRAY),
-    MAX_ITEMS("maxItems", Types.ARRAY),
-    MIN_PROPERTIES("minProperties", Types.OBJECT),
-    MAX_PROPERTIES("maxProperties", Types.OBJECT);
+    MINIMUM("minimum", TypeMasks.NUMBER),
+    MAXIMUM("maximum", TypeMasks.NUMBER),
+    EXCLUSIVE_MINIMUM("exclusiveMinimum", TypeMasks.NUMBER),
+    EXCLUSIVE_MAXIMUM("exclusiveMaximum", TypeMasks.NUMBER),
+    MIN_LENGTH("minLength", TypeMasks.STRING),
+    MAX_LENGTH("maxLength", TypeMasks.STRING),
+    MIN_ITEMS("minItems", TypeMasks.ARRAY),
+    MAX_ITEMS("maxItems", TypeMasks.ARRAY),
+    MIN_PROPERTIES("minProperties", TypeMasks.OBJECT),
+    MAX_PROPERTIES("maxProperties", TypeMasks.OBJECT);
 
     final String keyword;
 
-    /// The [Types] of the values that the bound applies to.
+    /// The [TypeMasks] of the values that the bound applies to.
     final int types;
 
     final boolean isLower = name().contains("MIN");

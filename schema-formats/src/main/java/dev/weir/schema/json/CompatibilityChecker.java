@@ -123,7 +123,7 @@ final class CompatibilityChecker {
             if (!Evaluation.accepts(reader, value, budget)) {
                 ValueSet accepted = valuesOf(reader);
                 String rule =
-                        !accepted.allows(Types.of(value))
+                        !accepted.allows(TypeMasks.of(value))
                                 ? "TYPE_CHANGED"
                                 : accepted.unions.isEmpty()
                                         ? "ENUM_ARRAY_NARROWED"
@@ -170,8 +170,8 @@ final class CompatibilityChecker {
         }
         var violations = new ArrayList<Violation>();
         checkTypedKeywords(reader, writer, violations);
-        if (Unevaluated.isUsedBy(reader)) {
-            checkTypedKeywords(Unevaluated.ofReader(reader, budget), writer, violations);
+        if (UnevaluatedKeywords.isUsedBy(reader)) {
+            checkTypedKeywords(UnevaluatedKeywords.ofReader(reader, budget), writer, violations);
         }
         if (reader.has(Applicator.NOT) && !excludes(writer, reader.single(Applicator.NOT))) {
             violations.add(Violation.stricter(reader, "not", "NOT_TYPE_EXTENDED"));
@@ -191,10 +191,10 @@ final class CompatibilityChecker {
     private void checkTypedKeywords(Subschema reader, ValueSet writer, List<Violation> violations) {
         budget.spend(4 + reader.sizeSteps);
         ScalarRules.check(reader, writer, budget, violations);
-        if (writer.allows(reader.types & Types.OBJECT)) {
+        if (writer.allows(reader.types & TypeMasks.OBJECT)) {
             new ObjectRules(this, reader, writer, violations).check();
         }
-        if (writer.allows(reader.types & Types.ARRAY)) {
+        if (writer.allows(reader.types & TypeMasks.ARRAY)) {
             new ArrayRules(this, reader, writer, violations).check();
         }
     }
@@ -225,7 +225,7 @@ final class CompatibilityChecker {
                     ? List.of()
                     : divide(reader, writer, subset -> checkUnion(reader, union, subset));
         }
-        for (int type = 1; type < Types.ALL; type <<= 1) {
+        for (int type = 1; type < TypeMasks.ALL; type <<= 1) {
             if (writer.allows(type & reader.types)) {
                 ValueSet subset = writer.withTypes(type);
                 List<JsonNode> values = subset.enumerate();
@@ -271,7 +271,7 @@ final class CompatibilityChecker {
                                     : "COMBINED_TYPE_SUBSCHEMAS_CHANGED",
                             () ->
                                     "No alternative in the reader's schema accepts every "
-                                            + Types.describe(type)
+                                            + TypeMasks.describe(type)
                                             + " that the writer's schema allows.",
                             "Keep each alternative of the writer's schema, and change it only"
                                     + " compatibly."));

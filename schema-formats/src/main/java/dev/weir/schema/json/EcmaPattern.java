@@ -11,10 +11,10 @@ import java.util.regex.Pattern;
 
 /// A regular expression of a schema, in ECMA-262 syntax, that matches within a budget. Thread-safe.
 ///
-/// [BoundedRegex] takes linear time, but has no lookaround or backreferences, and its work cannot
-/// be counted. Its worst case must be spent in advance, which for `^.{1,255}$` exceeds the budget
-/// of an ordinary record. So [BacktrackingRegex], which spends only the steps that it takes, tries
-/// first. If that needs more than a few steps per character, `BoundedRegex` decides where it can.
+/// Two engines are used. [BacktrackingRegex] runs first, because it spends only the steps that it
+/// takes. If it needs more than a few steps per character, [BoundedRegex] takes over, unless the
+/// pattern has lookaround or backreferences. That engine takes linear time, but its worst case must
+/// be spent in advance, which for `^.{1,255}$` exceeds the budget of an ordinary record.
 final class EcmaPattern {
 
     private static final int BACKTRACKING_STEPS_PER_CHAR = 6;

@@ -21,7 +21,7 @@ record ObjectRules(
         ValueSet writer,
         List<Violation> violations) {
 
-    private static final Subschema ANY_STRING = Subschema.ofTypes(Types.STRING);
+    private static final Subschema ANY_STRING = Subschema.ofTypes(TypeMasks.STRING);
 
     void check() {
         checkRequired();
@@ -212,7 +212,7 @@ record ObjectRules(
                                     List.of(
                                             member.named(Applicator.DEPENDENT_SCHEMAS)
                                                     .getOrDefault(name, Subschema.ANY)));
-            ValueSet objects = writer.withTypes(Types.OBJECT);
+            ValueSet objects = writer.withTypes(TypeMasks.OBJECT);
             for (Subschema schema : written) {
                 objects = objects.and(schema);
             }

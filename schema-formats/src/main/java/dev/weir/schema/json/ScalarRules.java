@@ -24,7 +24,7 @@ final class ScalarRules {
                             writer.allows(reader.types) ? "TYPE_NARROWED" : "TYPE_CHANGED",
                             () ->
                                     "The writer's schema allows the type "
-                                            + Types.describe(missing)
+                                            + TypeMasks.describe(missing)
                                             + ", but the reader's schema does not.",
                             "Allow the type in the reader's schema, or use a new property for the"
                                     + " new type."));
@@ -41,7 +41,7 @@ final class ScalarRules {
                 });
         BigDecimal divisor = reader.multipleOf;
         if (divisor != null
-                && writer.allows(reader.types & Types.NUMBER)
+                && writer.allows(reader.types & TypeMasks.NUMBER)
                 && !hasOnlyMultiples(writer, divisor, budget)) {
             String rule = "MULTIPLE_OF_ADDED";
             for (Subschema member : writer.members) {
@@ -56,7 +56,7 @@ final class ScalarRules {
         }
         EcmaPattern pattern = reader.pattern;
         if (pattern != null
-                && writer.allows(reader.types & Types.STRING)
+                && writer.allows(reader.types & TypeMasks.STRING)
                 && !writer.anyMember(
                         member ->
                                 member.pattern != null
@@ -73,7 +73,7 @@ final class ScalarRules {
 
     private static boolean hasOnlyMultiples(
             ValueSet writer, BigDecimal divisor, WorkBudget budget) {
-        return (!writer.allows(Types.FRACTION)
+        return (!writer.allows(TypeMasks.FRACTION)
                         && JsonValues.isMultiple(BigDecimal.ONE, divisor, budget))
                 || writer.anyMember(
                         member ->
@@ -84,7 +84,7 @@ final class ScalarRules {
 
     /// Returns true only if all of the writer's values of the bound's type are within `limit`.
     static boolean isGuaranteed(Bound bound, BigDecimal limit, ValueSet writer) {
-        if (bound.isLower && bound.types != Types.NUMBER && limit.signum() == 0) {
+        if (bound.isLower && bound.types != TypeMasks.NUMBER && limit.signum() == 0) {
             return true;
         }
         for (Bound own : Bound.values()) {

@@ -25,10 +25,10 @@ import java.util.Set;
 final class Subschema {
 
     /// Allows every value.
-    static final Subschema ANY = ofTypes(Types.ALL);
+    static final Subschema ANY = ofTypes(TypeMasks.ALL);
 
     final Pointer pointer;
-    int types = Types.ALL;
+    int types = TypeMasks.ALL;
 
     /// The values of `enum` or `const` by [JsonValues#key], or null if there is no such keyword.
     @Nullable Map<String, JsonNode> values;
@@ -133,6 +133,6 @@ final class Subschema {
     }
 
     boolean isUnconstrained() {
-        return types == Types.ALL && values == null && hasOnlyTypesAndValues();
+        return types == TypeMasks.ALL && values == null && hasOnlyTypesAndValues();
     }
 }

@@ -93,7 +93,7 @@ final class SubschemaReader {
         JsonNode json = task.target().json();
         Draft draft = task.target().resource().draft;
         if (json.isBoolean()) {
-            task.schema().types = json.booleanValue() ? Types.ALL : 0;
+            task.schema().types = json.booleanValue() ? TypeMasks.ALL : 0;
             return;
         }
         readReference(task, "$ref");

@@ -45,10 +45,10 @@ final class SubschemaValidator extends Schema {
                 LOCATION,
                 null);
         this.types = schema.types;
-        this.needsAnnotations = Unevaluated.isUsedBy(schema);
+        this.needsAnnotations = UnevaluatedKeywords.isUsedBy(schema);
     }
 
-    /// Adds a check for values of the given [Types].
+    /// Adds a check for values of the given [TypeMasks].
     void add(int valueTypes, Check check) {
         checks.add(new TypedCheck(valueTypes, check));
     }
@@ -67,7 +67,7 @@ final class SubschemaValidator extends Schema {
         if (value.isBigDecimal() || value.isBigInteger()) {
             evaluation.budget.spend(JsonValues.steps(value.decimalValue()));
         }
-        int type = Types.of(value);
+        int type = TypeMasks.of(value);
         if ((type & types) == 0) {
             evaluation.fail(
                     "type",
@@ -76,9 +76,9 @@ final class SubschemaValidator extends Schema {
                             types == 0
                                     ? "the schema allows no value here"
                                     : "expected "
-                                            + Types.describe(types)
+                                            + TypeMasks.describe(types)
                                             + ", found "
-                                            + Types.describe(type));
+                                            + TypeMasks.describe(type));
         }
         for (int i = 0; i < checks.size() && !evaluation.hasFailed(); i++) {
             TypedCheck next = checks.get(i);

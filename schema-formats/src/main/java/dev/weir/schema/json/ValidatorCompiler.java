@@ -116,7 +116,9 @@ final class ValidatorCompiler {
                     var check =
                             library(
                                     KeywordType.fromValue(bound.keyword),
-                                    bound.types == Types.NUMBER ? 3 + JsonValues.steps(limit) : 1);
+                                    bound.types == TypeMasks.NUMBER
+                                            ? 3 + JsonValues.steps(limit)
+                                            : 1);
                     validator.add(
                             bound.types,
                             (evaluation, value, location) -> {
@@ -129,7 +131,7 @@ final class ValidatorCompiler {
                 });
         if (!schema.required.isEmpty()) {
             schema.required.forEach(keywords.putArray("required")::add);
-            validator.add(Types.OBJECT, library(KeywordType.REQUIRED, steps(schema.required)));
+            validator.add(TypeMasks.OBJECT, library(KeywordType.REQUIRED, steps(schema.required)));
         }
         if (!schema.dependentRequired.isEmpty()) {
             ObjectNode json = keywords.putObject("dependentRequired");
@@ -151,7 +153,7 @@ final class ValidatorCompiler {
         BigDecimal divisor = schema.multipleOf;
         if (divisor != null) {
             validator.add(
-                    Types.NUMBER,
+                    TypeMasks.NUMBER,
                     (evaluation, value, location) -> {
                         if (!JsonValues.isMultiple(
                                 value.decimalValue(), divisor, evaluation.budget)) {
@@ -165,7 +167,7 @@ final class ValidatorCompiler {
         EcmaPattern pattern = schema.pattern;
         if (pattern != null) {
             validator.add(
-                    Types.STRING,
+                    TypeMasks.STRING,
                     (evaluation, value, location) -> {
                         if (!pattern.isFoundIn(value.textValue(), evaluation.budget)) {
                             evaluation.fail(
@@ -177,7 +179,7 @@ final class ValidatorCompiler {
         }
         if (schema.uniqueItems) {
             validator.add(
-                    Types.ARRAY,
+                    TypeMasks.ARRAY,
                     (evaluation, value, location) -> {
                         if (!JsonValues.hasUniqueItems(value, evaluation.budget)) {
                             evaluation.fail(
@@ -189,7 +191,7 @@ final class ValidatorCompiler {
 
     private void addEnum(String keyword, Set<String> keys) {
         validator.add(
-                Types.ALL,
+                TypeMasks.ALL,
                 (evaluation, value, location) -> {
                     if (!keys.contains(JsonValues.key(value, evaluation.budget))) {
                         evaluation.fail(
@@ -226,19 +228,21 @@ final class ValidatorCompiler {
             case UNEVALUATED_PROPERTIES ->
                     addForEachProperty(library(KeywordType.UNEVALUATED_PROPERTIES, 16));
             case PROPERTY_NAMES -> addPropertyNames();
-            case PREFIX_ITEMS -> validator.add(Types.ARRAY, library(KeywordType.PREFIX_ITEMS, 1));
-            case ITEMS -> validator.add(Types.ARRAY, library(KeywordType.ITEMS, 1));
+            case PREFIX_ITEMS ->
+                    validator.add(TypeMasks.ARRAY, library(KeywordType.PREFIX_ITEMS, 1));
+            case ITEMS -> validator.add(TypeMasks.ARRAY, library(KeywordType.ITEMS, 1));
             case UNEVALUATED_ITEMS ->
-                    validator.add(Types.ARRAY, library(KeywordType.UNEVALUATED_ITEMS, 16));
+                    validator.add(TypeMasks.ARRAY, library(KeywordType.UNEVALUATED_ITEMS, 16));
             case CONTAINS -> {
                 keywords.put("minContains", schema.minContains)
                         .put("maxContains", schema.maxContains);
-                validator.add(Types.ARRAY, library(KeywordType.CONTAINS, 8));
+                validator.add(TypeMasks.ARRAY, library(KeywordType.CONTAINS, 8));
             }
             case ANY_OF, ONE_OF -> addUnion(applicator);
             case ALL_OF, IF ->
-                    validator.add(Types.ALL, library(KeywordType.fromValue(applicator.keyword), 1));
-            case NOT -> validator.add(Types.ALL, library(KeywordType.NOT, 8));
+                    validator.add(
+                            TypeMasks.ALL, library(KeywordType.fromValue(applicator.keyword), 1));
+            case NOT -> validator.add(TypeMasks.ALL, library(KeywordType.NOT, 8));
             case THEN, ELSE -> {
                 // The validator of `if` applies them.
             }
@@ -251,7 +255,7 @@ final class ValidatorCompiler {
         Map<String, Subschema> declared = schema.named(Applicator.PROPERTIES);
         var check = library(KeywordType.PROPERTIES, steps(declared.keySet()) / 2);
         validator.add(
-                Types.OBJECT,
+                TypeMasks.OBJECT,
                 (evaluation, value, location) -> {
                     if (declared.size() <= 4 * value.size() || evaluation.collectsAnnotations()) {
                         check.run(evaluation, value, location);
@@ -273,7 +277,7 @@ final class ValidatorCompiler {
     private void addPropertyNames() {
         SubschemaValidator names = validatorOf(schema.single(Applicator.PROPERTY_NAMES));
         validator.add(
-                Types.OBJECT,
+                TypeMasks.OBJECT,
                 (evaluation, value, location) -> {
                     for (var property : value.properties()) {
                         NodePath child = location.append(property.getKey());
@@ -298,7 +302,7 @@ final class ValidatorCompiler {
         }
         var check = library(KeywordType.fromValue(union.keyword), 1);
         validator.add(
-                Types.ALL,
+                TypeMasks.ALL,
                 (evaluation, value, location) -> {
                     check.run(evaluation, value, location);
                     if (evaluation.hasFailed()) {
@@ -317,7 +321,7 @@ final class ValidatorCompiler {
             }
             budget.spend(6 * alternative.sizeSteps);
             for (var value : alternative.values.entrySet()) {
-                if ((Types.of(value.getValue()) & alternative.types) == 0
+                if ((TypeMasks.of(value.getValue()) & alternative.types) == 0
                         || !keys.add(value.getKey())) {
                     return Set.of();
                 }
@@ -351,7 +355,7 @@ final class ValidatorCompiler {
 
     private void addForEachProperty(SubschemaValidator.Check check) {
         validator.add(
-                Types.OBJECT,
+                TypeMasks.OBJECT,
                 (evaluation, value, location) -> {
                     for (var property : value.properties()) {
                         evaluation.budget.spend(JsonValues.steps(property.getKey()));

@@ -44,7 +44,7 @@ final class ValueSet {
     final List<Union> unions = new ArrayList<>();
 
     private final WorkBudget budget;
-    private int types = Types.ALL;
+    private int types = TypeMasks.ALL;
     private @Nullable Map<String, String> discriminators;
 
     ValueSet(Collection<Subschema> schemas, WorkBudget budget) {
@@ -69,13 +69,13 @@ final class ValueSet {
                     unions.add(new Union(schema.all(union), union == Applicator.ONE_OF));
                 }
             }
-            if (Unevaluated.isUsedBy(schema)) {
-                queue.add(Unevaluated.ofWriter(schema, budget));
+            if (UnevaluatedKeywords.isUsedBy(schema)) {
+                queue.add(UnevaluatedKeywords.ofWriter(schema, budget));
             }
         }
     }
 
-    /// Returns the subset with the given [Types].
+    /// Returns the subset with the given [TypeMasks].
     ValueSet withTypes(int allowed) {
         budget.spend(6L * members.size() + excluded.size() / 2);
         var subset = new ValueSet(List.of(), budget);
@@ -87,13 +87,13 @@ final class ValueSet {
     }
 
     ValueSet and(Subschema schema) {
-        ValueSet subset = withTypes(Types.ALL);
+        ValueSet subset = withTypes(TypeMasks.ALL);
         subset.addAll(List.of(schema));
         return subset;
     }
 
     ValueSet andNot(Subschema schema) {
-        ValueSet subset = withTypes(Types.ALL);
+        ValueSet subset = withTypes(TypeMasks.ALL);
         subset.excluded.add(schema);
         return subset;
     }
@@ -101,7 +101,7 @@ final class ValueSet {
     /// Returns the subset for one alternative. Only the alternative's own unions can divide it
     /// further, because all combinations of independent unions would be exponentially many.
     ValueSet select(Union union, Subschema alternative) {
-        ValueSet subset = withTypes(Types.ALL);
+        ValueSet subset = withTypes(TypeMasks.ALL);
         subset.unions.clear();
         subset.addAll(List.of(alternative));
         if (union.isExclusive()) {
@@ -170,7 +170,7 @@ final class ValueSet {
     @Nullable List<JsonNode> enumerate() {
         budget.spend(members.size());
         Collection<JsonNode> candidates =
-                allows(~(Types.NULL | Types.BOOLEAN))
+                allows(~(TypeMasks.NULL | TypeMasks.BOOLEAN))
                         ? null
                         : List.of(NullNode.instance, BooleanNode.TRUE, BooleanNode.FALSE);
         for (Subschema member : members) {
@@ -184,7 +184,7 @@ final class ValueSet {
 
     private boolean contains(JsonNode value) {
         budget.spend(JsonValues.steps(value.decimalValue()));
-        return allows(Types.of(value))
+        return allows(TypeMasks.of(value))
                 && !anyMember(
                         member ->
                                 member.validator != null
@@ -196,7 +196,7 @@ final class ValueSet {
     boolean differsInTypeOrDiscriminator(ValueSet other) {
         budget.spend(1);
         int common = types & other.types;
-        if (common != Types.OBJECT) {
+        if (common != TypeMasks.OBJECT) {
             return common == 0;
         }
         for (var own : discriminators().entrySet()) {
@@ -248,7 +248,7 @@ final class ValueSet {
         if (possible == 0 || depth == 0) {
             return possible == 0;
         }
-        if (possible == Types.OBJECT
+        if (possible == TypeMasks.OBJECT
                 && requiredNames().stream()
                         .anyMatch(
                                 name -> new ValueSet(property(name), budget).isEmpty(depth - 1))) {

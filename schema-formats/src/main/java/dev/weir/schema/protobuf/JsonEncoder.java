@@ -164,7 +164,7 @@ final class JsonEncoder {
             if (key.getType() == FieldDescriptor.Type.STRING) {
                 out.bytes(key, utf8(property.getKey()));
             } else {
-                out.number(key, Numbers.parse(key, property.getKey(), budget));
+                out.number(key, NumericValues.parse(key, property.getKey(), budget));
             }
             value(
                     field.getMessageType().findFieldByNumber(2),
@@ -208,7 +208,7 @@ final class JsonEncoder {
             return 0;
         }
         expect(json.isValueNode() && !json.isNull(), "a scalar", json);
-        return Numbers.parse(field, json.asText(), budget);
+        return NumericValues.parse(field, json.asText(), budget);
     }
 
     private void any(Descriptor any, JsonNode json, int depth) throws InvalidDataException {

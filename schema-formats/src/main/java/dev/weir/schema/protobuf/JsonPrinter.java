@@ -114,12 +114,12 @@ final class JsonPrinter {
 
     private void number(FieldDescriptor field, long bits) throws InvalidDataException {
         budget.spend(2);
-        String text = Numbers.format(field, bits);
+        String text = NumericValues.format(field, bits);
         boolean quoted =
                 switch (field.getJavaType()) {
                     case LONG -> true;
                     case ENUM -> field.getEnumType().findValueByNumber((int) bits) != null;
-                    default -> Numbers.isNonFinite(text);
+                    default -> NumericValues.isNonFinite(text);
                 };
         write(JsonForm.isNullValue(field) ? "null" : quoted ? '"' + text + '"' : text);
     }

@@ -195,7 +195,7 @@ final class MessageView {
             budget.spend(bytes.remaining() / 4);
             return ByteString.copyFrom(bytes).toStringUtf8();
         }
-        return Numbers.format(field, (Long) value);
+        return NumericValues.format(field, (Long) value);
     }
 
     private Object valueAt(FieldDescriptor field, int position) throws InvalidDataException {

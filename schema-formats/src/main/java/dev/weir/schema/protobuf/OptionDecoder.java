@@ -60,7 +60,7 @@ final class OptionDecoder {
                                     case ByteBuffer bytes ->
                                             Literals.quote(ByteString.copyFrom(bytes));
                                     default -> {
-                                        String number = Numbers.format(field, (Long) value);
+                                        String number = NumericValues.format(field, (Long) value);
                                         yield field.getType() == FieldDescriptor.Type.ENUM
                                                 ? number
                                                 : Literals.nonFiniteToProto(number);

@@ -158,7 +158,7 @@ final class OptionEncoder {
                     field.getType() == FieldDescriptor.Type.ENUM
                             ? word
                             : word.replace("inf", "Infinity").replace("nan", "NaN");
-            out.number(field, Numbers.parse(field, number, budget));
+            out.number(field, NumericValues.parse(field, number, budget));
         } else {
             throw new InvalidDataException("expected a scalar");
         }

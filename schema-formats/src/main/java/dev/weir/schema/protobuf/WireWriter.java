@@ -33,7 +33,7 @@ final class WireWriter {
         size = putVarint(size, value);
     }
 
-    /// Writes a tag and the bits that [Numbers#parse] returned.
+    /// Writes a tag and the bits that [NumericValues#parse] returned.
     void number(FieldDescriptor field, long bits) throws InvalidDataException {
         tag(field, WireReader.wireType(field));
         numberWithoutTag(field, bits);

@@ -11,6 +11,9 @@ public final class SchemaConfigKeys {
     /// The number of ids in one reservation, and so the smallest increase of [#RESERVED_ID].
     public static final int ID_BLOCK_SIZE = 100;
 
+    /// The highest id that a client may choose. The ids above it remain for the registry to assign.
+    public static final int MAX_EXPLICIT_ID = 2_000_000_000;
+
     private static final String STRATEGY_PACKAGE = "io.confluent.kafka.serializers.subject.";
 
     /// How the keys of produced records are validated.

@@ -8,7 +8,7 @@ import dev.weir.common.text.TextEscaper;
 public final class MessageSanitizer {
 
     /// The maximum length of a message, in characters before escaping.
-    static final int MAX_MESSAGE_CHARS = 500;
+    public static final int MAX_MESSAGE_CHARS = 500;
 
     /// The maximum length of a quoted value, in characters before escaping.
     static final int MAX_VALUE_CHARS = 80;

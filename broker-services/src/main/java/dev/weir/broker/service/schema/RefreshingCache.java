@@ -97,7 +97,7 @@ final class RefreshingCache<K, V> {
         return entry.value;
     }
 
-    /// Like [#get], but ignores an entry that was not refreshed because nobody has used it lately.
+    /// Like [#get], but returns null if the last load ended at least three refresh intervals ago.
     @Nullable V getIfRecent(K key) {
         var entry = entries.get(key);
         return entry != null && clock.monotonicMs() - entry.checkedAtMs < 3 * REFRESH_MS

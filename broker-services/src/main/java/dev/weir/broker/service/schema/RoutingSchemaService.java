@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.service.schema;
 
+import dev.weir.common.config.SchemaConfigKeys;
 import dev.weir.broker.cluster.routing.LeaderRequest.Retry;
 import dev.weir.broker.foundation.error.ApiError;
 import dev.weir.broker.foundation.error.ApiException;
@@ -331,12 +332,12 @@ final class RoutingSchemaService implements SchemaService {
     }
 
     private static void requireId(String field, int id) {
-        if (id < 1 || id > SchemaRegistration.MAX_EXPLICIT_ID) {
+        if (id < 1 || id > SchemaConfigKeys.MAX_EXPLICIT_ID) {
             throw new ApiException(
                     ApiError.badField(
                             field,
                             "must be from 1 to "
-                                    + SchemaRegistration.MAX_EXPLICIT_ID
+                                    + SchemaConfigKeys.MAX_EXPLICIT_ID
                                     + ", not "
                                     + id));
         }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.service.schema;
 
+import dev.weir.broker.foundation.error.MessageSanitizer;
 import dev.weir.broker.foundation.error.ApiException;
 import dev.weir.broker.service.schema.model.CompatibilityLevel;
 import dev.weir.broker.service.schema.model.SchemaError;
@@ -27,8 +28,6 @@ final class SchemaAnalyzer {
     private static final long MAX_STEPS =
             Math.min(WorkBudget.SCHEMA_STEPS, Runtime.getRuntime().maxMemory() / 64);
 
-    /// The length at which [ApiError] truncates a message.
-    private static final int MAX_MESSAGE_CHARS = 500;
 
     private static final int MAX_PATH_CHARS = 120;
     private static final int MIN_DESCRIPTION_CHARS = 80;
@@ -201,7 +200,7 @@ final class SchemaAnalyzer {
                                 level,
                                 shorten(cause.path(), MAX_PATH_CHARS),
                                 cause.rule());
-        int freeChars = MAX_MESSAGE_CHARS - start.length() - cause.advice().length() - 1;
+        int freeChars = MessageSanitizer.MAX_MESSAGE_CHARS - start.length() - cause.advice().length() - 1;
         return start
                 + shorten(cause.description(), Math.max(MIN_DESCRIPTION_CHARS, freeChars))
                 + " "

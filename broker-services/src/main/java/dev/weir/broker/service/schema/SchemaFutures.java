@@ -17,7 +17,7 @@ import java.util.function.Supplier;
 /// Chains the schema registry's futures, and translates their failures.
 final class SchemaFutures {
 
-    /// The errors that are not leadership errors, but also mean only "try again later".
+    /// The errors, other than leadership errors, after which a client should simply retry.
     private static final Set<ErrorReason> TEMPORARY_ERRORS =
             EnumSet.of(
                     ErrorReason.NODE_OVERLOADED,
@@ -27,12 +27,12 @@ final class SchemaFutures {
 
     private SchemaFutures() {}
 
-    /// Starts an operation, and reports an exception of its start through the result.
+    /// Starts an operation. If it throws an exception, returns a failed future instead.
     static <T> CompletableFuture<T> start(Supplier<CompletableFuture<T>> operation) {
         return CompletableFuture.completedFuture(operation).thenCompose(Supplier::get);
     }
 
-    /// Completes `target` like `source`.
+    /// Completes `target` with the value or the unwrapped failure of `source`.
     static <T> void forward(CompletableFuture<T> source, CompletableFuture<T> target) {
         var _ =
                 source.whenComplete(

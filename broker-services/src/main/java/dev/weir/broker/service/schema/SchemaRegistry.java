@@ -32,7 +32,7 @@ import java.util.function.Function;
 /// thread runs and no schema library is loaded before a request needs it. Thread-safe.
 public final class SchemaRegistry implements AutoCloseable {
 
-    /// The number of users whose first task starts while another user occupies the pool.
+    /// The extra threads that run other users' first tasks while one user occupies the pool.
     private static final int RESERVED_THREADS = 1;
 
     /// The node components and limits that the registry uses.
@@ -65,7 +65,7 @@ public final class SchemaRegistry implements AutoCloseable {
                     shardLimit.bytes(1, TopicNameValidator.SCHEMAS_TOPIC, 0, image));
         }
 
-        /// Requires that the caller has a deadline.
+        /// Returns the time until the caller's deadline, which must be set.
         long remainingMs(RequestContext caller) {
             return caller.deadlineMs() - leaders.clock().monotonicMs();
         }

@@ -75,7 +75,7 @@ final class SchemaRouter {
                 .orTimeout(node.remainingMs(bounded), TimeUnit.MILLISECONDS)
                 .exceptionally(
                         failure -> {
-                            throw convert(caller, retry, failure);
+                            throw toCallerError(caller, retry, failure);
                         });
     }
 
@@ -126,7 +126,7 @@ final class SchemaRouter {
                                 call.invoke(local, caller)
                                         .exceptionally(
                                                 failure -> {
-                                                    throw convertLocal(retry, failure);
+                                                    throw toAttemptError(retry, failure);
                                                 }),
                         (nodeId, context) ->
                                 call.invoke(
@@ -137,7 +137,7 @@ final class SchemaRouter {
 
     /// Converts the failure of an attempt on this node to an error that tells [LeaderRouter]
     /// whether to try again.
-    private static ApiException convertLocal(Retry retry, Throwable failure) {
+    private static ApiException toAttemptError(Retry retry, Throwable failure) {
         if (Failures.unwrap(failure) instanceof TimeoutException) {
             return retry == Retry.ALWAYS ? SchemaErrors.timedOut() : SchemaErrors.outcomeUnknown();
         }
@@ -151,7 +151,7 @@ final class SchemaRouter {
                 : SchemaFutures.toClientError(failure);
     }
 
-    private static ApiException convert(RequestContext caller, Retry retry, Throwable failure) {
+    private static ApiException toCallerError(RequestContext caller, Retry retry, Throwable failure) {
         if (retry != Retry.ALWAYS && isOutcomeUnknown(failure)) {
             return SchemaErrors.outcomeUnknown();
         }

@@ -26,15 +26,18 @@ final class SubjectAccess {
     /// The most subjects of a schema that are cheap enough to test for every lookup.
     private static final int FEW_SUBJECTS = 8;
 
+
+    /// The size at which [#hints] is cleared.
     private static final int MAX_HINTS = 4_096;
+
     private static final List<String> SUFFIXES = List.of("-value", "-key");
 
-    private record Reader(Principal principal, int schemaId) {}
+    private record HintKey(Principal principal, int schemaId) {}
 
     private final AccessControl access;
 
     /// The subject through which a user last saw a schema that has many. A hint grants nothing.
-    private final Map<Reader, String> hints = new ConcurrentHashMap<>();
+    private final Map<HintKey, String> hints = new ConcurrentHashMap<>();
 
     SubjectAccess(AccessControl access) {
         this.access = access;
@@ -91,7 +94,7 @@ final class SubjectAccess {
         if (hints.size() >= MAX_HINTS) {
             hints.clear();
         }
-        found.ifPresent(subject -> hints.put(new Reader(caller.principal(), schemaId), subject));
+        found.ifPresent(subject -> hints.put(new HintKey(caller.principal(), schemaId), subject));
         return found.isPresent();
     }
 
@@ -106,7 +109,7 @@ final class SubjectAccess {
                 break;
             }
         }
-        var hint = hints.get(new Reader(caller.principal(), schemaId));
+        var hint = hints.get(new HintKey(caller.principal(), schemaId));
         return hint != null && subjects.contains(hint) && mayDescribe(caller, hint);
     }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.cli.schema.copy;
 
+import dev.weir.common.config.SchemaConfigKeys;
 import dev.weir.api.v1.AlterSchemaSettingsRequest;
 import dev.weir.api.v1.LookupSchemaRequest;
 import dev.weir.api.v1.RaiseNextSchemaIdRequest;
@@ -38,7 +39,6 @@ public final class SchemaImporter {
     /// The ids that are left to the source, which may assign more after the export.
     private static final int ID_MARGIN = 1_000_000;
 
-    private static final int MAX_NEXT_ID = 2_000_000_000;
 
     /// The errors that concern only one version, so that the others can still be imported.
     private static final Set<String> VERSION_ERRORS =
@@ -96,7 +96,7 @@ public final class SchemaImporter {
                                 && versions.isEmpty()
                                 && target.highestId() > 0);
         int nextId =
-                keepsNextId ? 0 : Math.min(source.highestId(), MAX_NEXT_ID - ID_MARGIN) + ID_MARGIN;
+                keepsNextId ? 0 : Math.min(source.highestId(), SchemaConfigKeys.MAX_EXPLICIT_ID - ID_MARGIN) + ID_MARGIN;
         var settings = planSettings(source, target, isInUse, warnings);
         return new SchemaImportPlan(purpose, source, nextId, versions, settings, warnings);
     }

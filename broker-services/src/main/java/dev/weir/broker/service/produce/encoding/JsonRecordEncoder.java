@@ -35,8 +35,6 @@ import java.util.concurrent.CompletableFuture;
 /// or Protobuf records without a library for these formats. Thread-safe.
 public final class JsonRecordEncoder {
 
-    /// The work after which a slice ends, in steps of a [WorkBudget]; at most about 10 ms.
-    private static final long SLICE_STEPS = 200_000;
 
     /// The growth of a key or value that the request's own memory covers, such as the schema id.
     private static final int COVERED_GROWTH_BYTES = 16;
@@ -167,7 +165,7 @@ public final class JsonRecordEncoder {
         }
 
         private void runSlice(Parts parts) {
-            sliceSteps = SLICE_STEPS;
+            sliceSteps = SlicedSchemaTask.SLICE_STEPS;
             try {
                 while (output.size() < input.size() && sliceSteps > 0) {
                     var record = input.get(output.size());

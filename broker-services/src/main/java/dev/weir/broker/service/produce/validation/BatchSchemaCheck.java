@@ -42,8 +42,6 @@ public final class BatchSchemaCheck {
     /// The most schemas that are loaded for one batch. A retry finds them in the cache.
     static final int MAX_LOADS = 100;
 
-    /// The work after which a slice ends, in steps of a [WorkBudget]; at most about 10 ms.
-    private static final long SLICE_STEPS = 200_000;
 
     private static final int DECOMPRESSED_BYTES_PER_STEP = 16;
 
@@ -114,7 +112,7 @@ public final class BatchSchemaCheck {
     }
 
     private void runSlice(SlicedSchemaTask<Void> task) {
-        sliceSteps = SLICE_STEPS;
+        sliceSteps = SlicedSchemaTask.SLICE_STEPS;
         Progress progress;
         try {
             progress = scan(false);

@@ -22,6 +22,9 @@ import java.util.function.Consumer;
 /// slice. Slices therefore never run concurrently, and the result completes on the executor.
 public final class SlicedSchemaTask<T> {
 
+    /// The work after which a slice ends, in steps of a `WorkBudget`; at most about 10 ms.
+    public static final long SLICE_STEPS = 200_000;
+
     private final String activity;
     private final Executor executor;
     private final long deadlineMs;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.service.schema.decode;
 
+import dev.weir.broker.service.schema.state.SchemaSizes;
 import dev.weir.schema.SchemaType;
 
 import org.jspecify.annotations.Nullable;
@@ -28,12 +29,7 @@ public record DecodedData(
 
     /// Returns an upper estimate of the size in a response, in bytes.
     long sizeBytes() {
-        var text = json == null ? error : json;
-        long bytes = OVERHEAD_BYTES;
-        for (int i = 0; i < text.length(); i++) {
-            bytes += utf8Bytes(text.charAt(i));
-        }
-        return bytes;
+        return OVERHEAD_BYTES + SchemaSizes.utf8Bytes(json == null ? error : json);
     }
 
     /// Replaces the JSON with an error if [#sizeBytes] exceeds `maxBytes`.
@@ -55,19 +51,12 @@ public record DecodedData(
         }
         long bytes = 0;
         for (int i = 0; i < json.length(); i++) {
-            bytes += utf8Bytes(json.charAt(i));
+            bytes += SchemaSizes.utf8Bytes(json.charAt(i));
             if (bytes > maxBytes) {
                 int end = i > 0 && Character.isLowSurrogate(json.charAt(i)) ? i - 1 : i;
                 return new DecodedData(schemaId, type, json.substring(0, end), "", true);
             }
         }
         return this;
-    }
-
-    private static int utf8Bytes(char unit) {
-        if (unit < 0x80) {
-            return 1;
-        }
-        return unit < 0x800 || Character.isSurrogate(unit) ? 2 : 3;
     }
 }

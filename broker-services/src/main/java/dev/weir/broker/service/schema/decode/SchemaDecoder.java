@@ -52,8 +52,8 @@ public final class SchemaDecoder {
     ///
     /// @throws ApiException a retriable error if the JVM has reclaimed the schema since then
     public DecodedParts decode(Record record, DecodeScope scope) {
-        var key = convert(key(record, scope), MAX_KEY_BYTES);
-        var value = convert(value(record, scope), MAX_VALUE_BYTES);
+        var key = decodePart(key(record, scope), MAX_KEY_BYTES);
+        var value = decodePart(value(record, scope), MAX_VALUE_BYTES);
         return key == null && value == null ? DecodedParts.NONE : new DecodedParts(key, value);
     }
 
@@ -99,7 +99,7 @@ public final class SchemaDecoder {
         return new Part(new SchemaLookups.Query(envelope.schema(), subject), envelope.payload());
     }
 
-    private @Nullable DecodedData convert(@Nullable Part part, int maxBytes) {
+    private @Nullable DecodedData decodePart(@Nullable Part part, int maxBytes) {
         if (part == null) {
             return null;
         }
@@ -109,7 +109,7 @@ public final class SchemaDecoder {
             boolean isForGroupFilter = part.query.subject() != null;
             return isForGroupFilter && lookups.isRegistryAbsent()
                     ? null
-                    : unknown(part.query.key());
+                    : unknownSchemaError(part.query.key());
         }
         var type = schema.parsed().type();
         int sizeBytes = part.payload.remaining();
@@ -130,7 +130,7 @@ public final class SchemaDecoder {
         }
     }
 
-    private static DecodedData unknown(SchemaKey key) {
+    private static DecodedData unknownSchemaError(SchemaKey key) {
         var problem = " does not exist, is not accessible to you, or cannot be parsed";
         return switch (key) {
             case SchemaKey.Id(int id) -> DecodedData.ofError(id, null, "schema " + id + problem);

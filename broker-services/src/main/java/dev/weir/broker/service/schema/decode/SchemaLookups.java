@@ -58,7 +58,7 @@ public final class SchemaLookups {
     record Query(SchemaKey key, @Nullable String subject) {}
 
     /// The existence of a registry, as of the latest load.
-    private enum Registry {
+    private enum RegistryPresence {
         MAY_EXIST,
         /// The controller has confirmed that there is none.
         ABSENT,
@@ -66,8 +66,8 @@ public final class SchemaLookups {
         PROBABLY_ABSENT
     }
 
-    private record Completed(
-            Query query, Optional<ResolvedSchema> schema, Registry registry, long steps) {}
+    private record LoadResult(
+            Query query, Optional<ResolvedSchema> schema, RegistryPresence registry, long steps) {}
 
     private final SchemaResolver resolver;
     private final RequestContext caller;
@@ -76,9 +76,9 @@ public final class SchemaLookups {
     private final SequencedMap<Query, ResolvedSchema> found = new LinkedHashMap<>(8, 0.75f, true);
     private final SequencedSet<Query> unusable = new LinkedHashSet<>();
 
-    private Registry registry = Registry.MAY_EXIST;
+    private RegistryPresence registry = RegistryPresence.MAY_EXIST;
     private @Nullable Query missing;
-    private @Nullable CompletableFuture<Completed> load;
+    private @Nullable CompletableFuture<LoadResult> load;
     private @Nullable CompletableFuture<Boolean> retryDelay;
     private @Nullable ApiError failure;
     private long steps;
@@ -117,7 +117,7 @@ public final class SchemaLookups {
 
     /// Returns whether a load has confirmed that the cluster has no registry.
     boolean isRegistryAbsent() {
-        return registry == Registry.ABSENT;
+        return registry == RegistryPresence.ABSENT;
     }
 
     private boolean needsNoLoad(Query query) {
@@ -151,21 +151,21 @@ public final class SchemaLookups {
         return started;
     }
 
-    private Completed onLoaded(Query query, Optional<ResolvedSchema> schema, long startMs) {
-        var state = schema.isPresent() || resolver.isInUse() ? Registry.MAY_EXIST : Registry.ABSENT;
-        return new Completed(query, schema, state, loadSteps(startMs));
+    private LoadResult onLoaded(Query query, Optional<ResolvedSchema> schema, long startMs) {
+        var state = schema.isPresent() || resolver.isInUse() ? RegistryPresence.MAY_EXIST : RegistryPresence.ABSENT;
+        return new LoadResult(query, schema, state, loadSteps(startMs));
     }
 
-    private Completed onFailed(Query query, Throwable cause, long startMs) {
+    private LoadResult onFailed(Query query, Throwable cause, long startMs) {
         var error = Failures.toError("a schema lookup", cause);
         if (error.reason() == ErrorReason.INVALID_SCHEMA) {
             // The parser's message can quote a schema that the caller is not allowed to see.
-            return new Completed(query, Optional.empty(), Registry.MAY_EXIST, loadSteps(startMs));
+            return new LoadResult(query, Optional.empty(), RegistryPresence.MAY_EXIST, loadSteps(startMs));
         }
         if (query.subject == null || resolver.isInUse()) {
             throw new ApiException(error);
         }
-        return new Completed(query, Optional.empty(), Registry.PROBABLY_ABSENT, loadSteps(startMs));
+        return new LoadResult(query, Optional.empty(), RegistryPresence.PROBABLY_ABSENT, loadSteps(startMs));
     }
 
     private static long loadSteps(long startMs) {
@@ -205,7 +205,7 @@ public final class SchemaLookups {
     public void clearResults() {
         found.clear();
         unusable.clear();
-        registry = Registry.MAY_EXIST;
+        registry = RegistryPresence.MAY_EXIST;
     }
 
     /// Like [#clearResults], and also stops waiting for the missing schema.

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.service.schema.external;
 
+import dev.weir.broker.service.schema.state.SchemaReferences;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.gson.JsonElement;
@@ -35,8 +36,10 @@ import java.util.stream.Collectors;
 /// limits the number of lookups. Thread-safe; never blocks, and needs no closing.
 public final class ExternalSchemaLoader implements SchemaLoader {
 
+
+    /// Shorter than the cache's timeout, so that the caller's error names the external registry.
     private static final long TIMEOUT_MS = 4_500;
-    private static final int MAX_REFERENCES = 100;
+
 
     private final URI url;
     private final long timeoutMs;
@@ -62,7 +65,7 @@ public final class ExternalSchemaLoader implements SchemaLoader {
                 http -> http.get(versionPath(subject, version)).map(ExternalSchemaLoader::idIn));
     }
 
-    private <T> CompletableFuture<T> start(Function<RegistryRequests, T> lookup) {
+    private <T> CompletableFuture<T> start(Function<ExternalRegistryClient, T> lookup) {
         var result = new CompletableFuture<T>();
         var thread =
                 Thread.ofVirtual()
@@ -70,7 +73,7 @@ public final class ExternalSchemaLoader implements SchemaLoader {
                         .start(
                                 () -> {
                                     try {
-                                        result.complete(lookup.apply(new RegistryRequests(url)));
+                                        result.complete(lookup.apply(new ExternalRegistryClient(url)));
                                     } catch (RuntimeException e) {
                                         result.completeExceptionally(e);
                                     }
@@ -82,23 +85,23 @@ public final class ExternalSchemaLoader implements SchemaLoader {
                                 // Closes the socket. A read timeout would not end a response that
                                 // arrives slowly.
                                 thread.interrupt();
-                                throw RegistryRequests.unavailable(
+                                throw ExternalRegistryClient.unavailable(
                                         "did not respond within " + timeoutMs + " ms");
                             }
                             throw failure instanceof ApiException known
                                     ? known
-                                    : RegistryRequests.unavailable("sent a malformed response");
+                                    : ExternalRegistryClient.unavailable("sent a malformed response");
                         });
     }
 
-    private static Optional<Integer> idOf(RegistryRequests http, SchemaKey key) {
+    private static Optional<Integer> idOf(ExternalRegistryClient http, SchemaKey key) {
         return switch (key) {
             case SchemaKey.Id(int id) -> Optional.of(id);
             case SchemaKey.Guid(var guid) -> idOfGuid(http, "schemas/guids/" + guid);
         };
     }
 
-    private static Optional<Integer> idOfGuid(RegistryRequests http, String path) {
+    private static Optional<Integer> idOfGuid(ExternalRegistryClient http, String path) {
         var schema = http.getIfSupported(path);
         if (schema.isEmpty() || member(schema.get(), "id").isPresent()) {
             return schema.map(ExternalSchemaLoader::idIn);
@@ -109,7 +112,7 @@ public final class ExternalSchemaLoader implements SchemaLoader {
                 .findFirst();
     }
 
-    private static Optional<Loaded> read(RegistryRequests http, int id) {
+    private static Optional<Loaded> read(ExternalRegistryClient http, int id) {
         var schema = http.get("schemas/ids/" + id).orElse(null);
         if (schema == null) {
             return Optional.empty();
@@ -136,21 +139,21 @@ public final class ExternalSchemaLoader implements SchemaLoader {
 
     /// Returns the referenced schemas whose names are new, each after those that it refers to.
     private static List<SchemaSource.Dependency> readDependencies(
-            RegistryRequests http, List<SchemaDefinition.Reference> references, Set<String> names) {
+            ExternalRegistryClient http, List<SchemaDefinition.Reference> references, Set<String> names) {
         var dependencies = new ArrayList<SchemaSource.Dependency>();
         for (var reference : references) {
             if (!names.add(reference.name())) {
                 continue;
             }
-            if (names.size() > MAX_REFERENCES) {
-                throw RegistryRequests.unusable("has more than " + MAX_REFERENCES + " references");
+            if (names.size() > SchemaReferences.MAX_COUNT) {
+                throw ExternalRegistryClient.unusable("has more than " + SchemaReferences.MAX_COUNT + " references");
             }
             var schema =
                     http.get(
                                     versionPath(reference.subject(), reference.version())
                                             + "?deleted=true")
                             .orElseThrow(
-                                    () -> RegistryRequests.unusable("refers to a missing version"));
+                                    () -> ExternalRegistryClient.unusable("refers to a missing version"));
             dependencies.addAll(readDependencies(http, referencesOf(schema), names));
             dependencies.add(new SchemaSource.Dependency(reference.name(), text(schema, "schema")));
         }
@@ -162,7 +165,7 @@ public final class ExternalSchemaLoader implements SchemaLoader {
             return SchemaType.valueOf(
                     member(schema, "schemaType").map(JsonElement::getAsString).orElse("AVRO"));
         } catch (IllegalArgumentException _) {
-            throw RegistryRequests.unusable("is not of the type AVRO, PROTOBUF or JSON");
+            throw ExternalRegistryClient.unusable("is not of the type AVRO, PROTOBUF or JSON");
         }
     }
 

@@ -40,7 +40,7 @@ public record SchemaEnvelope(SchemaKey schema, ByteBuffer payload) {
             }
         }
         var prefixed = (header == null ? data : header).slice();
-        var schema = readKey(prefixed);
+        var schema = readPrefix(prefixed);
         if (schema == null) {
             return null;
         }
@@ -74,7 +74,7 @@ public record SchemaEnvelope(SchemaKey schema, ByteBuffer payload) {
         return encoded;
     }
 
-    private static @Nullable SchemaKey readKey(ByteBuffer prefixed) {
+    private static @Nullable SchemaKey readPrefix(ByteBuffer prefixed) {
         if (prefixed.remaining() <= Integer.BYTES) {
             return null;
         }

@@ -11,8 +11,6 @@ import java.util.UUID;
 public record SchemaRegistration(
         String subject, SchemaDefinition definition, boolean normalize, Optional<Origin> origin) {
 
-    /// The highest id that a client may choose. The ids above it remain for the registry to assign.
-    public static final int MAX_EXPLICIT_ID = 2_000_000_000;
 
     /// The identity that an imported version has in its original registry.
     ///

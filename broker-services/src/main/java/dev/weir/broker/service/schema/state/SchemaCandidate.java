@@ -21,7 +21,7 @@ public record SchemaCandidate(
         boolean isNormalized,
         boolean allowsEquivalent) {
 
-    /// The text of a schema that is stored.
+    /// The form in which the text of a schema is stored.
     public enum Form {
         AS_GIVEN,
         CANONICAL,

@@ -24,14 +24,19 @@ public final class SchemaSizes {
 
     /// Returns the length of a text in UTF-8, without encoding it.
     public static long utf8Bytes(String text) {
-        long bytes = text.length();
+        long bytes = 0;
         for (int i = 0; i < text.length(); i++) {
-            char c = text.charAt(i);
-            if (c >= 0x80) {
-                bytes += c < 0x800 || Character.isSurrogate(c) ? 1 : 2;
-            }
+            bytes += utf8Bytes(text.charAt(i));
         }
         return bytes;
+    }
+
+    /// Returns the length of a character in UTF-8. Each half of a surrogate pair counts as 2 bytes.
+    public static int utf8Bytes(char unit) {
+        if (unit < 0x80) {
+            return 1;
+        }
+        return unit < 0x800 || Character.isSurrogate(unit) ? 2 : 3;
     }
 
     /// Returns the heap size of a text's characters. The JVM stores ASCII in one byte each.

@@ -16,7 +16,7 @@ import java.util.Set;
 
 /// Checks a schema's JSON before Apache Avro parses it, and charges for the objects that the
 /// library creates from it.
-final class SchemaText {
+final class SchemaPreprocessor {
 
     private static final int MAX_NAME_CHARS = 1000;
 
@@ -28,7 +28,7 @@ final class SchemaText {
                     "null", "boolean", "int", "long", "float", "double", "bytes", "string",
                     "record", "error", "enum", "fixed", "array", "map");
 
-    private SchemaText() {}
+    private SchemaPreprocessor() {}
 
     /// Returns the text for the library. It is printed from the checked tree, so a repeated
     /// property cannot hide a value from the check.
@@ -38,17 +38,17 @@ final class SchemaText {
                 BoundedJson.readSchema(
                         text, budget, Leniency.COMMENTS, Leniency.DUPLICATE_PROPERTIES);
         budget.spend(budget.spentSteps() - startSteps);
-        return BoundedJson.print(type(value(tree), 0, budget));
+        return BoundedJson.print(prepareType(prepareValue(tree), 0, budget));
     }
 
-    private static JsonNode value(JsonNode node) throws InvalidSchemaException {
+    private static JsonNode prepareValue(JsonNode node) throws InvalidSchemaException {
         for (Map.Entry<String, JsonNode> property : node.properties()) {
             checkLength(property.getKey(), MAX_PROPERTY_NAME_CHARS);
-            property.setValue(value(property.getValue()));
+            property.setValue(prepareValue(property.getValue()));
         }
         if (node instanceof ArrayNode array) {
             for (int i = 0; i < array.size(); i++) {
-                array.set(i, value(array.get(i)));
+                array.set(i, prepareValue(array.get(i)));
             }
         }
         // 1.5E1 would otherwise be printed as an integer.
@@ -59,12 +59,12 @@ final class SchemaText {
 
     /// @param namespaceChars at least the length of the enclosing namespace, which the library
     ///   copies into each name
-    private static JsonNode type(JsonNode node, int namespaceChars, WorkBudget budget)
+    private static JsonNode prepareType(JsonNode node, int namespaceChars, WorkBudget budget)
             throws InvalidSchemaException {
         budget.spend(namespaceChars / 4);
         if (node instanceof ArrayNode union) {
             for (int i = 0; i < union.size(); i++) {
-                union.set(i, type(union.get(i), namespaceChars, budget));
+                union.set(i, prepareType(union.get(i), namespaceChars, budget));
             }
         } else if (node instanceof ObjectNode object && node.path("type").isTextual()) {
             if (!KEYWORDS.contains(node.path("type").asText())) {
@@ -82,21 +82,21 @@ final class SchemaText {
             for (JsonNode alias : node.path("aliases")) {
                 budget.spend(aliases * (1 + (innerChars + nameChars(alias)) / 4));
             }
-            child(object, "items", innerChars, budget);
-            child(object, "values", innerChars, budget);
+            prepareChild(object, "items", innerChars, budget);
+            prepareChild(object, "values", innerChars, budget);
             for (JsonNode field : node.path("fields")) {
                 checkLength(field.path("name").asText(), MAX_NAME_CHARS);
-                child(field, "type", innerChars, budget);
+                prepareChild(field, "type", innerChars, budget);
             }
         }
         return node;
     }
 
-    private static void child(
+    private static void prepareChild(
             JsonNode parent, String property, int namespaceChars, WorkBudget budget)
             throws InvalidSchemaException {
         if (parent instanceof ObjectNode object && object.has(property)) {
-            object.set(property, type(object.get(property), namespaceChars, budget));
+            object.set(property, prepareType(object.get(property), namespaceChars, budget));
         }
     }
 

@@ -13,7 +13,7 @@ import java.util.Set;
 ///
 /// The evaluated properties depend on the alternatives that a value matches. To stay on the safe
 /// side, a reader evaluates only those of its `allOf`, and a writer those of all alternatives.
-final class Unevaluated {
+final class UnevaluatedKeywords {
 
     private static final List<Applicator> POSSIBLE_PARTS =
             List.of(
@@ -25,7 +25,7 @@ final class Unevaluated {
                     Applicator.ELSE,
                     Applicator.DEPENDENT_SCHEMAS);
 
-    private Unevaluated() {}
+    private UnevaluatedKeywords() {}
 
     static boolean isUsedBy(Subschema schema) {
         return schema.has(Applicator.UNEVALUATED_PROPERTIES)

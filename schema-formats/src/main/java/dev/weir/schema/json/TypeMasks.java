@@ -8,7 +8,7 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /// Sets of JSON types as bit masks. Every value has exactly one bit.
-final class Types {
+final class TypeMasks {
 
     static final int NULL = 1;
     static final int BOOLEAN = 2;
@@ -26,7 +26,7 @@ final class Types {
     private static final List<String> NAMES =
             List.of("null", "boolean", "integer", "number", "string", "array", "object");
 
-    private Types() {}
+    private TypeMasks() {}
 
     /// Returns the set for a value of the `type` keyword, or 0 if the name is unknown.
     static int named(String name) {

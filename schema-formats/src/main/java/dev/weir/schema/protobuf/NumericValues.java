@@ -15,10 +15,10 @@ import java.util.Set;
 
 /// Converts integers, floating-point numbers, booleans and enum values between text and their bits
 /// in the wire format.
-final class Numbers {
+final class NumericValues {
     private static final Set<String> NON_FINITE = Set.of("NaN", "Infinity", "-Infinity");
 
-    private Numbers() {}
+    private NumericValues() {}
 
     static boolean isNonFinite(String text) {
         return NON_FINITE.contains(text);

@@ -23,8 +23,9 @@ import java.util.Optional;
 /// The registry's URL is a secret, and clients see the errors, so an error never quotes the URL, a
 /// response or an exception's message. Methods block until the registry responds or the virtual
 /// thread is interrupted. Not thread-safe.
-final class RegistryRequests {
+final class ExternalRegistryClient {
 
+    /// The limit on all responses of one lookup together.
     private static final int MAX_BYTES = 4 << 20;
 
     private record Response(boolean isFound, String body) {
@@ -40,7 +41,7 @@ final class RegistryRequests {
     private final URI url;
     private int remainingBytes = MAX_BYTES;
 
-    RegistryRequests(URI url) {
+    ExternalRegistryClient(URI url) {
         this.url = url;
     }
 
