@@ -27,7 +27,9 @@ import dev.weir.broker.grpc.ListenerSetup;
 import dev.weir.broker.grpc.ParsedRequestLimiter;
 import dev.weir.broker.grpc.ResponseSizeLimiter;
 import dev.weir.broker.grpc.StreamKeepaliveInterceptor;
+import dev.weir.broker.http.Http2RequestRouter;
 import dev.weir.broker.http.HttpApplication;
+import dev.weir.broker.http.HttpConnection;
 import dev.weir.broker.http.HttpProtocol;
 import dev.weir.broker.monitoring.MetricsEndpoint;
 import dev.weir.broker.monitoring.MetricsGate;
@@ -112,6 +114,10 @@ record NodeListeners(
         if (listener.peerType() == GrpcServer.PeerType.CLIENTS) {
             setup.serveClients(wiring.quotas(), wiring.connections());
             setup.chargeMemory(wiring.budgets().received());
+            var rest = restAdapter(wiring, console);
+            var memory = wiring.budgets().received().connections();
+            setup.extendHttp2(
+                    (http2, logins) -> Http2RequestRouter.install(http2, rest, memory, logins));
             setup.resetStalledCalls(config.get(BrokerConfigKey.STREAM_IDLE_MS));
         }
         return GrpcServer.start(listener, loops, services, state, setup);
@@ -139,7 +145,8 @@ record NodeListeners(
                         new ServerTls(tls, config, name, metrics, audit),
                         config,
                         name,
-                        listener.maxConnections());
+                        listener.maxConnections(),
+                        console != null);
         if (isClient) {
             all.add(clientHttp(wiring, console, acceptor.refusals()));
         }
@@ -150,6 +157,15 @@ record NodeListeners(
     /// Returns the client listener's HTTP/1 protocol: the schema registry, and `console` if given.
     private HttpProtocol clientHttp(
             ServiceWiring wiring, @Nullable ConsoleServer console, ConnectionRefusals refusals) {
+        var applications = new ArrayList<HttpApplication<? super HttpConnection>>();
+        applications.add(restAdapter(wiring, console));
+        if (console != null) {
+            applications.add(new ClientPortConsole(console, refusals));
+        }
+        return new HttpProtocol(applications, wiring.budgets().received().buffers(), refusals);
+    }
+
+    private RestAdapter restAdapter(ServiceWiring wiring, @Nullable ConsoleServer console) {
         var origins =
                 EmbeddedConsole.originValidator(config, config.listenAddress())
                         .allowing(EmbeddedConsole.certificateNames(tls));
@@ -163,12 +179,7 @@ record NodeListeners(
                         wiring.budgets().clients(),
                         wiring.quotas(),
                         metrics);
-        var applications = new ArrayList<HttpApplication>();
-        applications.add(new RestAdapter(dependencies, console != null));
-        if (console != null) {
-            applications.add(new ClientPortConsole(console, refusals));
-        }
-        return new HttpProtocol(applications, wiring.budgets().received().buffers(), refusals);
+        return new RestAdapter(dependencies, console != null);
     }
 
     /// Returns the factory of the console's or the metrics listener.
@@ -186,7 +197,7 @@ record NodeListeners(
         var settings = new ServerTls(tls, config, listener, metrics, audit);
         return (address, handler) -> {
             var acceptor =
-                    new TlsAcceptor(settings, config, listener, HttpListener.MAX_CONNECTIONS);
+                    new TlsAcceptor(settings, config, listener, HttpListener.MAX_CONNECTIONS, true);
             return new HttpListener(
                     address, handler, authentication, acceptor.refusals(), acceptor);
         };

@@ -3,6 +3,7 @@ package dev.weir.broker.console;
 
 import dev.weir.broker.foundation.limits.connection.ConnectionSlot;
 import dev.weir.broker.http.HttpConnection;
+import dev.weir.broker.http.HttpTransport;
 
 import io.netty.handler.codec.http.HttpObject;
 import io.netty.handler.codec.http.HttpRequest;
@@ -85,7 +86,7 @@ final class BrowserConnection {
         return await(http.nextRequest());
     }
 
-    HttpConnection.Body nextBody() throws IOException {
+    HttpTransport.Body nextBody() throws IOException {
         return await(http.nextBody());
     }
 

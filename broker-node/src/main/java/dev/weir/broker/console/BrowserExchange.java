@@ -8,7 +8,7 @@ import com.sun.net.httpserver.HttpHandler;
 import com.sun.net.httpserver.HttpPrincipal;
 
 import dev.weir.broker.foundation.limits.connection.ConnectionSlot;
-import dev.weir.broker.http.HttpConnection;
+import dev.weir.broker.http.HttpTransport;
 
 import io.netty.buffer.Unpooled;
 import io.netty.handler.codec.http.DefaultFullHttpResponse;
@@ -220,8 +220,7 @@ final class BrowserExchange extends HttpExchange {
     }
 
     private final class RequestBody extends InputStream {
-        private HttpConnection.Body current =
-                new HttpConnection.Body(ByteBuffer.allocate(0), false);
+        private HttpTransport.Body current = new HttpTransport.Body(ByteBuffer.allocate(0), false);
         private boolean hasStarted;
 
         /// Returns whether the client waits for `100 Continue` before it sends the body.

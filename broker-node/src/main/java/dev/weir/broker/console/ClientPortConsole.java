@@ -26,7 +26,7 @@ import java.util.concurrent.CompletableFuture;
 /// process can forge them.
 ///
 /// Thread-safe.
-public final class ClientPortConsole implements HttpApplication {
+public final class ClientPortConsole implements HttpApplication<HttpConnection> {
 
     /// The connection limit that ordinary users share. Super users, and connections that have not
     /// logged in, have their own limits.

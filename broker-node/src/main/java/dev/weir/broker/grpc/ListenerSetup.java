@@ -18,6 +18,7 @@ import io.grpc.Grpc;
 import io.grpc.netty.GrpcHttp2ConnectionHandler;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
+import io.netty.handler.codec.http2.Http2ConnectionHandler;
 
 import org.jspecify.annotations.Nullable;
 
@@ -25,6 +26,7 @@ import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Supplier;
 
 /// Sets up each new connection to a gRPC server's port. It applies TLS and the connection limits,
 /// and supplies the other protocols that share the port, such as Kafka's. Thread-safe.
@@ -46,6 +48,18 @@ public final class ListenerSetup implements ProtocolDetector.ConnectionSetup {
 
     /// 0 if stalled calls are not reset.
     private volatile long stallTimeoutMs;
+
+    private volatile Http2Extension extension = (_, _) -> {};
+
+    /// Serves requests other than gRPC calls on the listener's HTTP/2 connections.
+    @FunctionalInterface
+    public interface Http2Extension {
+
+        /// Called on the event loop of a new connection, before its first frame is read.
+        ///
+        /// @param onLoginStarted see [Http2LoginGate#onLoginStarted]
+        void install(Http2ConnectionHandler http2, Supplier<Runnable> onLoginStarted);
+    }
 
     private record Clients(QuotaEnforcer quotas, ClientConnectionRegistry connections) {}
 
@@ -111,6 +125,11 @@ public final class ListenerSetup implements ProtocolDetector.ConnectionSetup {
     public void chargeMemory(GrpcReceiveBudgets budgets) {
         receiveBuffers = budgets.buffers();
         admission.chargeMemory(budgets.connections(), tls != null);
+    }
+
+    /// Sets the extension of HTTP/2 connections. Call it before the listener starts.
+    public void extendHttp2(Http2Extension added) {
+        extension = added;
     }
 
     /// Resets the calls that wait for their client for `timeoutMs`; see [StalledCallMonitor]. Call
@@ -189,6 +208,8 @@ public final class ListenerSetup implements ProtocolDetector.ConnectionSetup {
         if (stallTimeoutMs > 0) {
             StalledCallMonitor.install(detector.channel(), http2, stallTimeoutMs);
         }
+        var channel = detector.channel();
+        extension.install(http2, () -> Http2LoginGate.onLoginStarted(channel));
         var budget = receiveBuffers;
         if (budget != null) {
             var limiter = new IncompleteFrameLimiter(detector.channel(), budget);

@@ -5,6 +5,7 @@ import dev.weir.broker.foundation.limits.connection.ReceiveBufferLimiter;
 import dev.weir.broker.foundation.metrics.ConnectionRefusals;
 import dev.weir.broker.foundation.metrics.RefusalCause;
 import dev.weir.broker.foundation.security.tls.TlsAcceptor;
+import dev.weir.common.limits.ResourceOwner;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
@@ -42,7 +43,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -55,27 +55,14 @@ import javax.net.ssl.SSLSession;
 ///
 /// Thread-safe; never blocks. Results complete on the connection's event loop. They fail with a
 /// [ClosedChannelException] if the client has disconnected, or was disconnected for being too slow.
-public final class HttpConnection extends ChannelDuplexHandler {
+public final class HttpConnection extends ChannelDuplexHandler implements HttpTransport {
 
-    /// The time for waiting for a request's headers, and again for its body.
-    private static final long READ_TIMEOUT_NS = TimeUnit.SECONDS.toNanos(30);
-
-    private static final long WRITE_TIMEOUT_S = 60;
     private static final int MAX_LINE_BYTES = 16 << 10;
-    private static final int MAX_HEADER_BYTES = 32 << 10;
-    private static final int MAX_HEADERS = 200;
     private static final int MAX_PART_BYTES = 16 << 10;
-    private static final int MAX_DISCARDED_BYTES = 16 << 20;
 
     /// The most decoded parts that may wait. One socket read yields more only if it holds a flood
     /// of pipelined requests or tiny chunks.
     private static final int MAX_UNREAD_PARTS = 256;
-
-    /// The heap of a parsed header, apart from its text.
-    private static final int HEADER_OVERHEAD_BYTES = 128;
-
-    /// The bytes of input that are already included in each connection's fixed memory charge.
-    private static final int UNCOUNTED_BYTES = 4 << 10;
 
     private final Channel channel;
     private final @Nullable SSLSession session;
@@ -99,19 +86,11 @@ public final class HttpConnection extends ChannelDuplexHandler {
     private long undecodedBytes;
 
     /// A piece of the input.
-    sealed interface Part {
+    sealed interface Part permits Head, Body {
         int sizeBytes();
     }
 
     private record Head(HttpRequest request, int sizeBytes) implements Part {}
-
-    /// A piece of a request's body. Every request ends with one, which may be empty.
-    public record Body(ByteBuffer bytes, boolean isLast) implements Part {
-        @Override
-        public int sizeBytes() {
-            return bytes.capacity();
-        }
-    }
 
     /// Creates the last handler of the channel's pipeline.
     ///
@@ -155,7 +134,7 @@ public final class HttpConnection extends ChannelDuplexHandler {
         return new HttpServerCodec(
                 new HttpDecoderConfig()
                         .setMaxInitialLineLength(MAX_LINE_BYTES)
-                        .setMaxHeaderSize(MAX_HEADER_BYTES)
+                        .setMaxHeaderSize(HttpLimits.MAX_HEADER_BYTES)
                         .setMaxChunkSize(MAX_PART_BYTES)
                         .setHeadersFactory(counting(DefaultHttpHeadersFactory.headersFactory()))
                         .setTrailersFactory(counting(DefaultHttpHeadersFactory.trailersFactory())));
@@ -164,7 +143,7 @@ public final class HttpConnection extends ChannelDuplexHandler {
     private DefaultHttpHeadersFactory counting(DefaultHttpHeadersFactory headers) {
         return headers.withNameValidator(
                 name -> {
-                    if (++headerCount > MAX_HEADERS) {
+                    if (++headerCount > HttpLimits.MAX_HEADERS) {
                         throw new IllegalArgumentException("too many headers");
                     }
                     headers.getNameValidator().validateName(name);
@@ -200,7 +179,7 @@ public final class HttpConnection extends ChannelDuplexHandler {
                 request.decoderResult() instanceof HttpMessageDecoderResult decoded
                         ? decoded.totalSize()
                         : 0;
-        return textBytes + HEADER_OVERHEAD_BYTES * (request.headers().size() + 2);
+        return textBytes + HttpLimits.HEADER_OVERHEAD_BYTES * (request.headers().size() + 2);
     }
 
     @Override
@@ -219,19 +198,41 @@ public final class HttpConnection extends ChannelDuplexHandler {
         close();
     }
 
+    @Override
     public Channel channel() {
         return channel;
     }
 
-    /// Returns the TLS session, or null if the connection is plaintext.
+    @Override
     public @Nullable SSLSession session() {
         return session;
     }
 
-    /// Returns a test of whether the connection is open. It is the same object for every call.
+    /// Returns the same object for every call.
+    @Override
     public BooleanSupplier isOpen() {
         return isOpen;
     }
+
+    @Override
+    public boolean isClosed() {
+        return !channel.isOpen();
+    }
+
+    @Override
+    public <T> CompletableFuture<T> awaitLogin(CompletableFuture<T> login) {
+        return login;
+    }
+
+    /// Charges nothing, because all input is charged to the connection's user.
+    @Override
+    public boolean tryChargeTo(ResourceOwner owner) {
+        return true;
+    }
+
+    /// Has no effect, because a response to a request with an unread body ends the connection.
+    @Override
+    public void requestReconnect() {}
 
     /// Reads the headers of the next request. The body of the previous one must have been read. A
     /// malformed request and a [gRPC call][GrpcOverHttp1] are rejected, and end the connection.
@@ -239,7 +240,7 @@ public final class HttpConnection extends ChannelDuplexHandler {
         return onEventLoop(
                 () -> {
                     currentHeadBytes = 0;
-                    deadlineNs = System.nanoTime() + READ_TIMEOUT_NS;
+                    deadlineNs = System.nanoTime() + HttpLimits.READ_TIMEOUT_NS;
                     // A new task keeps a series of pipelined requests from deepening the stack.
                     return input.isEmpty()
                             ? take().thenCompose(this::begin)
@@ -252,7 +253,7 @@ public final class HttpConnection extends ChannelDuplexHandler {
             return abort();
         }
         currentHeadBytes = sizeBytes;
-        deadlineNs = System.nanoTime() + READ_TIMEOUT_NS;
+        deadlineNs = System.nanoTime() + HttpLimits.READ_TIMEOUT_NS;
         if (request.decoderResult().isFailure()) {
             return send(textError(400, "The request is malformed")).thenCompose(_ -> abort());
         }
@@ -273,8 +274,7 @@ public final class HttpConnection extends ChannelDuplexHandler {
                                         : abort());
     }
 
-    /// Passes the remaining pieces of the current request's body to `sink`. An exception of the
-    /// sink ends the reading, and fails the result.
+    @Override
     public CompletableFuture<Void> readBody(Consumer<Body> sink) {
         var result = new CompletableFuture<Void>();
         readBody(sink, result);
@@ -299,18 +299,6 @@ public final class HttpConnection extends ChannelDuplexHandler {
                                         result.completeExceptionally(failure);
                                     }
                                 });
-    }
-
-    /// Skips the rest of a body after an early response, because closing a socket with unread data
-    /// may lose that response.
-    public CompletableFuture<Void> discardBody() {
-        var discardedBytes = new AtomicLong();
-        return readBody(
-                body -> {
-                    if (discardedBytes.addAndGet(body.sizeBytes()) > MAX_DISCARDED_BYTES) {
-                        close();
-                    }
-                });
     }
 
     private CompletableFuture<Part> take() {
@@ -343,14 +331,15 @@ public final class HttpConnection extends ChannelDuplexHandler {
                 waiting.complete(input.remove());
             }
         }
-        if (buffers != null && !buffers.update(Math.max(0, heldBytes() - UNCOUNTED_BYTES))) {
+        if (buffers != null
+                && !buffers.update(Math.max(0, heldBytes() - HttpLimits.UNCOUNTED_BYTES))) {
             close();
         }
     }
 
     private long heldBytes() {
-        long bytes = Math.min(undecodedBytes, MAX_LINE_BYTES + MAX_HEADER_BYTES);
-        bytes += currentHeadBytes + (long) headerCount * HEADER_OVERHEAD_BYTES;
+        long bytes = Math.min(undecodedBytes, MAX_LINE_BYTES + HttpLimits.MAX_HEADER_BYTES);
+        bytes += currentHeadBytes + (long) headerCount * HttpLimits.HEADER_OVERHEAD_BYTES;
         for (var part : input) {
             bytes += part.sizeBytes();
         }
@@ -364,6 +353,11 @@ public final class HttpConnection extends ChannelDuplexHandler {
         close();
     }
 
+    @Override
+    public CompletableFuture<Void> respond(FullHttpResponse response) {
+        return send(response);
+    }
+
     /// Sends a message. The result completes when the socket has taken it.
     public CompletableFuture<Void> send(HttpObject message) {
         return onEventLoop(
@@ -373,7 +367,10 @@ public final class HttpConnection extends ChannelDuplexHandler {
                     if (!written.isDone()) {
                         var timer =
                                 channel.eventLoop()
-                                        .schedule(() -> close(), WRITE_TIMEOUT_S, TimeUnit.SECONDS);
+                                        .schedule(
+                                                () -> close(),
+                                                HttpLimits.WRITE_TIMEOUT_S,
+                                                TimeUnit.SECONDS);
                         written.addListener(_ -> timer.cancel(false));
                     }
                     written.addListener(
@@ -428,7 +425,7 @@ public final class HttpConnection extends ChannelDuplexHandler {
         return CompletableFuture.failedFuture(new ClosedChannelException());
     }
 
-    /// Closes the connection, unless it is closed already.
+    @Override
     public void close() {
         if (channel.isOpen()) {
             var _ = channel.close();

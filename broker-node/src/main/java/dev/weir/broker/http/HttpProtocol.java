@@ -32,7 +32,7 @@ import java.util.stream.Stream;
 /// @param applications the first one that accepts a request serves it
 /// @param receiveBuffers is charged for input that has not reached an application yet
 public record HttpProtocol(
-        List<HttpApplication> applications,
+        List<HttpApplication<? super HttpConnection>> applications,
         MemoryBudget receiveBuffers,
         ConnectionRefusals refusals)
         implements ProtocolDetector.AlternateProtocol {
@@ -57,11 +57,14 @@ public record HttpProtocol(
 
     @Override
     public ChannelHandler handler(Channel channel) {
-        var buffers = ReceiveBufferLimiter.install(channel, () -> budgetOf(channel), () -> 0);
+        var buffers =
+                ReceiveBufferLimiter.install(
+                        channel, () -> shareOf(receiveBuffers, channel), () -> 0);
         return new HttpConnection(channel, refusals, buffers, this::serveNext);
     }
 
-    private @Nullable MemoryBudget budgetOf(Channel channel) {
+    /// Returns the share of the connection's user, or null if nobody has logged in.
+    static @Nullable MemoryBudget shareOf(MemoryBudget budget, Channel channel) {
         var principal = ConnectionSlot.principalOf(channel);
         if (principal == null) {
             return null;
@@ -69,7 +72,7 @@ public record HttpProtocol(
         var caller =
                 RequestContext.ofConnection(
                         principal, "http", channel.remoteAddress(), RequestContext.Source.CLIENT);
-        return receiveBuffers.forOwner(caller.owner());
+        return budget.forOwner(caller.owner());
     }
 
     private void serveNext(HttpConnection connection) {
@@ -88,8 +91,9 @@ public record HttpProtocol(
                                 });
     }
 
-    private static boolean onFailure(HttpConnection connection, Throwable failure) {
-        if (connection.channel().isOpen() && !(failure.getCause() instanceof IOException)) {
+    /// Logs an application's failure unless the client has caused it, and returns false.
+    static boolean onFailure(HttpTransport transport, Throwable failure) {
+        if (!transport.isClosed() && !(failure.getCause() instanceof IOException)) {
             LOG.warn("Failed to handle an HTTP request", failure);
         }
         return false;

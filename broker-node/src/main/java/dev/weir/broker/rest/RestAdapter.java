@@ -8,6 +8,7 @@ import dev.weir.broker.foundation.metrics.RequestMeters;
 import dev.weir.broker.foundation.security.authn.AuthenticationService;
 import dev.weir.broker.http.HttpApplication;
 import dev.weir.broker.http.HttpConnection;
+import dev.weir.broker.http.HttpTransport;
 import dev.weir.broker.service.schema.model.SchemaResolver;
 import dev.weir.broker.service.schema.model.SchemaService;
 
@@ -22,7 +23,7 @@ import java.util.regex.Pattern;
 
 /// Serves Confluent's schema registry REST API at the client port, so that an application needs
 /// only a node's address as its `schema.registry.url`. Thread-safe.
-public final class RestAdapter implements HttpApplication {
+public final class RestAdapter implements HttpApplication<HttpTransport> {
 
     /// The first segments of the API's paths. They include features that Weir lacks, because some
     /// clients probe for those and expect a 404 in JSON.
@@ -49,24 +50,24 @@ public final class RestAdapter implements HttpApplication {
 
     /// Creates the adapter.
     ///
-    /// @param hasConsole whether the console serves the path `/` of TLS connections
+    /// @param hasConsole whether the console serves the path `/` of HTTP/1 connections with TLS
     public RestAdapter(Dependencies dependencies, boolean hasConsole) {
         this.dependencies = dependencies;
         this.hasConsole = hasConsole;
     }
 
     @Override
-    public boolean accepts(HttpConnection connection, HttpRequest request) {
+    public boolean accepts(HttpTransport transport, HttpRequest request) {
         if (!request.uri().equals("/")) {
             return PATHS.matcher(request.uri()).lookingAt();
         }
         // Tools request the root to test the connection, but a browser is looking for the console.
-        return !(hasConsole && connection.session() != null)
+        return !(hasConsole && transport instanceof HttpConnection && transport.session() != null)
                 && !request.headers().get(HttpHeaderNames.USER_AGENT, "").startsWith("Mozilla/");
     }
 
     @Override
-    public CompletableFuture<Boolean> serve(HttpConnection connection, HttpRequest request) {
-        return new RestExchange(dependencies, connection, request).run();
+    public CompletableFuture<Boolean> serve(HttpTransport transport, HttpRequest request) {
+        return new RestExchange(dependencies, transport, request).run();
     }
 }

@@ -14,8 +14,9 @@ import dev.weir.broker.foundation.net.ClientConnectionRegistry;
 import dev.weir.broker.foundation.security.RequestContext;
 import dev.weir.broker.foundation.security.authn.ClientInfo;
 import dev.weir.broker.foundation.security.authn.ConnectionAuthenticator;
+import dev.weir.broker.foundation.security.authn.LoginFailure;
 import dev.weir.broker.foundation.security.authn.LoginResult;
-import dev.weir.broker.http.HttpConnection;
+import dev.weir.broker.http.HttpTransport;
 import dev.weir.common.security.QuotaKey;
 import dev.weir.time.Clock;
 
@@ -45,8 +46,7 @@ import java.util.concurrent.TimeUnit;
 
 /// Serves one REST request: authenticates the caller, applies its quota, reads the body, runs the
 /// handler and sends the response. Authentication comes first, so that only a known user can occupy
-/// memory. If no step has to wait, as for a cached schema, the response is sent before [#run]
-/// returns.
+/// memory. If no step has to wait, as for a cached schema, the request never leaves the event loop.
 ///
 /// Not thread-safe: its steps run one after another.
 final class RestExchange {
@@ -72,7 +72,7 @@ final class RestExchange {
     /// Covers the JSON objects of a small request.
     private static final int RESERVED_OVERHEAD_BYTES = 2 << 10;
 
-    /// Leaves a third of the connection's read timeout for the body.
+    /// Leaves a third of the transport's read timeout for the body.
     private static final long MAX_MEMORY_WAIT_MS = 20_000;
 
     private static final long MEMORY_RETRY_MS = 100;
@@ -85,7 +85,7 @@ final class RestExchange {
             AttributeKey.valueOf("weir-rest-authenticator");
 
     private final RestAdapter.Dependencies node;
-    private final HttpConnection connection;
+    private final HttpTransport transport;
     private final Channel channel;
     private final HttpRequest request;
     private final List<ByteBuffer> body = new ArrayList<>();
@@ -94,10 +94,10 @@ final class RestExchange {
     private boolean isBodyRead;
     private String responseType = MediaTypes.DEFAULT;
 
-    RestExchange(RestAdapter.Dependencies node, HttpConnection connection, HttpRequest request) {
+    RestExchange(RestAdapter.Dependencies node, HttpTransport transport, HttpRequest request) {
         this.node = node;
-        this.connection = connection;
-        this.channel = connection.channel();
+        this.transport = transport;
+        this.channel = transport.channel();
         this.request = request;
     }
 
@@ -125,20 +125,25 @@ final class RestExchange {
                     ClientInfo.of(
                             PROTOCOL,
                             channel.remoteAddress(),
-                            connection.session(),
-                            connection.isOpen());
+                            transport.session(),
+                            transport.isOpen());
             authenticator = node.authentication().connect(client);
             channel.attr(AUTHENTICATOR).set(authenticator);
         }
-        return authenticator.authenticate(headers.get(HttpHeaderNames.AUTHORIZATION));
+        return transport.awaitLogin(
+                authenticator.authenticate(headers.get(HttpHeaderNames.AUTHORIZATION)));
     }
 
     private RequestContext admit(LoginResult result) {
         var principal =
                 switch (result) {
                     case LoginResult.Login login -> login.principal();
-                    case LoginResult.Rejected(var failure, _) ->
-                            throw new ApiException(failure.error());
+                    case LoginResult.Rejected(var failure, _) -> {
+                        if (failure == LoginFailure.EXPIRED_CERTIFICATE) {
+                            transport.requestReconnect();
+                        }
+                        throw new ApiException(failure.error());
+                    }
                 };
         if (!ConnectionSlot.of(channel).admit(principal)) {
             throw new ApiException(
@@ -150,6 +155,9 @@ final class RestExchange {
                 RequestContext.ofConnection(
                         principal, PROTOCOL, channel.remoteAddress(), RequestContext.Source.CLIENT);
         ClientConnectionRegistry.identifyCall(channel, caller);
+        if (!transport.tryChargeTo(caller.owner())) {
+            throw new ApiException(OverloadErrors.ofCalls());
+        }
         return caller;
     }
 
@@ -166,7 +174,7 @@ final class RestExchange {
                 .thenComposeAsync(
                         _ -> handle(withDeadline(caller), requestMemory, response, turns), turns)
                 .whenComplete((_, _) -> requestMemory.shrinkTo(0))
-                .thenCompose(_ -> send(200, response.finish(connection::close)))
+                .thenCompose(_ -> send(200, response.finish(transport::close)))
                 .whenComplete((_, _) -> response.release());
     }
 
@@ -189,7 +197,7 @@ final class RestExchange {
         long sizeBytes = HttpUtil.getContentLength(request, 0L);
         if (sizeBytes <= 0
                 || sizeBytes > MAX_RESERVED_BODY_BYTES
-                || !channel.isOpen()
+                || transport.isClosed()
                 || Clock.SYSTEM.monotonicMs() >= untilMs) {
             return CompletableFuture.completedFuture(null);
         }
@@ -209,11 +217,11 @@ final class RestExchange {
         checkBodySize(HttpUtil.getContentLength(request, 0L));
         if (HttpUtil.is100ContinueExpected(request)) {
             var _ =
-                    connection.send(
+                    transport.respond(
                             new DefaultFullHttpResponse(
                                     HttpVersion.HTTP_1_1, HttpResponseStatus.CONTINUE));
         }
-        return connection.readBody(
+        return transport.readBody(
                 part -> {
                     isBodyRead = part.isLast();
                     bodyBytes += part.sizeBytes();
@@ -303,7 +311,7 @@ final class RestExchange {
     private CompletableFuture<Boolean> sendError(Throwable failure) {
         body.clear();
         var cause = Failures.unwrap(failure);
-        if (cause instanceof ClosedChannelException || !channel.isOpen()) {
+        if (cause instanceof ClosedChannelException || transport.isClosed()) {
             return CompletableFuture.completedFuture(false);
         }
         var error =
@@ -344,8 +352,8 @@ final class RestExchange {
         boolean isReusable = isBodyRead && HttpUtil.isKeepAlive(request);
         headers.set(HttpHeaderNames.CONNECTION, isReusable ? "keep-alive" : "close");
         HttpUtil.setContentLength(response, content.readableBytes());
-        var sent = connection.send(response);
-        return (isBodyRead ? sent : sent.thenCompose(_ -> connection.discardBody()))
+        var sent = transport.respond(response);
+        return (isBodyRead ? sent : sent.thenCompose(_ -> transport.discardBody()))
                 .thenApply(_ -> isReusable);
     }
 }

@@ -26,7 +26,7 @@ import javax.net.ssl.SSLSession;
 /// decryption.
 ///
 /// ```
-/// socket ⇄ HandshakeGate ⇄ SslHandler ⇄ PacedWriter ⇄ gRPC, Kafka or HTTP/1
+/// socket ⇄ HandshakeGate ⇄ SslHandler ⇄ PacedWriter ⇄ HTTP/2, Kafka or HTTP/1
 /// ```
 ///
 /// No byte reaches the protocols before the handshake is complete. If the listener also allows
@@ -57,16 +57,22 @@ public final class TlsAcceptor implements AutoCloseable {
     /// Creates the acceptor of a listener other than the quorum's.
     ///
     /// @param maxConnections the listener's connection limit, which also limits its handshakes
-    public TlsAcceptor(ServerTls tls, BrokerConfig config, Listener listener, int maxConnections) {
+    /// @param servesBrowsers whether the listener serves the console, which needs HTTP/1
+    public TlsAcceptor(
+            ServerTls tls,
+            BrokerConfig config,
+            Listener listener,
+            int maxConnections,
+            boolean servesBrowsers) {
         this.tls = tls;
         this.listener = listener;
         this.isPlaintextAccepted = config.isOpen(listener);
         this.protocols =
                 switch (listener) {
                     case CLIENT ->
-                            config.get(BrokerConfigKey.CLIENT_TLS_PREFER_HTTP2)
-                                    ? List.of(HTTP_2, HTTP_1)
-                                    : List.of(HTTP_1, HTTP_2);
+                            servesBrowsers && !config.get(BrokerConfigKey.CLIENT_TLS_PREFER_HTTP2)
+                                    ? List.of(HTTP_1, HTTP_2)
+                                    : List.of(HTTP_2, HTTP_1);
                     case INTERNAL, QUORUM -> List.of(HTTP_2);
                     case METRICS, CONSOLE -> List.of(HTTP_1);
                 };

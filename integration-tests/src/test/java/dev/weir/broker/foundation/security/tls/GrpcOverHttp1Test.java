@@ -19,6 +19,10 @@ import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
 import java.net.Socket;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.stream.Collectors;
@@ -77,15 +81,19 @@ class GrpcOverHttp1Test {
         }
     }
 
-    @Test
-    void registryClientThatOffersBothVersionsIsServedWithoutConsole() throws IOException {
-        try (var node = start(false, "insecure.listeners", "false");
-                var client = node.admin.open(node.port(), "h2", "http/1.1")) {
-            client.startHandshake();
+    @ParameterizedTest
+    @CsvSource({"false, false", "true, true"})
+    void registryClientThatOffersBothVersionsIsServedOverHttp2(
+            boolean hasConsole, String prefersHttp2) throws Exception {
+        try (var node = start(hasConsole, "client.tls.prefer.http2", prefersHttp2);
+                var client = HttpClient.newBuilder().sslContext(node.admin.context()).build()) {
+            var request =
+                    HttpRequest.newBuilder(URI.create("https://127.0.0.1:" + node.port() + "/"));
 
-            assertThat(client.getApplicationProtocol()).isEqualTo("http/1.1");
-            assertThat(headers(client, "GET /subjects HTTP/1.1\r\n\r\n"))
-                    .startsWith("HTTP/1.1 200");
+            var response = client.send(request.build(), HttpResponse.BodyHandlers.ofString());
+
+            assertThat(response.version()).isEqualTo(HttpClient.Version.HTTP_2);
+            assertThat(response.body()).isEqualTo("{}");
         }
     }
 

@@ -20,13 +20,17 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 import java.io.IOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
 /// Tests the status that a gRPC stub receives through Traefik, which offers both HTTP versions to
-/// an `https` backend and uses HTTP/1 with an `http` backend.
+/// an `https` backend and uses HTTP/1 with an `http` backend. The same route serves the registry.
 @Tag("proxies")
 class TraefikProtocolIT {
     private static final String ROUTES =
@@ -63,6 +67,10 @@ class TraefikProtocolIT {
             try {
                 await("the node's response")
                         .untilAsserted(() -> assertThat(call(channel)).contains(expected));
+                if (scheme.equals("https")) {
+                    assertThat(get("http://" + address + "/subjects"))
+                            .startsWith("{\"error_code\":401,");
+                }
             } finally {
                 channel.shutdownNow();
                 traefik.destroyForcibly().waitFor();
@@ -81,6 +89,13 @@ class TraefikProtocolIT {
                 .redirectErrorStream(true)
                 .redirectOutput(directory.resolve("traefik.log").toFile())
                 .start();
+    }
+
+    private static String get(String url) throws IOException, InterruptedException {
+        try (var http = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build()) {
+            var request = HttpRequest.newBuilder(URI.create(url)).build();
+            return http.send(request, HttpResponse.BodyHandlers.ofString()).body();
+        }
     }
 
     private static String call(Channel channel) {
