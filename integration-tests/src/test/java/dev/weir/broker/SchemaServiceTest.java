@@ -17,8 +17,10 @@ import dev.weir.broker.foundation.security.RequestContext;
 import dev.weir.broker.service.schema.model.SchemaDefinition;
 import dev.weir.broker.service.schema.model.SchemaDefinition.Reference;
 import dev.weir.broker.service.schema.model.SchemaKey;
+import dev.weir.broker.service.schema.model.SchemaOption;
 import dev.weir.broker.service.schema.model.SchemaRegistration;
 import dev.weir.broker.service.schema.model.SchemaService;
+import dev.weir.broker.service.schema.model.SchemaSettings;
 import dev.weir.broker.service.schema.model.SchemaVersion;
 import dev.weir.cli.CliRunResult;
 import dev.weir.schema.SchemaType;
@@ -32,6 +34,8 @@ import org.junit.jupiter.api.io.TempDir;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -143,7 +147,7 @@ class SchemaServiceTest {
         var admin =
                 RequestContext.ofConnection(
                         Principal.ANONYMOUS, "grpc", null, RequestContext.Source.CLIENT);
-        var origin = new SchemaRegistration.Origin(700, 1, Optional.empty(), false, true);
+        var origin = new SchemaRegistration.Origin(700, 1, Optional.empty(), false, true, false);
         var request = new SchemaRegistration("alice-old", schema, false, Optional.of(origin));
         retry(() -> alice.service().register(admin, request));
 
@@ -155,7 +159,7 @@ class SchemaServiceTest {
         var resolver = cluster.node(2).schemas().resolver();
         var resolved = retry(() -> resolver.load(admin, new SchemaKey.Id(700))).orElseThrow();
         assertThat(resolved.subjects()).containsExactly("alice-old");
-        assertThat(catchThrowable(() -> resolved.parsed().recordName(ByteBuffer.allocate(1))))
+        assertThat(catchThrowable(() -> resolved.parsed().recordNames(ByteBuffer.allocate(1))))
                 .hasMessageContaining("cannot parse");
     }
 
@@ -241,6 +245,62 @@ class SchemaServiceTest {
     }
 
     @Test
+    void aliasRequiresThePermissionOnBothSubjects() {
+        var schema = withField("aliased");
+        int id = at(1, "alice").register("alice-carol-target", schema);
+        var alias = "alice-bob-alias";
+        var values =
+                new SchemaSettings(
+                        Optional.empty(),
+                        Optional.empty(),
+                        Optional.empty(),
+                        Map.of(SchemaOption.ALIAS, "alice-carol-target"),
+                        "");
+        var change = new SchemaSettings.Change(values, false, false, false);
+        var alice = at(2, "alice");
+        retry(() -> alice.service().alterSettings(alice.context(), alias, change));
+
+        for (int node = 1; node <= 3; node++) {
+            for (var user : List.of(at(node, "bob"), at(node, "carol"))) {
+                assertThat(
+                                List.of(
+                                        rejection(
+                                                () ->
+                                                        user.service()
+                                                                .alterSettings(
+                                                                        user.context(),
+                                                                        alias,
+                                                                        change)),
+                                        rejection(
+                                                () ->
+                                                        user.service()
+                                                                .delete(
+                                                                        user.context(),
+                                                                        alias,
+                                                                        1,
+                                                                        false)),
+                                        rejection(() -> user.tryRegister(alias, schema)),
+                                        rejection(() -> firstVersion(user, alias))))
+                        .allMatch(error -> error.reason() == ErrorReason.ACL_DENIED);
+            }
+            var resolver = cluster.node(node).schemas().resolver();
+            var bob = at(node, "bob");
+            assertThat(
+                            retry(() -> resolver.loadVersion(alice.context(), alias, 1, true))
+                                    .isIn(alias))
+                    .isTrue();
+            assertThat(
+                            List.of(
+                                    rejection(
+                                            () ->
+                                                    resolver.loadVersion(
+                                                            bob.context(), alias, 1, true)),
+                                    rejection(() -> bob.tryRead(id))))
+                    .allMatch(error -> error.reason() == ErrorReason.SCHEMA_NOT_FOUND);
+        }
+    }
+
+    @Test
     void hostileTenantNeitherFillsTheRegistryNorBlocksOthers() {
         var mallory = at(2, "mallory");
         var padding = "x".repeat(SchemaService.MAX_SCHEMA_BYTES - 100);
@@ -295,7 +355,8 @@ class SchemaServiceTest {
         var reads = new ArrayList<CompletableFuture<?>>();
         try {
             for (int i = 0; i < 8; i++) {
-                reads.add(carol.service().subjects(carol.context(), "alice-slow", false, ""));
+                reads.add(
+                        carol.service().subjects(carol.context(), "alice-slow", false, "", false));
             }
             for (int i = 0; i < 1_000; i++) {
                 reads.add(firstVersion(carol, "carol"));
@@ -323,6 +384,8 @@ class SchemaServiceTest {
         cluster.awaitMetadataSync();
 
         assertThat(run("cluster config --config schema.registry.reserved.id=5000").err())
+                .contains("raise-next-id");
+        assertThat(run("cluster config --config schema.registry.id.origin.seconds=1").err())
                 .contains("raise-next-id");
         assertThat(run("topic alter __weir_schemas --config durability=replicated").err())
                 .contains("cannot be changed");

@@ -77,6 +77,11 @@ record RestCall(
                 .thenRun(list::end);
     }
 
+    /// See [ResponseBody#retain].
+    String retain(String text) {
+        return response.retain(text);
+    }
+
     /// Passes each page to `visitor`, until it returns false.
     <T> CompletableFuture<Void> scan(Pages<T> pages, Predicate<List<T>> visitor) {
         return scanAfter(Optional.empty(), pages, visitor);
@@ -107,7 +112,8 @@ record RestCall(
                                 target.flag("latestOnly"),
                                 omitsContent,
                                 last.map(SchemaVersion::subject).orElse(""),
-                                last.map(SchemaVersion::version).orElse(0)));
+                                last.map(SchemaVersion::version).orElse(0),
+                                /* allowsStale= */ false));
     }
 
     boolean includesDeleted() {

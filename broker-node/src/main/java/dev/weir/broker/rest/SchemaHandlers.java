@@ -7,8 +7,14 @@ import com.google.gson.JsonPrimitive;
 
 import dev.weir.broker.service.schema.model.RegisteredSchema;
 import dev.weir.broker.service.schema.model.SchemaDetails;
+import dev.weir.broker.service.schema.model.SchemaOption;
+import dev.weir.broker.service.schema.model.SubjectSummary;
 import dev.weir.schema.SchemaType;
 
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.Predicate;
@@ -76,12 +82,48 @@ final class SchemaHandlers {
     }
 
     static CompletableFuture<Void> list(RestCall call) {
+        return call.target().flag("aliases")
+                ? aliasesByTarget(call).thenCompose(aliases -> listWith(call, aliases))
+                : listWith(call, Map.of());
+    }
+
+    private static CompletableFuture<Map<String, JsonArray>> aliasesByTarget(RestCall call) {
+        var aliases = new HashMap<String, JsonArray>();
+        RestCall.Pages<SubjectSummary> pages =
+                last ->
+                        call.service()
+                                .subjects(
+                                        call.caller(),
+                                        call.target().subjectPrefix(),
+                                        true,
+                                        last.map(SubjectSummary::subject).orElse(""),
+                                        /* allowsStale= */ false);
+        Predicate<List<SubjectSummary>> collect =
+                page -> {
+                    for (var each : page) {
+                        var target = each.settings().option(SchemaOption.ALIAS);
+                        if (!target.isEmpty()) {
+                            aliases.computeIfAbsent(call.retain(target), _ -> new JsonArray())
+                                    .add(call.retain(each.subject()));
+                        }
+                    }
+                    return true;
+                };
+        return call.scan(pages, collect).thenApply(_ -> aliases);
+    }
+
+    private static CompletableFuture<Void> listWith(RestCall call, Map<String, JsonArray> aliases) {
         return call.respondWithPages(
                 call.versions(
                         call.target().subjectPrefix(),
                         /* isExact= */ false,
                         /* omitsContent= */ false),
                 _ -> true,
-                version -> SchemaJson.ofVersion(version, version.schema().definition().text()));
+                version -> {
+                    var json = SchemaJson.ofVersion(version, version.schema().definition().text());
+                    Optional.ofNullable(aliases.get(version.subject()))
+                            .ifPresent(names -> json.add("aliases", names));
+                    return json;
+                });
     }
 }

@@ -44,7 +44,10 @@ final class SchemaJson {
         int version = Math.max(0, body.number("version").orElse(0));
         return body.number("id")
                 .filter(id -> id > 0)
-                .map(id -> new SchemaRegistration.Origin(id, version, guid(body), false, false));
+                .map(
+                        id ->
+                                new SchemaRegistration.Origin(
+                                        id, version, guid(body), false, false, false));
     }
 
     private static Optional<UUID> guid(RequestJson body) {

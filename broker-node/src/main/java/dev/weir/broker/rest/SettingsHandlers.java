@@ -1,48 +1,36 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.rest;
 
-import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
-import com.google.gson.JsonPrimitive;
 
 import dev.weir.broker.service.schema.model.CompatibilityLevel;
 import dev.weir.broker.service.schema.model.SchemaError;
 import dev.weir.broker.service.schema.model.SchemaMode;
+import dev.weir.broker.service.schema.model.SchemaOption;
 import dev.weir.broker.service.schema.model.SchemaSettings;
 
+import java.util.EnumMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 
 /// Handles `/config` and `/mode`, for the registry or for the subject that follows in the path.
 final class SettingsHandlers {
 
-    /// The settings that would change which schema a client gets or which rules it runs. They are
-    /// refused, because ignoring one could leave data unencrypted, for example.
-    private static final List<String> UNSUPPORTED =
-            List.of(
-                    "alias",
-                    "compatibilityGroup",
-                    "defaultMetadata",
-                    "defaultRuleSet",
-                    "overrideMetadata",
-                    "overrideRuleSet");
-
-    private static final Set<JsonElement> EMPTY_VALUES =
-            Set.of(new JsonPrimitive(""), new JsonObject());
-
     private SettingsHandlers() {}
 
     static CompletableFuture<Void> getConfig(RestCall call) {
         return call.respond(
-                call.service().settings(call.caller(), subject(call)),
+                call.service().settings(call.caller(), subject(call), /* allowsStale= */ false),
                 settings -> {
                     if (!hasConfig(settings.own()) && !inherits(call)) {
                         throw new RestException(
                                 RestException.CONFIG_NOT_SET, notSet(call, "compatibility"));
                     }
-                    return configJson(settings.effective());
+                    return configJson(
+                            settings.effective(),
+                            inherits(call) ? settings.effective() : settings.own());
                 });
     }
 
@@ -55,20 +43,34 @@ final class SettingsHandlers {
                         RestException.INVALID_COMPATIBILITY,
                         "compatibility level");
         var normalize = body.text("normalize").map(Boolean::valueOf);
-        var values = new SchemaSettings(level, Optional.empty(), normalize, extraJson(body));
+        var values =
+                new SchemaSettings(
+                        level, Optional.empty(), normalize, options(body), extraJson(body));
         return call.respond(
                 alter(call, new SchemaSettings.Change(values, false, false, false)),
                 _ -> body.members());
     }
 
+    private static Map<SchemaOption, String> options(RequestJson body) {
+        var options = new EnumMap<SchemaOption, String>(SchemaOption.class);
+        for (var option : SchemaOption.values()) {
+            var key = option.key();
+            if (body.nullNames().contains(key)) {
+                options.put(option, "");
+            } else if (body.members().has(key)) {
+                options.put(
+                        option, option.isJson() ? body.objectText(key) : body.requiredText(key));
+            }
+        }
+        options.computeIfPresent(
+                SchemaOption.ALIAS, (_, target) -> RequestTarget.withoutDefaultContext(target));
+        return options;
+    }
+
     private static String extraJson(RequestJson body) {
         var extra = body.members().deepCopy();
-        for (var name : UNSUPPORTED) {
-            var value = extra.remove(name);
-            if (value != null && !EMPTY_VALUES.contains(value)) {
-                throw SchemaError.OPERATION_NOT_PERMITTED.toException(
-                        "This registry does not support the setting " + name + "; remove it");
-            }
+        for (var option : SchemaOption.values()) {
+            extra.remove(option.key());
         }
         List.of("compatibility", "compatibilityLevel", "normalize").forEach(extra::remove);
         return extra.isEmpty() ? "" : extra.toString();
@@ -82,13 +84,13 @@ final class SettingsHandlers {
                         throw SchemaError.SUBJECT_NOT_FOUND.toException(
                                 notSet(call, "compatibility"));
                     }
-                    return configJson(previous.effective());
+                    return configJson(previous.effective(), previous.own());
                 });
     }
 
     static CompletableFuture<Void> getMode(RestCall call) {
         return call.respond(
-                call.service().settings(call.caller(), subject(call)),
+                call.service().settings(call.caller(), subject(call), /* allowsStale= */ false),
                 settings -> {
                     var mode = (inherits(call) ? settings.effective() : settings.own()).mode();
                     if (mode.isEmpty()) {
@@ -107,7 +109,9 @@ final class SettingsHandlers {
                                         new RestException(
                                                 RestException.INVALID_MODE,
                                                 "The request body has no mode"));
-        var values = new SchemaSettings(Optional.empty(), Optional.of(mode), Optional.empty(), "");
+        var values =
+                new SchemaSettings(
+                        Optional.empty(), Optional.of(mode), Optional.empty(), Map.of(), "");
         var change = new SchemaSettings.Change(values, false, false, call.target().flag("force"));
         return call.respond(alter(call, change), _ -> modeJson(mode));
     }
@@ -142,6 +146,7 @@ final class SettingsHandlers {
     private static boolean hasConfig(SchemaSettings settings) {
         return settings.compatibility().isPresent()
                 || settings.normalize().isPresent()
+                || !settings.options().isEmpty()
                 || !settings.extraJson().isEmpty();
     }
 
@@ -150,11 +155,20 @@ final class SettingsHandlers {
                 .formatted(subject(call), setting);
     }
 
-    private static JsonObject configJson(SchemaSettings settings) {
+    /// @param options provides the values of [SchemaOption]
+    private static JsonObject configJson(SchemaSettings settings, SchemaSettings options) {
         var json = SchemaJson.stored(settings.extraJson()).orElseGet(JsonObject::new);
         settings.compatibility()
                 .ifPresent(level -> json.addProperty("compatibilityLevel", level.name()));
         settings.normalize().ifPresent(normalize -> json.addProperty("normalize", normalize));
+        for (var option : SchemaOption.values()) {
+            var value = options.option(option);
+            if (option.isJson()) {
+                SchemaJson.stored(value).ifPresent(object -> json.add(option.key(), object));
+            } else if (!value.isEmpty()) {
+                json.addProperty(option.key(), value);
+            }
+        }
         return json;
     }
 

@@ -29,7 +29,8 @@ final class SubjectHandlers {
                                         call.caller(),
                                         prefix,
                                         call.includesDeleted(),
-                                        last.map(SubjectSummary::subject).orElse(""));
+                                        last.map(SubjectSummary::subject).orElse(""),
+                                        /* allowsStale= */ false);
         return call.respondWithPages(
                 pages,
                 subject ->

@@ -14,8 +14,8 @@ import picocli.CommandLine.Parameters;
         name = "raise-next-id",
         description =
                 "Makes the registry assign no id below ID. Use it when records or clients may have"
-                    + " ids that the registry does not know, such as after all nodes' disks were"
-                    + " rolled back. It cannot be undone.",
+                    + " ids that the registry does not know, such as those of another registry. It"
+                    + " cannot be undone.",
         footer = {"", "Examples:", "  weir schema raise-next-id 1000000"})
 final class SchemaRaiseNextIdCommand extends ClientCommand {
     @Parameters(

@@ -44,6 +44,12 @@ public record BrokersImage(
                 < RecoveryEpoch.of(lastRegistrationNumber);
     }
 
+    /// Returns whether any registration has been replaced or removed. If not, no node has restarted
+    /// since the cluster was formed.
+    public boolean hasFormerRegistrations() {
+        return lastRegistrationNumber > byId.size();
+    }
+
     /// Returns the membership of a node id, which is `ACTIVE` unless a record has set another.
     public BrokerMembership membership(int nodeId) {
         var latest = memberships.get(nodeId);

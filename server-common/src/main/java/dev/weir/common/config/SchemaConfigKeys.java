@@ -65,6 +65,19 @@ public final class SchemaConfigKeys {
                             + " this value, so that it reuses no id even if its topic loses"
                             + " records. Clients cannot change it.");
 
+    /// The time from which the registry counts one id per second, to skip ids after a restart.
+    public static final ConfigKey ID_ORIGIN =
+            new ConfigKey(
+                    "schema.registry.id.origin.seconds",
+                    new ConfigKey.Type.WholeNumber(Integer.MIN_VALUE, Long.MAX_VALUE),
+                    "",
+                    "0",
+                    false,
+                    Set.of(ConfigKey.Level.CLUSTER),
+                    "The Unix time from which the registry counts one schema id per second. It"
+                            + " maintains this value, so that it can skip the ids that restored"
+                            + " disks lack. Clients cannot change it.");
+
     static final List<ConfigKey> ALL =
             List.of(
                     KEY_VALIDATION,
@@ -76,13 +89,19 @@ public final class SchemaConfigKeys {
                     CONFLUENT_VALUE_VALIDATION,
                     CONFLUENT_VALUE_STRATEGY,
                     MAX_BYTES,
-                    RESERVED_ID);
+                    RESERVED_ID,
+                    ID_ORIGIN);
 
     private SchemaConfigKeys() {}
 
     /// Returns whether `name` is one of these keys.
     public static boolean contains(String name) {
         return ALL.stream().anyMatch(key -> key.name().equals(name));
+    }
+
+    /// Returns whether only the registry itself may change the key `name`.
+    public static boolean isMaintainedByRegistry(String name) {
+        return name.equals(RESERVED_ID.name()) || name.equals(ID_ORIGIN.name());
     }
 
     private static ConfigKey validation(String part) {

@@ -131,7 +131,8 @@ public final class SchemaGrpcHandler extends SchemaServiceGrpc.SchemaServiceImpl
                                 caller,
                                 request.getPrefix(),
                                 request.getIncludeInactive(),
-                                request.getAfterSubject()),
+                                request.getAfterSubject(),
+                                request.getAllowStale()),
                 page ->
                         ListSubjectsResponse.newBuilder()
                                 .addAllSubjects(
@@ -149,6 +150,7 @@ public final class SchemaGrpcHandler extends SchemaServiceGrpc.SchemaServiceImpl
                 caller -> service.versions(caller, SchemaMessages.fromProto(request)),
                 page ->
                         ListSchemaVersionsResponse.newBuilder()
+                                .setStale(page.isStale())
                                 .addAllVersions(
                                         page.items().stream().map(SchemaMessages::toProto).toList())
                                 .setMore(page.hasMore())
@@ -188,7 +190,7 @@ public final class SchemaGrpcHandler extends SchemaServiceGrpc.SchemaServiceImpl
             GetSchemaSettingsRequest request, StreamObserver<GetSchemaSettingsResponse> observer) {
         calls.execute(
                 observer,
-                caller -> service.settings(caller, request.getSubject()),
+                caller -> service.settings(caller, request.getSubject(), request.getAllowStale()),
                 settings ->
                         GetSchemaSettingsResponse.newBuilder()
                                 .setOwn(SchemaMessages.toProto(settings.own()))
@@ -216,7 +218,10 @@ public final class SchemaGrpcHandler extends SchemaServiceGrpc.SchemaServiceImpl
     public void describeSchemaRegistry(
             DescribeSchemaRegistryRequest request,
             StreamObserver<DescribeSchemaRegistryResponse> observer) {
-        calls.execute(observer, caller -> service.statistics(caller), SchemaMessages::toProto);
+        calls.execute(
+                observer,
+                caller -> service.statistics(caller, request.getAllowStale()),
+                SchemaMessages::toProto);
     }
 
     @Override

@@ -36,8 +36,6 @@ import java.util.concurrent.CompletionStage;
 /// A rejected request throws, or fails its stage with, an [ApiException].
 public final class ConfigAdminService {
 
-    private static final String RESERVED_SCHEMA_ID = SchemaConfigKeys.RESERVED_ID.name();
-
     private final MetadataSource metadata;
     private final AccessControl access;
     private final EffectiveConfigs configs;
@@ -85,13 +83,13 @@ public final class ConfigAdminService {
     }
 
     /// Returns the effective configuration to a caller that may alter it, for a change that depends
-    /// on the current values. It omits the value that only the schema registry may change.
+    /// on the current values. It omits the values that only the schema registry may change.
     public List<EffectiveConfigValue> valuesToAlter(Scope scope, RequestContext caller) {
         var image = metadata.image();
         return configs
                 .of(image, resolve(image, access, scope, caller, Operation.ALTER_CONFIGS))
                 .stream()
-                .filter(value -> !value.name().equals(RESERVED_SCHEMA_ID))
+                .filter(value -> !SchemaConfigKeys.isMaintainedByRegistry(value.name()))
                 .toList();
     }
 
@@ -152,11 +150,12 @@ public final class ConfigAdminService {
                         && access.allows(caller, Operation.OPERATE, new Resource.Cluster());
         var operation = isOperation ? Operation.OPERATE : Operation.ALTER_CONFIGS;
         var resolved = resolve(metadata.image(), access, scope, caller, operation);
-        if (keys.contains(RESERVED_SCHEMA_ID)) {
+        var maintained = keys.stream().filter(SchemaConfigKeys::isMaintainedByRegistry).findFirst();
+        if (maintained.isPresent()) {
             throw new ApiException(
                     ApiError.of(
                             ErrorReason.INVALID_CONFIG,
-                            RESERVED_SCHEMA_ID
+                            maintained.get()
                                     + " is maintained by the schema registry; to skip ids, run"
                                     + " 'weir schema raise-next-id'"));
         }

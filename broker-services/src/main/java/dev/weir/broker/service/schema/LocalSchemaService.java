@@ -43,7 +43,8 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /// Executes requests against the registry's state on this node. [RoutingSchemaService] has already
-/// validated them, authorized the subjects that they name, and given them a deadline.
+/// validated them, authorized the subjects that they name, and given them a deadline. Only the
+/// state shows whether a subject is an alias, so this class resolves and authorizes its target.
 ///
 /// Work whose cost a client controls, such as parsing, runs on the registry's thread pool against
 /// an immutable state. A request that changes nothing never waits for a write.
@@ -109,8 +110,12 @@ final class LocalSchemaService implements SchemaService {
     private CompletableFuture<NextStep<Optional<SchemaVersion>>> prepare(
             RequestContext caller, View view, SchemaRegistration request) {
         var reader = reader(caller, view);
-        var subject = request.subject();
         var origin = request.origin();
+        // A migration or restore also copies the versions that an alias hides.
+        var subject =
+                origin.isPresent() && origin.get().ignoresMode()
+                        ? request.subject()
+                        : access.resolve(caller, Operation.WRITE, view.state(), request.subject());
         // A migration or restore keeps even a schema that this node cannot parse, because its
         // clients can parse it, and their records need its id.
         var analysis =
@@ -143,20 +148,27 @@ final class LocalSchemaService implements SchemaService {
                     () -> CompletableFuture.completedFuture(existing.get()));
         }
         requireCurrent(view);
-        var inheriting = reader.withInherited(subject, request.definition());
-        if (origin.isEmpty() && !inheriting.equals(request.definition())) {
+        change.requireIdNotLost(view.state(), node.metadata().image());
+        var inheriting =
+                origin.isPresent()
+                        ? request.definition()
+                        : withContract(reader, subject, request.definition());
+        if (!inheriting.equals(request.definition())) {
             return prepare(
                     caller,
                     view,
-                    new SchemaRegistration(subject, inheriting, request.normalize(), origin));
+                    new SchemaRegistration(
+                            request.subject(), inheriting, request.normalize(), origin));
         }
         if (origin.isEmpty()) {
-            // Printing can take a schema beyond a limit, and nodes must be able to parse it later.
-            var _ = SchemaAnalyzer.parse(analysis.source);
+            // Printing can take a schema beyond a limit, and every node must be able to parse it.
+            var _ =
+                    SchemaAnalyzer.parse(
+                            analysis.source, ParseCapacity.ofCluster(node.metadata().image()));
         }
         // The canonical text can be much longer than the request's.
         long storedBytes = SchemaSizes.heapBytes(analysis.candidate.definition());
-        return compare(caller, reader, analysis.source, scope)
+        return compare(caller, reader, analysis, scope)
                 .thenApply(
                         conflicts -> {
                             if (!conflicts.isEmpty()) {
@@ -166,6 +178,17 @@ final class LocalSchemaService implements SchemaService {
                                     withMemory(
                                             caller, storedBytes, () -> store.write(caller, change));
                         });
+    }
+
+    /// Returns a definition with the metadata and rules that it gets as a new version.
+    private static SchemaDefinition withContract(
+            RegistryReader reader, String subject, SchemaDefinition given) {
+        return DataContracts.apply(
+                reader.state().settings(subject).effective(), reader.withInherited(subject, given));
+    }
+
+    private String resolve(RequestContext caller, RegistryReader reader, String name) {
+        return access.resolve(caller, Operation.DESCRIBE, reader.state(), name);
     }
 
     private static Form form(View view, String subject, boolean normalize) {
@@ -189,7 +212,12 @@ final class LocalSchemaService implements SchemaService {
         var source = source(caller, reader, definition);
         SchemaCandidate candidate;
         try {
-            candidate = candidate(reader, definition, SchemaAnalyzer.parse(source), form);
+            candidate =
+                    candidate(
+                            reader,
+                            definition,
+                            SchemaAnalyzer.parse(source, ParseCapacity.LOCAL),
+                            form);
         } catch (ApiException e) {
             candidate =
                     candidate(reader, definition, SchemaAnalyzer.unparsable(source), Form.AS_GIVEN);
@@ -224,12 +252,18 @@ final class LocalSchemaService implements SchemaService {
     private CompletableFuture<List<Conflict>> compare(
             RequestContext caller,
             RegistryReader reader,
-            SchemaSource source,
+            Analysis analysis,
             CompatibilityScope scope) {
+        var source = analysis.source;
+        var group = DataContracts.property(analysis.candidate.definition(), scope.group());
+        var versions =
+                scope.select(
+                        reader.state(),
+                        each -> DataContracts.property(each, scope.group()).equals(group));
         var result = new CompletableFuture<List<Conflict>>();
         compareRemaining(
                 caller,
-                scope.versions().iterator(),
+                versions.iterator(),
                 version ->
                         SchemaAnalyzer.compare(
                                 source, reader.source(version), version.key().version(), scope),
@@ -269,13 +303,14 @@ final class LocalSchemaService implements SchemaService {
     @Override
     public CompletableFuture<SchemaVersion> lookup(
             RequestContext caller,
-            String subject,
+            String name,
             SchemaDefinition definition,
             boolean normalize,
             boolean includesDeleted) {
         Function<View, SchemaVersion> query =
                 view -> {
                     var reader = reader(caller, view);
+                    var subject = resolve(caller, reader, name);
                     reader.requireSubject(subject, includesDeleted);
                     Predicate<SchemaCandidate> exists =
                             candidate -> reader.contains(subject, candidate, includesDeleted);
@@ -287,7 +322,7 @@ final class LocalSchemaService implements SchemaService {
                                     form(view, subject, normalize),
                                     true,
                                     exists);
-                    var inheriting = reader.withInherited(subject, definition);
+                    var inheriting = withContract(reader, subject, definition);
                     if (!inheriting.equals(definition) && !exists.test(analysis.candidate)) {
                         analysis =
                                 analyze(
@@ -313,16 +348,22 @@ final class LocalSchemaService implements SchemaService {
 
     @Override
     public CompletableFuture<List<Conflict>> checkCompatibility(
-            RequestContext caller, String subject, SchemaDefinition definition, int version) {
+            RequestContext caller, String name, SchemaDefinition definition, int version) {
         Function<View, CompletableFuture<List<Conflict>>> check =
                 view -> {
                     var reader = currentReader(caller, view);
+                    var subject = resolve(caller, reader, name);
                     var scope = reader.compatibilityScope(subject, version);
                     return compare(
                             caller,
                             reader,
-                            analyze(caller, reader, definition, Form.CANONICAL, false, _ -> false)
-                                    .source,
+                            analyze(
+                                    caller,
+                                    reader,
+                                    withContract(reader, subject, definition),
+                                    Form.CANONICAL,
+                                    false,
+                                    _ -> false),
                             scope);
                 };
         return withMemory(caller, SchemaSizes.heapBytes(definition), () -> onPool(caller, check));
@@ -343,30 +384,58 @@ final class LocalSchemaService implements SchemaService {
             RequestContext caller, String subject, int version, boolean includesDeleted) {
         return read(
                 caller,
-                view ->
-                        findIn(
-                                view,
-                                () ->
-                                        reader(caller, view)
-                                                .version(subject, version, includesDeleted)));
+                view -> {
+                    var reader = reader(caller, view);
+                    return findIn(
+                            view,
+                            () ->
+                                    reader.version(
+                                            resolve(caller, reader, subject),
+                                            version,
+                                            includesDeleted));
+                });
     }
 
     @Override
     public CompletableFuture<Page<SubjectSummary>> subjects(
-            RequestContext caller, String prefix, boolean includesInactive, String afterSubject) {
-        return scan(caller, reader -> reader.subjects(prefix, includesInactive, afterSubject));
+            RequestContext caller,
+            String prefix,
+            boolean includesInactive,
+            String afterSubject,
+            boolean allowsStale) {
+        return scan(
+                caller,
+                allowsStale,
+                view -> reader(caller, view).subjects(prefix, includesInactive, afterSubject));
     }
 
     @Override
     public CompletableFuture<Page<SchemaVersion>> versions(
             RequestContext caller, VersionQuery query) {
-        return scan(caller, reader -> reader.versions(query));
+        return scan(
+                caller,
+                query.allowsStale(),
+                view -> {
+                    var reader = reader(caller, view);
+                    var resolved =
+                            query.isExact()
+                                    ? query.withSubject(resolve(caller, reader, query.subject()))
+                                    : query;
+                    var page = findIn(view, () -> reader.versions(resolved));
+                    return new Page<>(page.items(), page.hasMore(), !view.isCurrent());
+                });
     }
 
     @Override
     public CompletableFuture<List<Integer>> referrers(
             RequestContext caller, String subject, int version) {
-        return scan(caller, reader -> reader.referrers(subject, version));
+        return scan(
+                caller,
+                /* allowsStale= */ false,
+                view -> {
+                    var reader = reader(caller, view);
+                    return reader.referrers(resolve(caller, reader, subject), version);
+                });
     }
 
     @Override
@@ -375,14 +444,17 @@ final class LocalSchemaService implements SchemaService {
         return write(
                 caller,
                 0,
-                new VersionDeletion(
-                        subject, version, isPermanent, each -> access.mayDescribe(caller, each)));
+                reader -> {
+                    var target = access.resolve(caller, Operation.DELETE, reader.state(), subject);
+                    reader.requireUnambiguous(subject);
+                    return new VersionDeletion(target, version, isPermanent, reader.isVisible());
+                });
     }
 
     @Override
     public CompletableFuture<SchemaSettings.Resolved> settings(
-            RequestContext caller, String subject) {
-        return read(caller, view -> currentReader(caller, view).state().settings(subject));
+            RequestContext caller, String subject, boolean allowsStale) {
+        return read(caller, view -> requireReadable(view, allowsStale).state().settings(subject));
     }
 
     @Override
@@ -390,27 +462,33 @@ final class LocalSchemaService implements SchemaService {
             RequestContext caller, String subject, SchemaSettings.Change change) {
         return write(
                 caller,
-                SchemaSizes.heapBytes(change.values().extraJson()),
-                new SettingsAlteration(
-                        subject,
-                        change,
-                        caller.owner().withoutClientId(),
-                        () -> node.access().requireCluster(caller, Operation.ALTER_CONFIGS)));
+                SchemaSizes.heapBytes(change.values()),
+                _ ->
+                        new SettingsAlteration(
+                                subject,
+                                change,
+                                caller.owner().withoutClientId(),
+                                () ->
+                                        node.access()
+                                                .requireCluster(caller, Operation.ALTER_CONFIGS)));
     }
 
     @Override
-    public CompletableFuture<Statistics> statistics(RequestContext caller) {
+    public CompletableFuture<Statistics> statistics(RequestContext caller, boolean allowsStale) {
         return scan(
                 caller,
-                reader -> {
+                allowsStale,
+                view -> {
                     var image = node.metadata().image();
-                    return reader.statistics(image, node.maxBytes(image));
+                    return reader(caller, view)
+                            .statistics(
+                                    image, node.maxBytes(image), node.leaders().clock().wallMs());
                 });
     }
 
     @Override
     public CompletableFuture<Void> raiseNextId(RequestContext caller, int nextId) {
-        return write(caller, 0, new NextIdIncrease(nextId)).thenAccept(_ -> {});
+        return write(caller, 0, _ -> new NextIdIncrease(nextId)).thenAccept(_ -> {});
     }
 
     /// Runs a short query on the coordinator's thread, whose time is divided among users.
@@ -420,7 +498,7 @@ final class LocalSchemaService implements SchemaService {
 
     /// Runs a query that may visit the whole registry.
     private <T> CompletableFuture<T> scan(
-            RequestContext caller, Function<RegistryReader, T> query) {
+            RequestContext caller, boolean allowsStale, Function<View, T> query) {
         return withMemory(
                 caller,
                 0,
@@ -429,7 +507,7 @@ final class LocalSchemaService implements SchemaService {
                                 caller,
                                 view ->
                                         CompletableFuture.completedFuture(
-                                                query.apply(currentReader(caller, view)))));
+                                                query.apply(requireReadable(view, allowsStale)))));
     }
 
     private <T> CompletableFuture<T> onPool(
@@ -446,10 +524,12 @@ final class LocalSchemaService implements SchemaService {
     }
 
     private <T> CompletableFuture<T> write(
-            RequestContext caller, long requestBytes, RegistryChange<T> change) {
+            RequestContext caller,
+            long requestBytes,
+            Function<RegistryReader, RegistryChange<T>> toChange) {
         Function<View, CompletableFuture<T>> apply =
                 view -> {
-                    requireCurrent(view);
+                    var change = toChange.apply(currentReader(caller, view));
                     return responseWithoutWrite(view, change)
                             .map(CompletableFuture::completedFuture)
                             .orElseGet(() -> store.write(caller, change));
@@ -501,12 +581,21 @@ final class LocalSchemaService implements SchemaService {
         }
     }
 
+    /// Returns the view if a list may use it. A stale read needs no confirmation by other nodes,
+    /// but still fails if the coordinator's log may have lost records.
+    private static View requireReadable(View view, boolean allowsStale) {
+        if (!allowsStale || !view.isComplete()) {
+            requireCurrent(view);
+        }
+        return view;
+    }
+
     private static void requireCurrent(View view) {
         if (!view.isCurrent()) {
             throw new ApiException(
                     SchemaErrors.unavailable(
-                                    "its coordinator cannot confirm with other nodes that it has"
-                                            + " all schemas; retry")
+                                    "it cannot confirm with the metadata quorum or other"
+                                            + " replicas that it has all schemas; retry")
                             .error()
                             .with(UNCONFIRMED, true));
         }

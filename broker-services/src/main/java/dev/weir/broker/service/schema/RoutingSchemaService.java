@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.service.schema;
 
-import dev.weir.common.config.SchemaConfigKeys;
 import dev.weir.broker.cluster.routing.LeaderRequest.Retry;
 import dev.weir.broker.foundation.error.ApiError;
 import dev.weir.broker.foundation.error.ApiException;
@@ -14,6 +13,7 @@ import dev.weir.broker.service.schema.model.SchemaDetails;
 import dev.weir.broker.service.schema.model.SchemaError;
 import dev.weir.broker.service.schema.model.SchemaKey;
 import dev.weir.broker.service.schema.model.SchemaMode;
+import dev.weir.broker.service.schema.model.SchemaOption;
 import dev.weir.broker.service.schema.model.SchemaRegistration;
 import dev.weir.broker.service.schema.model.SchemaService;
 import dev.weir.broker.service.schema.model.SchemaSettings;
@@ -22,6 +22,7 @@ import dev.weir.broker.service.schema.model.SubjectSummary;
 import dev.weir.broker.service.schema.model.VersionQuery;
 import dev.weir.broker.service.schema.state.SchemaReferences;
 import dev.weir.broker.service.schema.state.SchemaSizes;
+import dev.weir.common.config.SchemaConfigKeys;
 
 import java.util.List;
 import java.util.Optional;
@@ -35,7 +36,7 @@ import java.util.stream.Stream;
 /// A forwarded request passes through this class again at the coordinator's node. Thread-safe;
 /// never blocks.
 final class RoutingSchemaService implements SchemaService {
-    private static final int MAX_EXTRA_JSON_BYTES = 16 << 10;
+    private static final int MAX_SETTING_BYTES = 16 << 10;
 
     private final SchemaRegistry.Dependencies node;
     private final SubjectAccess access;
@@ -70,7 +71,8 @@ final class RoutingSchemaService implements SchemaService {
                         })
                 .thenApply(
                         version -> {
-                            cache.onRegistered(version);
+                            cache.onRegistered(request.subject(), version.schema().id());
+                            cache.onRegistered(version.subject(), version.schema().id());
                             return version;
                         });
     }
@@ -179,7 +181,11 @@ final class RoutingSchemaService implements SchemaService {
 
     @Override
     public CompletableFuture<Page<SubjectSummary>> subjects(
-            RequestContext caller, String prefix, boolean includesInactive, String afterSubject) {
+            RequestContext caller,
+            String prefix,
+            boolean includesInactive,
+            String afterSubject,
+            boolean allowsStale) {
         return serve(
                 caller,
                 () -> {
@@ -188,7 +194,11 @@ final class RoutingSchemaService implements SchemaService {
                             caller,
                             (target, context) ->
                                     target.subjects(
-                                            context, prefix, includesInactive, afterSubject));
+                                            context,
+                                            prefix,
+                                            includesInactive,
+                                            afterSubject,
+                                            allowsStale));
                 });
     }
 
@@ -244,7 +254,7 @@ final class RoutingSchemaService implements SchemaService {
 
     @Override
     public CompletableFuture<SchemaSettings.Resolved> settings(
-            RequestContext caller, String subject) {
+            RequestContext caller, String subject, boolean allowsStale) {
         return serve(
                 caller,
                 () -> {
@@ -252,7 +262,8 @@ final class RoutingSchemaService implements SchemaService {
                         access.require(caller, Operation.DESCRIBE, subject);
                     }
                     return router.call(
-                            caller, (target, context) -> target.settings(context, subject));
+                            caller,
+                            (target, context) -> target.settings(context, subject, allowsStale));
                 });
     }
 
@@ -277,20 +288,34 @@ final class RoutingSchemaService implements SchemaService {
         } else {
             access.require(caller, Operation.ALTER_CONFIGS, subject);
         }
-        if (SchemaSizes.utf8Bytes(values.extraJson()) > MAX_EXTRA_JSON_BYTES) {
+        requireSettingSize("extra_json", values.extraJson());
+        for (var option : SchemaOption.values()) {
+            requireSettingSize(option.key(), values.option(option));
+            if (option.isJson() && !DataContracts.isValid(values.option(option))) {
+                throw new ApiException(ApiError.badField(option.key(), DataContracts.REQUIREMENT));
+            }
+        }
+        var target = values.option(SchemaOption.ALIAS);
+        if (!target.isEmpty()) {
+            access.require(caller, Operation.DESCRIBE, target);
+        }
+    }
+
+    private static void requireSettingSize(String field, String value) {
+        if (SchemaSizes.utf8Bytes(value) > MAX_SETTING_BYTES) {
             throw new ApiException(
-                    ApiError.badField(
-                            "extra_json", "must have at most " + MAX_EXTRA_JSON_BYTES + " bytes"));
+                    ApiError.badField(field, "must have at most " + MAX_SETTING_BYTES + " bytes"));
         }
     }
 
     @Override
-    public CompletableFuture<Statistics> statistics(RequestContext caller) {
+    public CompletableFuture<Statistics> statistics(RequestContext caller, boolean allowsStale) {
         return serve(
                 caller,
                 () -> {
                     node.access().requireCluster(caller, Operation.DESCRIBE);
-                    return router.call(caller, SchemaService::statistics);
+                    return router.call(
+                            caller, (target, context) -> target.statistics(context, allowsStale));
                 });
     }
 

@@ -15,6 +15,7 @@ import dev.weir.broker.service.coordinator.runtime.CoordinatorListener;
 import dev.weir.broker.service.coordinator.runtime.CoordinatorPool;
 import dev.weir.broker.service.coordinator.runtime.CoordinatorRuntime;
 import dev.weir.broker.service.coordinator.runtime.CoordinatorTopic;
+import dev.weir.broker.service.schema.state.IdAllocator;
 import dev.weir.broker.service.schema.state.IdBlock;
 import dev.weir.broker.service.schema.state.RegistryChange;
 import dev.weir.broker.service.schema.state.RegistryState;
@@ -38,6 +39,7 @@ import dev.weir.metadata.watch.ImageListener;
 
 import org.jspecify.annotations.Nullable;
 
+import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
@@ -72,6 +74,7 @@ final class SchemaCoordinator implements SchemaStore, ImageListener, AutoCloseab
 
     private final SchemaRegistry.Dependencies node;
     private final SchemaRegistryMonitor monitor;
+    private final long startedMs;
     private final AtomicLong lastShardId = new AtomicLong();
 
     /// Each owner has one change at the shard, so the owners take turns.
@@ -91,6 +94,7 @@ final class SchemaCoordinator implements SchemaStore, ImageListener, AutoCloseab
     SchemaCoordinator(SchemaRegistry.Dependencies node, SchemaRegistryMonitor monitor) {
         this.node = node;
         this.monitor = monitor;
+        startedMs = node.leaders().clock().monotonicMs();
     }
 
     /// Returns the registry's topic. Below its feature level, that name can be a client's topic.
@@ -116,6 +120,10 @@ final class SchemaCoordinator implements SchemaStore, ImageListener, AutoCloseab
 
     private synchronized void start() {
         if (pool == null && !isClosed) {
+            var allocator =
+                    new IdAllocator(
+                            () -> node.leaders().clock().monotonicMs() - startedMs,
+                            new SecureRandom());
             var definition =
                     new CoordinatorRuntime.Definition<
                             SchemaShard, SchemaShard.Response, SchemaRecord>(
@@ -126,7 +134,8 @@ final class SchemaCoordinator implements SchemaStore, ImageListener, AutoCloseab
                                             lastShardId.incrementAndGet(),
                                             id,
                                             epoch,
-                                            node::maxBytes),
+                                            node::maxBytes,
+                                            allocator),
                             _ -> {},
                             SWEEP_INTERVAL_MS);
             var started =
@@ -175,8 +184,7 @@ final class SchemaCoordinator implements SchemaStore, ImageListener, AutoCloseab
                             if (outcome.orElse(null) instanceof SchemaShard.Snapshot snapshot
                                     && snapshot.leaderEpoch() == epoch
                                     && leaderEpoch() == epoch) {
-                                return new View(
-                                        snapshot.state(), isLeader && snapshot.isComplete());
+                                return new View(snapshot.state(), isLeader, snapshot.isComplete());
                             }
                             throw notCoordinator();
                         });
@@ -262,7 +270,9 @@ final class SchemaCoordinator implements SchemaStore, ImageListener, AutoCloseab
                     node.metadata()
                             .gateway()
                             .submit(
-                                    SchemaRegistryConfig.reservation(needed.block().lastId()),
+                                    SchemaRegistryConfig.reservation(
+                                            needed.block().lastId(),
+                                            needed.block().originSeconds()),
                                     RESERVATION_TIMEOUT)
                             .thenCompose(outcome -> onReserved(needed, outcome))
                             .toCompletableFuture()

@@ -97,8 +97,8 @@ public final class SchemaRegistry implements AutoCloseable {
         var router =
                 new SchemaRouter(
                         node,
-                        new LocalSchemaService(node, coordinator, access, executors),
-                        new LocalSchemaService(node, new SchemaStore.Empty(), access, executors));
+                        coordinator,
+                        store -> new LocalSchemaService(node, store, access, executors));
         var loader = node.externalLoader().orElse(new BuiltInSchemaLoader(node, router));
         resolver = new CachingSchemaResolver(node, loader, access, executors, monitor);
         service = new RoutingSchemaService(node, access, router, resolver);

@@ -19,6 +19,7 @@ import dev.weir.metadata.controller.core.FeatureGate;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Function;
 
 /// Executes a request at the registry's coordinator, on this node or another, and follows the
 /// coordinator when it changes.
@@ -40,12 +41,17 @@ final class SchemaRouter {
     private final CoordinatorRouter routes;
     private final SchemaService local;
     private final SchemaService empty;
+    private final SchemaService unconfirmedEmpty;
     private final OwnerTaskLimiter reads = new OwnerTaskLimiter(MAX_READS_PER_OWNER);
 
-    SchemaRouter(SchemaRegistry.Dependencies node, SchemaService local, SchemaService empty) {
+    SchemaRouter(
+            SchemaRegistry.Dependencies node,
+            SchemaStore coordinator,
+            Function<SchemaStore, SchemaService> services) {
         this.node = node;
-        this.local = local;
-        this.empty = empty;
+        local = services.apply(coordinator);
+        empty = services.apply(new SchemaStore.Empty(true));
+        unconfirmedEmpty = services.apply(new SchemaStore.Empty(false));
         routes = new CoordinatorRouter(SchemaCoordinator.TOPIC, node.metadata(), node.leaders());
     }
 
@@ -93,8 +99,7 @@ final class SchemaRouter {
                                 return atCoordinator(caller, retry, call);
                             }
                             if (!isConfirmed) {
-                                throw SchemaErrors.unavailable(
-                                        "this node cannot reach the metadata quorum; retry");
+                                return call.invoke(unconfirmedEmpty, caller);
                             }
                             return call.invoke(empty, caller)
                                     .exceptionallyCompose(
@@ -151,7 +156,8 @@ final class SchemaRouter {
                 : SchemaFutures.toClientError(failure);
     }
 
-    private static ApiException toCallerError(RequestContext caller, Retry retry, Throwable failure) {
+    private static ApiException toCallerError(
+            RequestContext caller, Retry retry, Throwable failure) {
         if (retry != Retry.ALWAYS && isOutcomeUnknown(failure)) {
             return SchemaErrors.outcomeUnknown();
         }

@@ -12,9 +12,16 @@ interface SchemaStore {
 
     /// A committed state.
     ///
-    /// @param isCurrent whether it has every change that was committed before it was requested.
-    ///   Otherwise it can prove that something exists, but not that it is absent
-    record View(RegistryState state, boolean isCurrent) {}
+    /// @param isConfirmed whether other nodes have confirmed this node's metadata
+    /// @param isComplete false if that metadata shows a replica that may have further records
+    record View(RegistryState state, boolean isConfirmed, boolean isComplete) {
+
+        /// Returns whether the state has every change that was committed before it was requested.
+        /// Otherwise it can prove that something exists, but not that it is absent.
+        boolean isCurrent() {
+            return isConfirmed && isComplete;
+        }
+    }
 
     CompletableFuture<View> read(RequestContext caller);
 
@@ -23,10 +30,13 @@ interface SchemaStore {
 
     /// The registry before its topic exists. A request runs against this store first, so that only
     /// a valid change creates the topic.
-    final class Empty implements SchemaStore {
+    ///
+    /// @param isConfirmed whether other nodes have confirmed that there is no topic
+    record Empty(boolean isConfirmed) implements SchemaStore {
         @Override
         public CompletableFuture<View> read(RequestContext caller) {
-            return CompletableFuture.completedFuture(new View(RegistryState.EMPTY, true));
+            return CompletableFuture.completedFuture(
+                    new View(RegistryState.EMPTY, isConfirmed, true));
         }
 
         @Override

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.cli.schema.copy;
 
-import dev.weir.common.config.SchemaConfigKeys;
 import dev.weir.api.v1.AlterSchemaSettingsRequest;
 import dev.weir.api.v1.LookupSchemaRequest;
 import dev.weir.api.v1.RaiseNextSchemaIdRequest;
@@ -16,6 +15,7 @@ import dev.weir.client.ClientException;
 import dev.weir.client.ErrorReasons;
 import dev.weir.client.Schemas;
 import dev.weir.client.WeirClient;
+import dev.weir.common.config.SchemaConfigKeys;
 import dev.weir.common.feature.FeatureLevels;
 import dev.weir.common.text.TextEscaper;
 
@@ -38,7 +38,6 @@ import java.util.function.Consumer;
 public final class SchemaImporter {
     /// The ids that are left to the source, which may assign more after the export.
     private static final int ID_MARGIN = 1_000_000;
-
 
     /// The errors that concern only one version, so that the others can still be imported.
     private static final Set<String> VERSION_ERRORS =
@@ -96,7 +95,10 @@ public final class SchemaImporter {
                                 && versions.isEmpty()
                                 && target.highestId() > 0);
         int nextId =
-                keepsNextId ? 0 : Math.min(source.highestId(), SchemaConfigKeys.MAX_EXPLICIT_ID - ID_MARGIN) + ID_MARGIN;
+                keepsNextId
+                        ? 0
+                        : Math.min(source.highestId(), SchemaConfigKeys.MAX_EXPLICIT_ID - ID_MARGIN)
+                                + ID_MARGIN;
         var settings = planSettings(source, target, isInUse, warnings);
         return new SchemaImportPlan(purpose, source, nextId, versions, settings, warnings);
     }
@@ -245,7 +247,7 @@ public final class SchemaImporter {
         }
         var rejected = new HashSet<VersionKey>();
         for (var version : plan.versions()) {
-            var failure = register(version, rejected);
+            var failure = register(version, plan.purpose(), rejected);
             if (failure.isPresent()) {
                 rejected.add(VersionKey.of(version));
                 warnings.accept(
@@ -258,7 +260,8 @@ public final class SchemaImporter {
     }
 
     /// Returns the cause if the version is rejected.
-    private Optional<String> register(SchemaVersion version, Set<VersionKey> rejected) {
+    private Optional<String> register(
+            SchemaVersion version, Purpose purpose, Set<VersionKey> rejected) {
         if (version.getDefinition().getReferencesList().stream()
                 .map(VersionKey::of)
                 .anyMatch(rejected::contains)) {
@@ -273,7 +276,8 @@ public final class SchemaImporter {
                 .setVersion(version.getVersion())
                 .setGuid(version.getGuid())
                 .setDeleted(version.getDeleted())
-                .setIgnoreMode(true);
+                .setIgnoreMode(true)
+                .setSameCluster(purpose == Purpose.RESTORE_IN_PLACE);
         return rejectionOf(() -> schemas.registerSchema(request.build()));
     }
 

@@ -25,6 +25,14 @@ public final class SchemaRegistryConfig {
         return number(image, SchemaConfigKeys.RESERVED_ID);
     }
 
+    /// Returns the Unix time from which the registry counts one id per second, or empty before the
+    /// first reservation.
+    public static Optional<Long> idOriginSeconds(ClusterImage image) {
+        return image.configs()
+                .explicitValue(new ConfigScope.Cluster(), SchemaConfigKeys.ID_ORIGIN.name())
+                .map(Long::parseLong);
+    }
+
     /// Returns the value of `schema.registry.max.bytes`.
     public static long maxBytes(ClusterImage image) {
         return number(image, SchemaConfigKeys.MAX_BYTES);
@@ -38,9 +46,12 @@ public final class SchemaRegistryConfig {
     }
 
     /// Returns the command that reserves the block that ends with `lastId`.
-    public static ControllerCommand.AlterConfigs reservation(int lastId) {
+    ///
+    /// @param originSeconds the new value of [#idOriginSeconds]
+    public static ControllerCommand.AlterConfigs reservation(int lastId, long originSeconds) {
         var changes = new TreeMap<String, Optional<String>>();
         changes.put(SchemaConfigKeys.RESERVED_ID.name(), Optional.of(Integer.toString(lastId)));
+        changes.put(SchemaConfigKeys.ID_ORIGIN.name(), Optional.of(Long.toString(originSeconds)));
         return new ControllerCommand.AlterConfigs(
                 new ControllerCommand.ConfigTarget.OfScope(new ConfigScope.Cluster()),
                 changes,

@@ -19,7 +19,7 @@ class SchemaRegistryConfigTest {
         var image = ControllerFixtures.live(1);
         var parts =
                 Stream.of(100, 100, 199, 50, 200)
-                        .<ControllerCommand>map(SchemaRegistryConfig::reservation)
+                        .<ControllerCommand>map(id -> SchemaRegistryConfig.reservation(id, -1))
                         .toList();
 
         var decision =

@@ -11,12 +11,17 @@ import java.util.UUID;
 public record SchemaRegistration(
         String subject, SchemaDefinition definition, boolean normalize, Optional<Origin> origin) {
 
-
     /// The identity that an imported version has in its original registry.
     ///
     /// @param version 0 selects the subject's next version
     /// @param isDeleted whether to store the version as soft-deleted
     /// @param ignoresMode whether to import even if the effective mode is not `IMPORT`
+    /// @param isSameCluster whether the schema is known to have had this id in this cluster
     public record Origin(
-            int id, int version, Optional<UUID> guid, boolean isDeleted, boolean ignoresMode) {}
+            int id,
+            int version,
+            Optional<UUID> guid,
+            boolean isDeleted,
+            boolean ignoresMode,
+            boolean isSameCluster) {}
 }

@@ -12,8 +12,14 @@ import java.util.concurrent.CompletableFuture;
 /// versions, and is authorized as the topic whose name is the subject without a final `-key` or
 /// `-value`. A method requires `DESCRIBE` unless it says otherwise.
 ///
+/// A subject can be an *alias* of another. Except for settings, a request then applies to that
+/// target, and requires its permission on both subjects.
+///
 /// Every failure is reported through the result, as an [ApiException]. A rejection carries a
 /// [SchemaError]. If the registry cannot respond, the error is retriable and never "not found".
+///
+/// With `allowsStale`, a read succeeds even if the responding node cannot confirm that it has the
+/// latest changes, as without a metadata quorum.
 ///
 /// Thread-safe; never blocks. Results can complete on any thread, so continuations must be short.
 public interface SchemaService {
@@ -24,7 +30,12 @@ public interface SchemaService {
     /// A part of a sorted list, of at most 1,000 items and about 1 MiB.
     ///
     /// @param hasMore whether another page follows; `items` is then not empty
-    record Page<T>(List<T> items, boolean hasMore) {}
+    /// @param isStale whether a page of versions may lack the latest changes
+    record Page<T>(List<T> items, boolean hasMore, boolean isStale) {
+        public Page(List<T> items, boolean hasMore) {
+            this(items, hasMore, false);
+        }
+    }
 
     /// A reason why a schema cannot follow `version`. Its description says which of the two schemas
     /// is the reader's.
@@ -71,7 +82,11 @@ public interface SchemaService {
     /// @param includesInactive whether to include those with only deleted versions or settings
     /// @param afterSubject the last subject of the previous page, or empty
     CompletableFuture<Page<SubjectSummary>> subjects(
-            RequestContext caller, String prefix, boolean includesInactive, String afterSubject);
+            RequestContext caller,
+            String prefix,
+            boolean includesInactive,
+            String afterSubject,
+            boolean allowsStale);
 
     /// Lists the versions that the caller may describe, sorted by subject and version. An exact
     /// query fails with `SUBJECT_NOT_FOUND` if the subject has no matching version.
@@ -90,7 +105,8 @@ public interface SchemaService {
     /// Returns the settings of a subject, which need not exist.
     ///
     /// @param subject empty for the registry's settings, which every caller may read
-    CompletableFuture<SchemaSettings.Resolved> settings(RequestContext caller, String subject);
+    CompletableFuture<SchemaSettings.Resolved> settings(
+            RequestContext caller, String subject, boolean allowsStale);
 
     /// Changes settings and returns the previous ones. Requires `ALTER_CONFIGS` on the subject, or
     /// on the cluster if `subject` is empty or the mode changes to or from `IMPORT`.
@@ -98,7 +114,7 @@ public interface SchemaService {
             RequestContext caller, String subject, SchemaSettings.Change change);
 
     /// Returns the size of the registry. Requires `DESCRIBE` on the cluster.
-    CompletableFuture<Statistics> statistics(RequestContext caller);
+    CompletableFuture<Statistics> statistics(RequestContext caller, boolean allowsStale);
 
     /// Ensures that no id below `nextId` is assigned from now on. Requires `ALTER_CONFIGS` on the
     /// cluster.

@@ -8,6 +8,7 @@ package dev.weir.broker.service.schema.model;
 /// @param omitsContent whether to leave each definition empty, except for its type
 /// @param afterSubject the last subject of the previous page, or empty
 /// @param afterVersion the last version of the previous page, or 0
+/// @param allowsStale whether to accept a page that may lack the latest changes
 public record VersionQuery(
         String subject,
         boolean isExact,
@@ -15,4 +16,19 @@ public record VersionQuery(
         boolean isLatestOnly,
         boolean omitsContent,
         String afterSubject,
-        int afterVersion) {}
+        int afterVersion,
+        boolean allowsStale) {
+
+    /// Returns the same page of an exact query for another subject.
+    public VersionQuery withSubject(String other) {
+        return new VersionQuery(
+                other,
+                isExact,
+                includesDeleted,
+                isLatestOnly,
+                omitsContent,
+                afterSubject.equals(subject) ? other : afterSubject,
+                afterVersion,
+                allowsStale);
+    }
+}

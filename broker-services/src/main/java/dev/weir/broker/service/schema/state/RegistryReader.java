@@ -62,6 +62,12 @@ public record RegistryReader(RegistryState state, Predicate<String> isVisible) {
                         .toList(),
                 dependencies(schema.definition()).stream()
                         .filter(each -> isVisible.test(each.subject()))
+                        .toList(),
+                versions.stream()
+                        .map(each -> each.key().subject())
+                        .distinct()
+                        .flatMap(state::aliasesOf)
+                        .filter(isVisible)
                         .toList());
     }
 
@@ -80,6 +86,19 @@ public record RegistryReader(RegistryState state, Predicate<String> isVisible) {
     public void requireSubject(String subject, boolean includesDeleted) {
         if (state.subject(subject).find(SchemaVersion.LATEST, includesDeleted).isEmpty()) {
             throw SchemaErrors.subjectNotFound(subject);
+        }
+    }
+
+    /// Throws if a subject is an alias that hides versions of its own. A deletion could then mean
+    /// either those or the target's.
+    public void requireUnambiguous(String subject) {
+        if (state.aliasTarget(subject).isPresent()
+                && !state.subject(subject).versions().isEmpty()) {
+            throw SchemaError.OPERATION_NOT_PERMITTED.toException(
+                    "subject "
+                            + quote(subject)
+                            + " is an alias, but has versions of its own; remove the alias to"
+                            + " delete those, or name its target");
         }
     }
 
@@ -127,7 +146,7 @@ public record RegistryReader(RegistryState state, Predicate<String> isVisible) {
         var selected = List.of(find(subject, version, false));
         return scope.level() == CompatibilityLevel.NONE
                 ? scope
-                : new CompatibilityScope(scope.level(), selected);
+                : new CompatibilityScope(scope.level(), scope.group(), selected);
     }
 
     /// Checks that a request's references exist, and replaces "latest" with version numbers.
@@ -166,7 +185,7 @@ public record RegistryReader(RegistryState state, Predicate<String> isVisible) {
                         .filter(each -> includesInactive || !each.versions().isEmpty()),
                 each ->
                         SchemaSizes.utf8Bytes(each.subject())
-                                + SchemaSizes.utf8Bytes(each.settings().extraJson())
+                                + SchemaSizes.encodedBytes(each.settings())
                                 + (long) Integer.BYTES
                                         * (each.versions().size() + each.deletedVersions().size()));
     }
@@ -238,7 +257,7 @@ public record RegistryReader(RegistryState state, Predicate<String> isVisible) {
     }
 
     /// Returns the size of the whole registry.
-    public SchemaService.Statistics statistics(ClusterImage image, long maxBytes) {
+    public SchemaService.Statistics statistics(ClusterImage image, long maxBytes, long wallMs) {
         long subjects =
                 state.subjects("", "")
                         .filter(each -> each.find(SchemaVersion.LATEST, false).isPresent())
@@ -246,7 +265,7 @@ public record RegistryReader(RegistryState state, Predicate<String> isVisible) {
         return new SchemaService.Statistics(
                 (int) subjects,
                 state.schemaCount(),
-                IdBlock.highestId(state, image),
+                IdAllocator.highestId(state, image, wallMs),
                 state.usage().totalBytes(),
                 maxBytes);
     }

@@ -72,6 +72,7 @@ public final class SchemaShard
     private final long shardId;
     private final int leaderEpoch;
     private final ToLongFunction<ClusterImage> maxBytes;
+    private final IdAllocator allocator;
     private final LogConfirmation confirmation;
     private final ArrayDeque<QueuedWrite> writes = new ArrayDeque<>();
     private final List<Response> immediate = new ArrayList<>();
@@ -87,10 +88,12 @@ public final class SchemaShard
             long shardId,
             TopicIdPartition partition,
             int leaderEpoch,
-            ToLongFunction<ClusterImage> maxBytes) {
+            ToLongFunction<ClusterImage> maxBytes,
+            IdAllocator allocator) {
         this.shardId = shardId;
         this.leaderEpoch = leaderEpoch;
         this.maxBytes = maxBytes;
+        this.allocator = allocator;
         confirmation = new LogConfirmation(partition, leaderEpoch);
     }
 
@@ -156,13 +159,11 @@ public final class SchemaShard
             var next = writes.remove();
             try {
                 switch (decide(next.write)) {
-                    case RegistryChange.NeedsIds<?> needs ->
-                            responses.add(
-                                    new Response(
-                                            next.callId,
-                                            new Reservation(
-                                                    shardId,
-                                                    IdBlock.next(state, image, needs.floorId()))));
+                    case RegistryChange.NeedsIds<?> needs -> {
+                        var block =
+                                allocator.next(state, image, ids, needs.floorId(), time.wallMs());
+                        responses.add(new Response(next.callId, new Reservation(shardId, block)));
+                    }
                     case RegistryChange.Accepted<?> accepted when accepted.records().isEmpty() ->
                             responses.add(new Response(next.callId, new Written()));
                     case RegistryChange.Accepted<?> accepted -> {

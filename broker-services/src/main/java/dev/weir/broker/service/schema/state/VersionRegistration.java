@@ -13,6 +13,8 @@ import dev.weir.broker.service.schema.model.SchemaVersion;
 import dev.weir.broker.service.schema.state.SchemaRecord.Content;
 import dev.weir.broker.service.schema.state.SchemaRecord.Version;
 import dev.weir.common.limits.ResourceOwner;
+import dev.weir.common.validation.TopicNameValidator;
+import dev.weir.metadata.image.ClusterImage;
 
 import java.util.ArrayList;
 import java.util.Optional;
@@ -106,6 +108,31 @@ public record VersionRegistration(
                         ? nextVersion(state)
                         : new SubjectVersion(subject, from.version());
         return add(state, ids, new Version(key, from.id(), from.isDeleted(), owner), "import");
+    }
+
+    /// Rejects the import of a reserved id without a record while the registry's topic has an
+    /// unacknowledged loss. Records may use that id for a schema that can no longer be compared.
+    public void requireIdNotLost(RegistryState state, ClusterImage image) {
+        var from = origin.orElse(null);
+        if (from != null
+                && !from.isSameCluster()
+                && from.id() <= IdAllocator.usedUpTo(state, image)
+                && state.findContent(from.id()).isEmpty()
+                && hasUnacknowledgedLoss(image)) {
+            throw SchemaError.OPERATION_NOT_PERMITTED.toException(
+                    "cannot import the schema, because the id "
+                            + from.id()
+                            + " may belong to a schema that the registry has lost; restore a"
+                            + " backup of this cluster or, if no other schema had the id, run"
+                            + " 'weir cluster acknowledge-loss' and import again");
+        }
+    }
+
+    private static boolean hasUnacknowledgedLoss(ClusterImage image) {
+        return image.topics()
+                .topic(TopicNameValidator.SCHEMAS_TOPIC)
+                .filter(topic -> topic.partitions().getFirst().hasUnacknowledgedLoss())
+                .isPresent();
     }
 
     private void requireFreeIdentity(RegistryState state, Origin from) {

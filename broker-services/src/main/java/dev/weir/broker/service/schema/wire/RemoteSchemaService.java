@@ -135,12 +135,17 @@ public final class RemoteSchemaService implements SchemaService {
 
     @Override
     public CompletableFuture<Page<SubjectSummary>> subjects(
-            RequestContext caller, String prefix, boolean includesInactive, String afterSubject) {
+            RequestContext caller,
+            String prefix,
+            boolean includesInactive,
+            String afterSubject,
+            boolean allowsStale) {
         var request =
                 ListSubjectsRequest.newBuilder()
                         .setPrefix(prefix)
                         .setIncludeInactive(includesInactive)
                         .setAfterSubject(afterSubject)
+                        .setAllowStale(allowsStale)
                         .build();
         return peers.call(
                 nodeId,
@@ -169,7 +174,8 @@ public final class RemoteSchemaService implements SchemaService {
                                 response.getVersionsList().stream()
                                         .map(SchemaMessages::fromProto)
                                         .toList(),
-                                response.getMore()));
+                                response.getMore(),
+                                response.getStale()));
     }
 
     @Override
@@ -208,8 +214,12 @@ public final class RemoteSchemaService implements SchemaService {
 
     @Override
     public CompletableFuture<SchemaSettings.Resolved> settings(
-            RequestContext caller, String subject) {
-        var request = GetSchemaSettingsRequest.newBuilder().setSubject(subject).build();
+            RequestContext caller, String subject, boolean allowsStale) {
+        var request =
+                GetSchemaSettingsRequest.newBuilder()
+                        .setSubject(subject)
+                        .setAllowStale(allowsStale)
+                        .build();
         return peers.call(
                 nodeId,
                 caller,
@@ -237,8 +247,8 @@ public final class RemoteSchemaService implements SchemaService {
     }
 
     @Override
-    public CompletableFuture<Statistics> statistics(RequestContext caller) {
-        var request = DescribeSchemaRegistryRequest.getDefaultInstance();
+    public CompletableFuture<Statistics> statistics(RequestContext caller, boolean allowsStale) {
+        var request = DescribeSchemaRegistryRequest.newBuilder().setAllowStale(allowsStale).build();
         return peers.call(
                 nodeId,
                 caller,

@@ -20,6 +20,7 @@ import dev.weir.broker.service.schema.model.SchemaDefinition;
 import dev.weir.broker.service.schema.model.SchemaDetails;
 import dev.weir.broker.service.schema.model.SchemaKey;
 import dev.weir.broker.service.schema.model.SchemaMode;
+import dev.weir.broker.service.schema.model.SchemaOption;
 import dev.weir.broker.service.schema.model.SchemaRegistration;
 import dev.weir.broker.service.schema.model.SchemaService;
 import dev.weir.broker.service.schema.model.SchemaSettings;
@@ -29,6 +30,8 @@ import dev.weir.broker.service.schema.model.VersionQuery;
 import dev.weir.schema.Incompatibility;
 import dev.weir.schema.SchemaType;
 
+import java.util.EnumMap;
+import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 
@@ -73,6 +76,16 @@ public final class SchemaMessages {
         settings.compatibility().ifPresent(level -> message.setCompatibility(toProto(level)));
         settings.mode().ifPresent(mode -> message.setMode(toProto(mode)));
         settings.normalize().ifPresent(message::setNormalize);
+        for (var each : settings.options().entrySet()) {
+            switch (each.getKey()) {
+                case ALIAS -> message.setAlias(each.getValue());
+                case COMPATIBILITY_GROUP -> message.setCompatibilityGroup(each.getValue());
+                case DEFAULT_METADATA -> message.setDefaultMetadataJson(each.getValue());
+                case OVERRIDE_METADATA -> message.setOverrideMetadataJson(each.getValue());
+                case DEFAULT_RULE_SET -> message.setDefaultRuleSetJson(each.getValue());
+                case OVERRIDE_RULE_SET -> message.setOverrideRuleSetJson(each.getValue());
+            }
+        }
         return message.build();
     }
 
@@ -81,7 +94,31 @@ public final class SchemaMessages {
                 fromProto(message.getCompatibility()),
                 fromProto(message.getMode()),
                 message.hasNormalize() ? Optional.of(message.getNormalize()) : Optional.empty(),
+                options(message),
                 message.getExtraJson());
+    }
+
+    private static Map<SchemaOption, String> options(dev.weir.api.v1.SchemaSettings message) {
+        var options = new EnumMap<SchemaOption, String>(SchemaOption.class);
+        if (message.hasAlias()) {
+            options.put(SchemaOption.ALIAS, message.getAlias());
+        }
+        if (message.hasCompatibilityGroup()) {
+            options.put(SchemaOption.COMPATIBILITY_GROUP, message.getCompatibilityGroup());
+        }
+        if (message.hasDefaultMetadataJson()) {
+            options.put(SchemaOption.DEFAULT_METADATA, message.getDefaultMetadataJson());
+        }
+        if (message.hasOverrideMetadataJson()) {
+            options.put(SchemaOption.OVERRIDE_METADATA, message.getOverrideMetadataJson());
+        }
+        if (message.hasDefaultRuleSetJson()) {
+            options.put(SchemaOption.DEFAULT_RULE_SET, message.getDefaultRuleSetJson());
+        }
+        if (message.hasOverrideRuleSetJson()) {
+            options.put(SchemaOption.OVERRIDE_RULE_SET, message.getOverrideRuleSetJson());
+        }
+        return options;
     }
 
     public static dev.weir.api.v1.SchemaVersion toProto(SchemaVersion version) {
@@ -132,6 +169,7 @@ public final class SchemaMessages {
                 .setGuid(origin.guid().map(UUID::toString).orElse(""))
                 .setDeleted(origin.isDeleted())
                 .setIgnoreMode(origin.ignoresMode())
+                .setSameCluster(origin.isSameCluster())
                 .build();
     }
 
@@ -143,7 +181,8 @@ public final class SchemaMessages {
                         ? Optional.empty()
                         : Optional.of(guid(message.getGuid())),
                 message.getDeleted(),
-                message.getIgnoreMode());
+                message.getIgnoreMode(),
+                message.getSameCluster());
     }
 
     public static GetSchemaRequest toProto(SchemaKey key, boolean includesDetails) {
@@ -171,7 +210,7 @@ public final class SchemaMessages {
     }
 
     public static GetSchemaResponse toProto(SchemaDetails details) {
-        var message = toProto(details.schema()).toBuilder();
+        var message = toProto(details.schema()).toBuilder().addAllAliases(details.aliases());
         for (var usage : details.usages()) {
             message.addUsagesBuilder()
                     .setSubject(usage.subject())
@@ -189,7 +228,8 @@ public final class SchemaMessages {
                         guid(message.getGuid()),
                         fromProto(message.getDefinition())),
                 message.getUsagesList().stream().map(SchemaMessages::fromProto).toList(),
-                message.getDependenciesList().stream().map(SchemaMessages::fromProto).toList());
+                message.getDependenciesList().stream().map(SchemaMessages::fromProto).toList(),
+                message.getAliasesList());
     }
 
     private static SchemaDetails.Usage fromProto(SchemaUsage message) {
@@ -249,6 +289,7 @@ public final class SchemaMessages {
                 .setOmitContent(query.omitsContent())
                 .setAfterSubject(query.afterSubject())
                 .setAfterVersion(query.afterVersion())
+                .setAllowStale(query.allowsStale())
                 .build();
     }
 
@@ -260,7 +301,8 @@ public final class SchemaMessages {
                 message.getLatestOnly(),
                 message.getOmitContent(),
                 message.getAfterSubject(),
-                message.getAfterVersion());
+                message.getAfterVersion(),
+                message.getAllowStale());
     }
 
     public static AlterSchemaSettingsRequest toProto(String subject, SchemaSettings.Change change) {

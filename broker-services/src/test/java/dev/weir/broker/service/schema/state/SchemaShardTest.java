@@ -32,7 +32,9 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.Random;
 import java.util.UUID;
 import java.util.stream.Stream;
 
@@ -55,7 +57,11 @@ class SchemaShardTest {
         log.forEach(each -> latest.put(ByteBuffer.wrap(CODEC.key(each)), CODEC.value(each, 0)));
         shard =
                 new SchemaShard(
-                        ++shardId, new TopicIdPartition(new UUID(1, 1), 0), 0, _ -> maxBytes);
+                        ++shardId,
+                        new TopicIdPartition(new UUID(1, 1), 0),
+                        0,
+                        _ -> maxBytes,
+                        new IdAllocator(() -> 0, new Random(1)));
         for (var each : latest.entrySet()) {
             var value = each.getValue() == null ? null : ByteBuffer.wrap(each.getValue());
             shard.replay(CODEC.decode(each.getKey().duplicate(), value).record());
@@ -93,7 +99,7 @@ class SchemaShardTest {
     void blockOfAnotherShardIsIgnored() {
         shard.handle(
                 new SchemaShard.Event(
-                        1, new SchemaShard.Reservation(shardId - 1, new IdBlock(500, 0))),
+                        1, new SchemaShard.Reservation(shardId - 1, new IdBlock(500, 0, 0))),
                 TIME);
 
         assertThat(register("a", "x")).isEqualTo(1);
@@ -152,7 +158,7 @@ class SchemaShardTest {
             assertThat(register("b", "z")).isGreaterThan(2);
             assertThat(shard.state().retirements()).isEmpty();
             for (var each :
-                    reader().versions(new VersionQuery("", false, true, false, false, "", 0))
+                    reader().versions(new VersionQuery("", false, true, false, false, "", 0, false))
                             .items()) {
                 var definition = each.schema().definition();
                 assertThat(reader().dependencies(definition))
@@ -190,7 +196,7 @@ class SchemaShardTest {
         register("r", "replaced");
 
         assertThat(List.of(afterVersion, afterReference))
-                .extracting(each -> (Object) each.decide(shard.state(), new IdBlock(100, 0)))
+                .extracting(each -> (Object) each.decide(shard.state(), new IdBlock(100, 0, 0)))
                 .containsOnly(RegistryChange.Accepted.unchanged(Optional.empty()));
     }
 
@@ -247,8 +253,8 @@ class SchemaShardTest {
         Stream.of("a", "b", "c", "d").forEach(each -> register(each, each.repeat(400_000)));
         var reader = new RegistryReader(shard.state(), subject -> !subject.equals("b"));
 
-        var first = reader.versions(new VersionQuery("", false, false, false, false, "", 0));
-        var last = reader.versions(new VersionQuery("", false, false, false, false, "c", 1));
+        var first = reader.versions(new VersionQuery("", false, false, false, false, "", 0, false));
+        var last = reader.versions(new VersionQuery("", false, false, false, false, "c", 1, false));
 
         assertThat(first.items()).extracting(SchemaVersion::subject).containsExactly("a", "c");
         assertThat(last.items()).extracting(SchemaVersion::subject).containsExactly("d");
@@ -285,7 +291,7 @@ class SchemaShardTest {
                 registration(
                         subject,
                         text,
-                        Optional.of(new Origin(id, 1, Optional.empty(), false, true))));
+                        Optional.of(new Origin(id, 1, Optional.empty(), false, true, false))));
     }
 
     private void delete(String subject, boolean isPermanent) {
@@ -293,7 +299,9 @@ class SchemaShardTest {
     }
 
     private void setMode(SchemaMode mode) {
-        var values = new SchemaSettings(Optional.empty(), Optional.of(mode), Optional.empty(), "");
+        var values =
+                new SchemaSettings(
+                        Optional.empty(), Optional.of(mode), Optional.empty(), Map.of(), "");
         write(
                 new SettingsAlteration(
                         "",
