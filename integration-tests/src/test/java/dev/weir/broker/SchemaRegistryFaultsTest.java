@@ -10,6 +10,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.weir.broker.foundation.error.ErrorReason;
+import dev.weir.broker.service.schema.model.SchemaRegistration;
+import dev.weir.broker.service.schema.model.SchemaVersion;
 import dev.weir.cli.CliRunResult;
 import dev.weir.cli.ClusterOperator;
 import dev.weir.client.WeirClient;
@@ -26,6 +28,10 @@ import org.junit.jupiter.api.io.TempDir;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
@@ -49,12 +55,15 @@ class SchemaRegistryFaultsTest {
     @Test
     void uncleanElectionDoesNotReuseTheIdOfALostSchema() {
         cluster = TestCluster.builder(directory).start();
+        cluster.createTopic("orders", 1);
         IntStream.of(2, 3, 4).forEach(cluster::startObserver);
         int kept = at(1).register("kept", withField("kept"));
         assertThat(at(1).read(kept)).contains("kept");
         run("cluster reassign " + TOPIC + " --partition 0 --to 2,3,4 --wait").succeeded();
         cluster.stop(4);
         int lost = at(1).register("lost", withField("lost"));
+        var backup = directory.resolve("backup");
+        run("backup create " + backup).succeeded();
         cluster.stop(3);
         assertThat(isUnavailable(at(1).tryRegister("refused", withField("refused")))).isTrue();
         assertThat(at(2).read(lost)).as("a read with too few replicas").contains("lost");
@@ -74,6 +83,40 @@ class SchemaRegistryFaultsTest {
         assertThat(rejection(() -> at(3).tryRead(lost)).reason())
                 .isEqualTo(ErrorReason.SCHEMA_NOT_FOUND);
         assertThat(at(3).read(kept)).contains("kept");
+
+        assertThat(rejection(() -> tryImport("other", lost)).message()).contains("has lost");
+        cluster.deleteTopic("orders");
+        run("backup restore " + backup).succeeded();
+        assertThat(at(3).read(lost)).contains("lost");
+        run("cluster acknowledge-loss --yes").succeeded();
+        cluster.awaitMetadataSync();
+        assertThat(TestSchemaCaller.retry(() -> tryImport("other", lost + 1)).version()).isOne();
+    }
+
+    @Test
+    void restoredVolumeDoesNotReuseIds() throws IOException {
+        var operator = ClusterOperator.ofEmptyCluster(directory);
+        cluster = operator.cluster();
+        operator.configureStatically(1, 1);
+        var data = operator.dataDir(1);
+        cluster.start(1);
+        cluster.stop(1);
+        var ids = new ArrayList<Integer>();
+
+        for (var name : List.of("withoutSchemas", "withSchemas")) {
+            var snapshot = directory.resolve(name);
+            copy(data, snapshot);
+            cluster.start(1);
+            ids.add(at(1).register("a", withField(name + "A")));
+            cluster.stop(1);
+            Files.move(data, directory.resolve(name + "-lost"));
+            Files.move(snapshot, data);
+            cluster.start(1);
+            ids.add(at(1).register("b", withField(name + "B")));
+            cluster.stop(1);
+        }
+
+        assertThat(ids).doesNotHaveDuplicates();
     }
 
     @Test
@@ -86,11 +129,7 @@ class SchemaRegistryFaultsTest {
         cluster.stop(1);
         var data = operator.dataDir(1);
         var snapshot = directory.resolve("snapshot");
-        try (var files = Files.walk(data)) {
-            for (var file : files.toList()) {
-                Files.copy(file, snapshot.resolve(data.relativize(file)));
-            }
-        }
+        copy(data, snapshot);
         cluster.start(1);
         int lost = at(1).register("lost", withField("lost"));
         cluster.stop(1);
@@ -102,14 +141,12 @@ class SchemaRegistryFaultsTest {
         cluster.start(1);
 
         int next = at(1).register("next", withField("next"));
-        assertThat(next).isGreaterThan(lost);
+        assertThat(next).isGreaterThan(1_000_000).isNotEqualTo(lost);
         assertThat(rejection(() -> at(1).tryRead(lost)).reason())
                 .isEqualTo(ErrorReason.SCHEMA_NOT_FOUND);
         assertThat(at(1).read(kept)).contains("kept");
         cluster.member(1).restart();
-        assertThat(at(1).register("last", withField("last")))
-                .as("ids are skipped once")
-                .isBetween(next + 1, next + 1_000);
+        assertThat(at(1).register("last", withField("last"))).isGreaterThan(next);
     }
 
     @Test
@@ -166,6 +203,7 @@ class SchemaRegistryFaultsTest {
     void isolatedCoordinatorReturnsItsSchemasButNeverNotFound() {
         cluster = TestCluster.ofThree(directory);
         int id = at(1).register("kept", withField("kept"));
+        assertThat(id).isOne();
         cluster.awaitMetadataSync();
         int leader;
         try (var client = WeirClient.connect(cluster.bootstrap())) {
@@ -178,6 +216,47 @@ class SchemaRegistryFaultsTest {
         assertThat(isUnavailable(at(leader).tryRead(id + 1))).isTrue();
         assertThat(at(leader).read(id)).contains("kept");
         assertThat(at(leader).register("kept", withField("kept"))).isEqualTo(id);
+        assertThat(backUp(leader).succeeded()).contains("schema versions: 1", "backup behind");
+    }
+
+    @Test
+    void backupWithoutAQuorumOrSchemasIsBehindUntilTheQuorumReturns() {
+        cluster = TestCluster.builder(directory).start();
+        cluster.startObserver(2);
+        cluster.createTopic("orders", 1);
+        run("cluster reassign orders --partition 0 --to 2 --wait").succeeded();
+        cluster.awaitMetadataSync();
+        cluster.stopWithoutTransfers(1);
+
+        var result = backUp(2);
+
+        assertThat(result.succeeded()).contains("backup behind", "topics: 1");
+        assertThat(result.err()).contains("quorum was unreachable");
+        assertThat(CliRunResult.of("backup verify " + directory.resolve("backup")).succeeded())
+                .contains("behind");
+        assertThat(isUnavailable(at(2).tryRead(1))).isTrue();
+        cluster.start(1);
+        CliRunResult.await(() -> backUp(1), out -> out.contains("backup complete"));
+    }
+
+    private CliRunResult backUp(int node) {
+        return CliRunResult.of(
+                "backup create %s --retry-timeout 10s --bootstrap %s"
+                        .formatted(directory.resolve("backup"), cluster.member(node).address()));
+    }
+
+    private CompletableFuture<SchemaVersion> tryImport(String name, int id) {
+        var origin = new SchemaRegistration.Origin(id, 1, Optional.empty(), false, true, false);
+        var request = new SchemaRegistration(name, withField(name), false, Optional.of(origin));
+        return at(1).service().register(at(1).context(), request);
+    }
+
+    private static void copy(Path from, Path to) throws IOException {
+        try (var files = Files.walk(from)) {
+            for (var file : files.toList()) {
+                Files.copy(file, to.resolve(from.relativize(file)));
+            }
+        }
     }
 
     private TestSchemaCaller at(int node) {

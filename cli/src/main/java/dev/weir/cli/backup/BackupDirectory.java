@@ -270,7 +270,7 @@ public final class BackupDirectory implements AutoCloseable {
             var sha256 = SchemaFileCodec.sha256(bytes);
             DurableFiles.replace(
                     schemaFile(sha256), bytes, PrivateDirectories.fileAttributes(root));
-            return new SchemaBackup(sha256, export.versions().size(), null);
+            return new SchemaBackup(sha256, export.versions().size(), null, false);
         } catch (IOException e) {
             throw BackupException.cannotWrite(root, e);
         }

@@ -21,6 +21,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -30,6 +31,9 @@ import java.util.stream.Stream;
 /// thread-safe.
 final class SchemaCopier {
     private static final String ALTERNATIVE = "leave out the schemas with --skip-schemas";
+
+    /// Limits the ids that a restore skips if a clock is wrong. About three years.
+    private static final int MAX_AGE_SECONDS = 100_000_000;
 
     private final WeirClient client;
     private final BackupDirectory directory;
@@ -46,14 +50,24 @@ final class SchemaCopier {
     /// the schemas of all of them. If the registry cannot be read, the result has the cause.
     @Nullable SchemaBackup save(BackupManifest previous) {
         var earlier = directory.readSchemas(previous);
-        var export = new AtomicReference<>(earlier);
+        var export = new AtomicReference<RegistryExporter.Result>();
         var failure =
                 retrier.tryRun("read the schemas", () -> 0, () -> export.set(update(earlier)));
         if (failure.isPresent()) {
             return keep(previous, ClusterRetrier.describe(failure.get()));
         }
         var updated = Objects.requireNonNull(export.get());
-        return updated.equals(earlier) ? keep(previous, null) : directory.writeSchemas(updated);
+        var saved =
+                updated.export().equals(earlier)
+                        ? keep(previous, null)
+                        : directory.writeSchemas(updated.export());
+        return updated.isStale()
+                ? new SchemaBackup(
+                        saved == null ? null : saved.sha256(),
+                        updated.export().versions().size(),
+                        null,
+                        /* isStale= */ true)
+                : saved;
     }
 
     /// Returns the manifest's entry for a run that keeps the previous schema file, if there is one.
@@ -62,23 +76,23 @@ final class SchemaCopier {
         var sha256 = schemas == null ? null : schemas.sha256();
         return sha256 == null && failure == null
                 ? null
-                : new SchemaBackup(sha256, previous.schemaVersions(), failure);
+                : new SchemaBackup(sha256, previous.schemaVersions(), failure, false);
     }
 
-    private RegistryExport update(RegistryExport earlier) {
-        RegistryExport current;
+    private RegistryExporter.Result update(RegistryExport earlier) {
+        RegistryExporter.Result current;
         try {
-            current = new RegistryExporter(client.schemas()).export();
+            current = new RegistryExporter(client.schemas()).exportAvailable();
         } catch (ClientException.Rejected e) {
             if (e.reason().equals(ErrorReasons.UNIMPLEMENTED)
                     || e.reason().equals(ErrorReasons.UNSUPPORTED)) {
                 // The node is older than the registry, or uses an external one.
-                return earlier;
+                return new RegistryExporter.Result(earlier, false);
             }
             throw e;
         }
         var vanished = activeSubjects(earlier);
-        vanished.removeAll(activeSubjects(current));
+        vanished.removeAll(activeSubjects(current.export()));
         for (var subject : vanished) {
             // A list omits hidden subjects like deleted ones, but this request fails for them.
             var _ =
@@ -86,9 +100,11 @@ final class SchemaCopier {
                             .getSchemaSettings(
                                     GetSchemaSettingsRequest.newBuilder()
                                             .setSubject(subject)
+                                            .setAllowStale(current.isStale())
                                             .build());
         }
-        return current.withRemovedVersionsOf(earlier);
+        return new RegistryExporter.Result(
+                current.export().withRemovedVersionsOf(earlier), current.isStale());
     }
 
     private static Set<String> activeSubjects(RegistryExport export) {
@@ -106,7 +122,8 @@ final class SchemaCopier {
     ///   backup
     SchemaImportPlan plan(BackupManifest manifest, Optional<List<String>> selection) {
         boolean isInPlace = client.admin().serverInfo().getClusterId().equals(manifest.clusterId());
-        var stored = directory.readSchemas(manifest);
+        var saved = directory.readSchemas(manifest);
+        var stored = isInPlace ? saved : withIdsSince(saved, manifest.createdAtMs());
         var export = isInPlace && selection.isPresent() ? stored.withoutSettings() : stored;
         var purpose = isInPlace ? Purpose.RESTORE_IN_PLACE : Purpose.RESTORE;
         var subjects = selection.map(SchemaCopier::subjectsOf);
@@ -117,6 +134,18 @@ final class SchemaCopier {
         } catch (CommandFailedException e) {
             throw withAlternative(e);
         }
+    }
+
+    /// Raises the highest id by one for each second since the backup, because the source cluster
+    /// skips that many when it restarts.
+    private static RegistryExport withIdsSince(RegistryExport saved, long createdAtMs) {
+        if (saved.highestId() == 0) {
+            return saved;
+        }
+        long ageSeconds = TimeUnit.MILLISECONDS.toSeconds(System.currentTimeMillis() - createdAtMs);
+        long highestId = (long) saved.highestId() + Math.clamp(ageSeconds, 0, MAX_AGE_SECONDS);
+        return new RegistryExport(
+                saved.versions(), saved.settings(), (int) Math.min(highestId, Integer.MAX_VALUE));
     }
 
     private static Set<String> subjectsOf(List<String> topics) {

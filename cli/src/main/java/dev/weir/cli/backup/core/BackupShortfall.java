@@ -20,11 +20,13 @@ import java.util.List;
 ///   stored group offsets. If an application writes its results to such a topic, a restore could
 ///   mark its input as consumed although the results are missing
 /// @param schemaFailure why the last run could not read the schema registry; otherwise null
+/// @param hasStaleSchemas whether the cluster could not confirm that it served the latest schemas
 public record BackupShortfall(
         List<Entry> missing,
         @Nullable HeldOffsets heldOffsets,
         List<String> offsetsAheadOf,
-        @Nullable String schemaFailure) {
+        @Nullable String schemaFailure,
+        boolean hasStaleSchemas) {
     private static final int MAX_DESCRIBED_RANGES = 20;
 
     /// A missing range of one partition.
@@ -71,7 +73,8 @@ public record BackupShortfall(
                         .filter(each -> held != null && held.mayBeAheadOf(each))
                         .map(TopicBackup::name)
                         .toList(),
-                schemas == null ? null : schemas.failure());
+                schemas == null ? null : schemas.failure(),
+                schemas != null && schemas.isStale());
     }
 
     /// Returns whether a failure kept records, schemas or group offsets out of the backup, or the
@@ -84,12 +87,12 @@ public record BackupShortfall(
     }
 
     /// Returns `incomplete` if [#isIncomplete], `behind` if open transactions or unselected topics
-    /// have left something to a later run, and otherwise `complete`.
+    /// have left something to a later run or the schemas may be stale, and otherwise `complete`.
     public String status() {
         if (isIncomplete()) {
             return "incomplete";
         }
-        return missing.isEmpty() && heldOffsets == null ? "complete" : "behind";
+        return missing.isEmpty() && heldOffsets == null && !hasStaleSchemas ? "complete" : "behind";
     }
 
     /// Returns one line for each of the first missing ranges, and the state of the group offsets.
@@ -99,6 +102,11 @@ public record BackupShortfall(
             lines.add(
                     "the schemas could not be read, so restored records may not decode: "
                             + schemaFailure);
+        }
+        if (hasStaleSchemas) {
+            lines.add(
+                    "the metadata quorum was unreachable: if other nodes still formed one, the"
+                            + " backup lacks the schemas that they registered meanwhile");
         }
         if (heldOffsets != null && heldOffsets.failure() != null) {
             lines.add("the group offsets could not be read: " + heldOffsets.failure());

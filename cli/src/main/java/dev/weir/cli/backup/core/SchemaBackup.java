@@ -11,7 +11,9 @@ import org.jspecify.annotations.Nullable;
 /// @param versions the number of schema versions in the file
 /// @param failure why the last run could not read the registry and kept the earlier file; otherwise
 ///   null
-public record SchemaBackup(@Nullable String sha256, int versions, @Nullable String failure) {
+/// @param isStale whether the cluster could not confirm that the last run read the latest schemas
+public record SchemaBackup(
+        @Nullable String sha256, int versions, @Nullable String failure, boolean isStale) {
     public SchemaBackup {
         if (sha256 != null && !sha256.matches("[0-9a-f]{64}")) {
             throw new IllegalArgumentException("invalid hash of the schema file: " + sha256);

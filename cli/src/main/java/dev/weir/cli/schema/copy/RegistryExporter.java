@@ -28,20 +28,43 @@ public final class RegistryExporter {
         this.schemas = schemas;
     }
 
+    /// The result of [#exportAvailable].
+    ///
+    /// @param isStale whether the export may lack the latest changes
+    public record Result(RegistryExport export, boolean isStale) {}
+
     /// Returns everything that was registered before this call and is not deleted during it.
     public RegistryExport export() {
+        return readAll(/* allowsStale= */ false).export();
+    }
+
+    /// Like [#export], but also succeeds if the cluster cannot confirm that the result is current,
+    /// as without a metadata quorum.
+    public Result exportAvailable() {
+        return readAll(/* allowsStale= */ true);
+    }
+
+    private Result readAll(boolean allowsStale) {
         var collector = new VersionCollector();
-        forEachVersion(
-                ListSchemaVersionsRequest.newBuilder().setIncludeDeleted(true).build(),
-                collector::add);
+        boolean isStale =
+                forEachVersion(
+                        ListSchemaVersionsRequest.newBuilder()
+                                .setIncludeDeleted(true)
+                                .setAllowStale(allowsStale)
+                                .build(),
+                        collector::add);
         var versions = collector.inDependencyOrder(this::read);
+        // The other responses do not report staleness, so they must be current if the versions are.
         var settings = new HashMap<String, SchemaSettings>();
-        subjects(ListSubjectsRequest.newBuilder().setIncludeInactive(true).build())
+        subjects(
+                        ListSubjectsRequest.newBuilder()
+                                .setIncludeInactive(true)
+                                .setAllowStale(isStale)
+                                .build())
                 .forEach(each -> settings.put(each.getSubject(), each.getSettings()));
-        settings.put(
-                "",
-                schemas.getSchemaSettings(GetSchemaSettingsRequest.getDefaultInstance()).getOwn());
-        return new RegistryExport(versions, settings, highestId());
+        var global = GetSchemaSettingsRequest.newBuilder().setAllowStale(isStale).build();
+        settings.put("", schemas.getSchemaSettings(global).getOwn());
+        return new Result(new RegistryExport(versions, settings, highestId(isStale)), isStale);
     }
 
     /// Returns the subjects of all pages.
@@ -58,14 +81,16 @@ public final class RegistryExporter {
         }
     }
 
-    /// Passes the versions of all pages to `action`.
-    public void forEachVersion(ListSchemaVersionsRequest first, Consumer<SchemaVersion> action) {
+    /// Passes the versions of all pages to `action`, and returns whether any page was stale.
+    public boolean forEachVersion(ListSchemaVersionsRequest first, Consumer<SchemaVersion> action) {
+        boolean isStale = false;
         var request = first.toBuilder();
         while (true) {
             var page = schemas.listSchemaVersions(request.build());
             page.getVersionsList().forEach(action);
+            isStale |= page.getStale();
             if (!page.getMore()) {
-                return;
+                return isStale;
             }
             var last = page.getVersionsList().getLast();
             request.setAfterSubject(last.getSubject()).setAfterVersion(last.getVersion());
@@ -88,10 +113,12 @@ public final class RegistryExporter {
         }
     }
 
-    private int highestId() {
+    private int highestId(boolean allowsStale) {
         try {
             return schemas.describeSchemaRegistry(
-                            DescribeSchemaRegistryRequest.getDefaultInstance())
+                            DescribeSchemaRegistryRequest.newBuilder()
+                                    .setAllowStale(allowsStale)
+                                    .build())
                     .getHighestId();
         } catch (ClientException.Rejected e) {
             if (e.reason().equals(ErrorReasons.ACL_DENIED)) {
