@@ -60,6 +60,11 @@ public final class ManualSchemaResolver implements SchemaResolver {
         cachedLatest.putAll(latest);
     }
 
+    /// Makes the cache return a schema whose content the JVM has reclaimed.
+    public void reclaimCached(int id) {
+        cache.put(new SchemaKey.Id(id), new ResolvedSchema(id, Optional::empty));
+    }
+
     /// Treats all schemas as too large for the cache.
     public void disableCache() {
         hasCache = false;

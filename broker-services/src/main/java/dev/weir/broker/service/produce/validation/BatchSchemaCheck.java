@@ -1,9 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.service.produce.validation;
 
-import dev.weir.broker.foundation.error.ApiError;
 import dev.weir.broker.foundation.error.ApiException;
-import dev.weir.broker.foundation.error.ErrorReason;
 import dev.weir.broker.foundation.error.PartitionErrors;
 import dev.weir.broker.service.schema.model.ResolvedSchema;
 import dev.weir.broker.service.schema.model.SchemaMemoryPermit;
@@ -18,6 +16,7 @@ import dev.weir.schema.InvalidDataException;
 import dev.weir.schema.WorkBudget;
 
 import java.nio.ByteBuffer;
+import java.util.Arrays;
 import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -31,17 +30,13 @@ import java.util.concurrent.atomic.AtomicLong;
 /// short tasks, called slices, and loads missing schemas between them.
 ///
 /// Each record has its own limit on work, so its validity does not depend on how the producer has
-/// batched it. Only the deadline limits the whole batch.
+/// batched it. Only the deadline limits the whole batch, however many schemas it uses.
 ///
 /// No decompressor stays open between slices, because its memory is not charged to the producer.
 /// Each slice skips the records that are already accepted, and then does at least as much new work.
 ///
 /// Not thread-safe: one thread at a time runs a slice.
 public final class BatchSchemaCheck {
-
-    /// The most schemas that are loaded for one batch. A retry finds them in the cache.
-    static final int MAX_LOADS = 100;
-
 
     private static final int DECOMPRESSED_BYTES_PER_STEP = 16;
 
@@ -71,7 +66,6 @@ public final class BatchSchemaCheck {
     /// The steps that are left in the current slice; negative if its last record took more.
     private long sliceSteps;
 
-    private int loads;
     private boolean isWellFormed;
 
     BatchSchemaCheck(
@@ -119,6 +113,12 @@ public final class BatchSchemaCheck {
         } catch (RecordFormatException e) {
             requireWellFormed();
             throw e;
+        } catch (ApiException e) {
+            // A batch's own schemas can fill the heap, so a retry would lose one again.
+            if (Arrays.stream(matchers).noneMatch(SchemaMatcher::discardIfReclaimed)) {
+                throw e;
+            }
+            progress = PAUSED;
         }
         switch (progress) {
             case Progress.Valid() -> task.result().complete(null);
@@ -133,19 +133,11 @@ public final class BatchSchemaCheck {
 
     private void load(SchemaMatcher matcher, SlicedSchemaTask<Void> task) {
         requireWellFormed();
-        if (++loads > MAX_LOADS) {
-            throw new ApiException(
-                    ApiError.of(
-                            ErrorReason.SCHEMA_REGISTRY_UNAVAILABLE,
-                            "the batch uses more than "
-                                    + MAX_LOADS
-                                    + " schemas that this node has not cached; retry"));
-        }
         task.continueAfter(
                 matcher.load(),
                 schema -> {
                     matcher.onLoaded(schema);
-                    runSlice(task);
+                    task.continueWith(() -> runSlice(task));
                 });
     }
 

@@ -12,6 +12,7 @@ import dev.weir.schema.SchemaType;
 
 import org.jspecify.annotations.Nullable;
 
+import java.lang.ref.SoftReference;
 import java.nio.ByteBuffer;
 import java.util.HashMap;
 import java.util.List;
@@ -40,9 +41,9 @@ final class SchemaMatcher {
     private final SchemaResolver resolver;
     private final RequestContext caller;
 
-    /// The results of this batch's loads, which the cache may be too small to keep. It has at most
-    /// [BatchSchemaCheck#MAX_LOADS] entries, and does not keep their content in memory.
-    private final Map<SchemaKey, ResolvedSchema> loaded = new HashMap<>();
+    /// The results of this batch's loads, which the cache may be too small to keep. Their number is
+    /// not limited, so the JVM may reclaim them.
+    private @Nullable SoftReference<Map<SchemaKey, ResolvedSchema>> loaded;
 
     /// The schema that the current record names.
     private @Nullable SchemaKey key;
@@ -117,9 +118,28 @@ final class SchemaMatcher {
     }
 
     void onLoaded(Optional<ResolvedSchema> result) {
-        result.ifPresent(found -> loaded.put(Objects.requireNonNull(key), found));
+        result.ifPresent(found -> loadResults().put(Objects.requireNonNull(key), found));
         use(result.orElse(null));
         isLoaded = true;
+    }
+
+    private Map<SchemaKey, ResolvedSchema> loadResults() {
+        var results = loaded == null ? null : loaded.get();
+        if (results == null) {
+            results = new HashMap<>();
+            loaded = new SoftReference<>(results);
+        }
+        return results;
+    }
+
+    /// Returns whether the JVM has reclaimed the current schema. [#match] then requests a new load.
+    boolean discardIfReclaimed() {
+        if (schema == null || schema.content().get().isPresent()) {
+            return false;
+        }
+        use(null);
+        isLoaded = false;
+        return true;
     }
 
     /// Returns the steps that lookups have taken since the previous call.
@@ -142,7 +162,7 @@ final class SchemaMatcher {
         }
         if (!envelope.schema().equals(key)) {
             key = envelope.schema();
-            var earlier = loaded.get(envelope.schema());
+            var earlier = loaded == null ? null : loadResults().get(envelope.schema());
             isLoaded = earlier != null && earlier.content().get().isPresent();
             use(isLoaded ? earlier : resolver.cached(envelope.schema()));
         }
@@ -174,21 +194,32 @@ final class SchemaMatcher {
 
     private boolean isInSubject(ResolvedSchema found, ByteBuffer payload)
             throws InvalidDataException {
-        var name = rule.appendsRecordName() ? recordName(found, payload) : "";
+        if (!rule.appendsRecordName()) {
+            return isInSubjectOf(found, "");
+        }
+        for (var name : recordNames(found, payload)) {
+            if (isInSubjectOf(found, name)) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    private boolean isInSubjectOf(ResolvedSchema found, String name) {
         if (name.equals(acceptedName)) {
             return true;
         }
         spentSteps += name.length();
-        boolean isContained = found.subjects().contains(rule.subject().concat(name));
+        boolean isContained = found.isIn(rule.subject().concat(name));
         acceptedName = isContained ? name : null;
         return isContained;
     }
 
-    private String recordName(ResolvedSchema found, ByteBuffer payload)
+    private List<String> recordNames(ResolvedSchema found, ByteBuffer payload)
             throws InvalidDataException {
         spentSteps++;
         try {
-            return found.parsed().recordName(payload.duplicate());
+            return found.parsed().recordNames(payload.duplicate());
         } catch (InvalidDataException e) {
             throw new InvalidDataException(
                     "does not match schema " + found.id() + ": " + e.getMessage());

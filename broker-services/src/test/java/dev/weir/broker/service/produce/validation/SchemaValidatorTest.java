@@ -196,25 +196,37 @@ class SchemaValidatorTest {
     }
 
     @Test
-    void batchWithTooManyUncachedSchemasSucceedsWhenItIsRetried() {
-        var values = new byte[BatchSchemaCheck.MAX_LOADS + 1][];
+    void onlyTheDeadlineLimitsTheUncachedSchemasOfABatch() {
+        resolver.disableCache();
+        var values = new byte[500][];
         for (int i = 0; i < values.length; i++) {
             resolver.register(i + 2, INT, "orders-value");
             values[i] = data(i + 2, 0);
         }
 
-        assertThat(validate(batch(values))).startsWith("SCHEMA_REGISTRY_UNAVAILABLE");
         assertThat(validate(batch(values))).isEqualTo(VALID);
+        deadlineMs = Clock.SYSTEM.monotonicMs();
+        assertThat(validate(batch(values))).startsWith("NODE_OVERLOADED");
+    }
+
+    @Test
+    void schemaThatIsReclaimedDuringABatchIsLoadedAgain() {
+        resolver.reclaimCached(1);
+
+        assertThat(validate(batch(data(1, 0)))).isEqualTo(VALID);
     }
 
     @Test
     void batchMayAlternateBetweenSchemasThatDoNotFitIntoTheCache() {
         resolver.register(2, INT, "orders-value");
         resolver.disableCache();
-        var values = new byte[3 * BatchSchemaCheck.MAX_LOADS][];
+        var values = new byte[300][];
         Arrays.setAll(values, i -> data(1 + i % 2, 0));
 
-        assertThat(validate(batch(values))).isEqualTo(VALID);
+        submit(VALID, 0, batch(values));
+
+        assertThat(resolver.runTasks()).as("tasks for two loads").isLessThan(10);
+        assertThat(outcomes).containsExactly(VALID);
     }
 
     @Test
