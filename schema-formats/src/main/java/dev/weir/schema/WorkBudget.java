@@ -12,7 +12,7 @@ package dev.weir.schema;
 public final class WorkBudget {
 
     /// Enough to parse a realistic schema of the largest size, or to compare two of them.
-    public static final long SCHEMA_STEPS = 10_000_000;
+    public static final long SCHEMA_STEPS = 8_000_000;
 
     private final long limitSteps;
     private long spentSteps;
@@ -36,6 +36,11 @@ public final class WorkBudget {
     /// Returns a budget that is enough to validate or convert realistic data of the given size.
     public static WorkBudget forData(long sizeBytes) {
         return new WorkBudget(20_000 + 32 * sizeBytes);
+    }
+
+    /// Like [#forData], for JSON that may omit all of a schema's fields that have defaults.
+    public static WorkBudget forEncoding(long jsonBytes, ParsedSchema schema) {
+        return forData(jsonBytes + schema.memoryBytes() / 1_024);
     }
 
     /// Spends a number of steps that is not negative.

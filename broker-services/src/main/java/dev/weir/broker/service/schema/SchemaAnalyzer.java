@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.service.schema;
 
-import dev.weir.broker.foundation.error.MessageSanitizer;
 import dev.weir.broker.foundation.error.ApiException;
+import dev.weir.broker.foundation.error.ErrorReason;
+import dev.weir.broker.foundation.error.MessageSanitizer;
 import dev.weir.broker.service.schema.model.CompatibilityLevel;
 import dev.weir.broker.service.schema.model.SchemaError;
 import dev.weir.broker.service.schema.model.SchemaMemoryPermit;
@@ -23,12 +24,6 @@ import java.util.List;
 /// registry's terms. A call can take a second, so it belongs on the registry's thread pool.
 final class SchemaAnalyzer {
 
-    /// A step can retain 8 bytes, so this allows at most an eighth of the heap. A comparison also
-    /// holds two parsed schemas.
-    private static final long MAX_STEPS =
-            Math.min(WorkBudget.SCHEMA_STEPS, Runtime.getRuntime().maxMemory() / 64);
-
-
     private static final int MAX_PATH_CHARS = 120;
     private static final int MIN_DESCRIPTION_CHARS = 80;
 
@@ -37,26 +32,27 @@ final class SchemaAnalyzer {
 
     private SchemaAnalyzer() {}
 
-    /// @throws ApiException `INVALID_SCHEMA`
-    static ParsedSchema parse(SchemaSource source) {
+    /// @throws ApiException `INVALID_SCHEMA`, or the error of [ParseCapacity#exceeded]
+    static ParsedSchema parse(SchemaSource source, ParseCapacity capacity) {
         try (var permit = new SchemaMemoryPermit()) {
-            return parse(source, permit);
+            return parse(source, capacity, permit);
         }
     }
 
-    private static ParsedSchema parse(SchemaSource source, SchemaMemoryPermit permit) {
+    private static ParsedSchema parse(
+            SchemaSource source, ParseCapacity capacity, SchemaMemoryPermit permit) {
         try {
-            return SchemaParser.parse(source, budget(permit));
+            return SchemaParser.parse(source, permit.attach(new WorkBudget(capacity.steps())));
         } catch (InvalidSchemaException e) {
             throw SchemaError.INVALID_SCHEMA.toException("Invalid schema: " + e.getMessage());
-        } catch (WorkBudget.ExceededException e) {
-            throw tooComplex("parse", e);
+        } catch (WorkBudget.ExceededException _) {
+            throw capacity.exceeded("parse");
         }
     }
 
     /// Like [#parse], but returns an [UnparsableSchema] instead of failing.
     static ParsedSchema parseStored(SchemaSource source) {
-        return parseStored(source, MAX_STEPS);
+        return parseStored(source, ParseCapacity.LOCAL.steps());
     }
 
     static ParsedSchema parseStored(SchemaSource source, long maxSteps) {
@@ -84,7 +80,7 @@ final class SchemaAnalyzer {
     }
 
     private static WorkBudget budget(SchemaMemoryPermit permit) {
-        return permit.attach(new WorkBudget(MAX_STEPS));
+        return permit.attach(new WorkBudget(ParseCapacity.LOCAL.steps()));
     }
 
     /// Returns the reasons why `next` cannot follow `earlier`, which is the given version.
@@ -101,12 +97,15 @@ final class SchemaAnalyzer {
         try (var permit = new SchemaMemoryPermit()) {
             ParsedSchema old;
             try {
-                old = parse(earlier, permit);
-            } catch (ApiException _) {
+                old = parse(earlier, ParseCapacity.LOCAL, permit);
+            } catch (ApiException e) {
+                if (e.error().reason() != ErrorReason.INVALID_SCHEMA) {
+                    throw e;
+                }
                 return incomparable(
                         version, "EARLIER_VERSION_INVALID", "That version cannot be parsed.");
             }
-            var added = parse(next, permit);
+            var added = parse(next, ParseCapacity.LOCAL, permit);
             var conflicts = new ArrayList<Conflict>();
             if (scope.isBackward()) {
                 conflicts.addAll(
@@ -147,8 +146,8 @@ final class SchemaAnalyzer {
                                             each.advice()))
                     .map(each -> new Conflict(version, each))
                     .toList();
-        } catch (WorkBudget.ExceededException e) {
-            throw tooComplex("compare with version " + version, e);
+        } catch (WorkBudget.ExceededException _) {
+            throw ParseCapacity.LOCAL.exceeded("compare with version " + version);
         }
     }
 
@@ -161,16 +160,6 @@ final class SchemaAnalyzer {
                                 rule,
                                 description,
                                 "Use another subject, or set the compatibility level to NONE.")));
-    }
-
-    private static ApiException tooComplex(String action, WorkBudget.ExceededException cause) {
-        return SchemaError.INVALID_SCHEMA.toException(
-                "Invalid schema: it is too complex to "
-                        + action
-                        + ", because "
-                        + cause.getMessage()
-                        + "; simplify it"
-                        + (MAX_STEPS < WorkBudget.SCHEMA_STEPS ? ", or increase WEIR_HEAP" : ""));
     }
 
     /// Returns the error of a refused registration. Its message has the first conflict, and its
@@ -200,7 +189,8 @@ final class SchemaAnalyzer {
                                 level,
                                 shorten(cause.path(), MAX_PATH_CHARS),
                                 cause.rule());
-        int freeChars = MessageSanitizer.MAX_MESSAGE_CHARS - start.length() - cause.advice().length() - 1;
+        int freeChars =
+                MessageSanitizer.MAX_MESSAGE_CHARS - start.length() - cause.advice().length() - 1;
         return start
                 + shorten(cause.description(), Math.max(MIN_DESCRIPTION_CHARS, freeChars))
                 + " "

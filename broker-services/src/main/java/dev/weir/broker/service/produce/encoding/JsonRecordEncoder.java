@@ -35,7 +35,6 @@ import java.util.concurrent.CompletableFuture;
 /// or Protobuf records without a library for these formats. Thread-safe.
 public final class JsonRecordEncoder {
 
-
     /// The growth of a key or value that the request's own memory covers, such as the schema id.
     private static final int COVERED_GROWTH_BYTES = 16;
 
@@ -204,17 +203,13 @@ public final class JsonRecordEncoder {
             }
             var part = selected.get();
             int id = part.schema.id();
-            var budget = WorkBudget.forData(json.remaining());
+            var schema = part.schema.parsed();
+            var budget = WorkBudget.forEncoding(json.remaining(), schema);
             try (var permit = new SchemaMemoryPermit()) {
                 var text = StandardCharsets.UTF_8.newDecoder().decode(json.duplicate()).toString();
                 var payload =
-                        part.schema
-                                .parsed()
-                                .fromJson(
-                                        text,
-                                        part.selector.messageName(),
-                                        maxBytes,
-                                        permit.attach(budget));
+                        schema.fromJson(
+                                text, part.selector.messageName(), maxBytes, permit.attach(budget));
                 var encoded = SchemaEnvelope.encode(id, payload);
                 sliceSteps -= 1 + budget.spentSteps();
                 charge(json.remaining(), encoded.length);
