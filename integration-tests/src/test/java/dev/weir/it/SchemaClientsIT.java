@@ -189,7 +189,7 @@ class SchemaClientsIT {
         }
 
         // Confluent's clients disagree on the index of a nested message that follows a map field. A
-        // node reads both variants, but writes the one that this client does not use.
+        // node reads both variants, and refuses to encode such a message.
         var encoded =
                 samples.stream()
                         .filter(sample -> !sample.toString().contains("shop.Order.AfterMap"))

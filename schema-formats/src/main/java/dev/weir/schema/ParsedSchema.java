@@ -45,10 +45,12 @@ public interface ParsedSchema {
     List<Incompatibility> checkCanRead(ParsedSchema writer, WorkBudget budget);
 
     /// Returns the name of a payload's type for the record name strategies: the full name of the
-    /// Avro type or Protobuf message, or the JSON schema's title. Empty if there is none.
+    /// Avro type or Protobuf message, or the JSON schema's title. The name is empty if there is
+    /// none. There are several only if serializers disagree about the meaning of the message
+    /// indexes.
     ///
     /// @throws InvalidDataException if the message indexes select no message type
-    String recordName(ByteBuffer payload) throws InvalidDataException;
+    List<String> recordNames(ByteBuffer payload) throws InvalidDataException;
 
     /// Checks that a payload is exactly one value of this schema.
     void validate(ByteBuffer payload, WorkBudget budget) throws InvalidDataException;

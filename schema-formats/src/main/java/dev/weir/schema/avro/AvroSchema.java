@@ -124,8 +124,8 @@ public final class AvroSchema implements ParsedSchema {
     }
 
     @Override
-    public String recordName(ByteBuffer payload) {
-        return SchemaTypes.isNamed(root.schema) ? root.label() : "";
+    public List<String> recordNames(ByteBuffer payload) {
+        return List.of(SchemaTypes.isNamed(root.schema) ? root.label() : "");
     }
 
     @Override

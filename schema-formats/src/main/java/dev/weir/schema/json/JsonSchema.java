@@ -75,8 +75,8 @@ public final class JsonSchema implements ParsedSchema {
     }
 
     @Override
-    public String recordName(ByteBuffer payload) {
-        return title;
+    public List<String> recordNames(ByteBuffer payload) {
+        return List.of(title);
     }
 
     @Override

@@ -22,18 +22,25 @@ import java.util.Map;
 /// Reads and writes the start of a payload, which gives the position of its message type in the
 /// file and in each enclosing message. Immutable.
 ///
-/// Serializers disagree if a map field precedes a nested message: some count the map's entry type,
-/// and some do not. This class counts like Confluent's Java client, which includes the entry only
-/// if the registered text declares it. When reading, it also tries the other way of counting, and
-/// uses the resulting type if the data fits it better.
+/// Clients disagree if a map field precedes a nested message: some count the map's entry type, and
+/// some do not. A record does not show which client wrote it or will read it. This class therefore
+/// reads indexes in every way of counting, and writes only those on which all clients agree.
 final class MessageIndexes {
+
+    /// The map entry types that a client counts.
+    private enum Counting {
+        /// Those that the registered text declares, like Confluent's Java deserializer.
+        DECLARED,
+        /// All, like the Python client.
+        ALL,
+        /// None, like the JavaScript client.
+        NONE
+    }
+
     private final List<Descriptor> topLevel;
 
-    /// The nested types that the text of each message declares.
-    private final Map<Descriptor, List<Descriptor>> declaredTypes = new HashMap<>();
-
-    /// The nested types of each message as the other serializers count them.
-    private final Map<Descriptor, List<Descriptor>> alternativeTypes = new HashMap<>();
+    /// The nested types of each message that has any, in each way of counting.
+    private final Map<Descriptor, Map<Counting, List<Descriptor>>> nestedTypes = new HashMap<>();
 
     private final List<String> countedMapEntries = new ArrayList<>();
     private final TypeIndex types;
@@ -66,8 +73,17 @@ final class MessageIndexes {
                                                 || each.getOptions().getUninterpretedOptionCount()
                                                         > 0)
                         .toList();
-        declaredTypes.put(type, declared);
-        alternativeTypes.put(type, declared.size() == messages.size() ? all : messages);
+        if (!all.isEmpty()) {
+            nestedTypes.put(
+                    type,
+                    Map.of(
+                            Counting.DECLARED,
+                            declared,
+                            Counting.ALL,
+                            all,
+                            Counting.NONE,
+                            messages));
+        }
         int lastIndex = messages.isEmpty() ? -1 : messages.getLast().getIndex();
         for (var each : declared) {
             if (isMapEntry(each) && each.getIndex() < lastIndex) {
@@ -86,55 +102,72 @@ final class MessageIndexes {
         return List.copyOf(countedMapEntries);
     }
 
-    /// Returns a payload's type, and moves the buffer's position to the start of the message.
-    Descriptor read(ByteBuffer payload, WorkBudget budget) throws InvalidDataException {
+    /// Returns the types that a payload can have, and moves the buffer's position to the message.
+    ///
+    /// @return at least one type; the message is valid for all of them or for none
+    List<Descriptor> read(ByteBuffer payload, WorkBudget budget) throws InvalidDataException {
         var in = new WireReader(payload);
         int count = next(in, payload);
         if (count > SchemaLimits.MAX_DEPTH) {
             throw noSuchType();
         }
         budget.spend(count);
-        Descriptor declared = at(topLevel, count == 0 ? 0 : next(in, payload));
-        Descriptor alternative = declared;
-        for (int i = 1; i < count; i++) {
-            int index = next(in, payload);
-            declared = nested(declaredTypes, declared, index);
-            alternative = nested(alternativeTypes, alternative, index);
+        var outermost = at(topLevel, count == 0 ? 0 : next(in, payload));
+        if (outermost == null) {
+            throw noSuchType();
+        }
+        int[] path = new int[Math.max(0, count - 1)];
+        for (int i = 0; i < path.length; i++) {
+            path[i] = next(in, payload);
         }
         payload.position(in.position());
-        if (declared == null) {
-            if (alternative == null) {
-                throw noSuchType();
+        var selected = path.length == 0 ? List.of(outermost) : selectAll(outermost, path);
+        if (selected.size() == 1) {
+            return selected;
+        }
+        var valid = selected.stream().filter(each -> isValid(each, payload, budget)).toList();
+        return valid.isEmpty() ? selected : valid;
+    }
+
+    private List<Descriptor> selectAll(Descriptor outermost, int[] path)
+            throws InvalidDataException {
+        var selected = new ArrayList<Descriptor>();
+        for (var counting : Counting.values()) {
+            Descriptor type = outermost;
+            for (int i = 0; type != null && i < path.length; i++) {
+                type = at(nested(type, counting), path[i]);
             }
-            return alternative;
+            if (type != null && !isMapEntry(type) && !selected.contains(type)) {
+                selected.add(type);
+            }
         }
-        if (alternative == null || alternative.equals(declared)) {
-            return declared;
+        if (selected.isEmpty()) {
+            throw noSuchType();
         }
-        return fit(declared, payload, budget) >= fit(alternative, payload, budget)
-                ? declared
-                : alternative;
+        return selected;
     }
 
-    private static @Nullable Descriptor nested(
-            Map<Descriptor, List<Descriptor>> byParent, @Nullable Descriptor parent, int index) {
-        var type = parent == null ? null : at(byParent.getOrDefault(parent, List.of()), index);
-        return type == null || isMapEntry(type) ? null : type;
+    private List<Descriptor> nested(Descriptor parent, Counting counting) {
+        return nestedTypes.getOrDefault(parent, Map.of()).getOrDefault(counting, List.of());
     }
 
-    /// Returns 0 for invalid data, 1 for data with unknown fields, and 2 for other data.
-    private int fit(Descriptor type, ByteBuffer message, WorkBudget budget) {
+    /// Unknown fields do not exclude a type, because serializers pass them on.
+    private boolean isValid(Descriptor type, ByteBuffer message, WorkBudget budget) {
         try {
-            return PayloadValidator.validate(type, message, types, budget) ? 2 : 1;
+            PayloadValidator.validate(type, message, types, budget);
+            return true;
         } catch (InvalidDataException e) {
-            return 0;
+            return false;
         }
     }
 
     /// Returns the file's message type with a full name, or its first if the name is empty.
     Descriptor find(String fullName) throws InvalidDataException {
         var type = fullName.isEmpty() ? at(topLevel, 0) : types.messageAt(fullName);
-        if (type == null || !declaredTypes.containsKey(type)) {
+        if (type == null
+                || isMapEntry(type)
+                || topLevel.isEmpty()
+                || !type.getFile().equals(topLevel.getFirst().getFile())) {
             throw new InvalidDataException(
                     topLevel.isEmpty()
                             ? "the schema has no message type"
@@ -146,11 +179,24 @@ final class MessageIndexes {
         return type;
     }
 
+    /// @throws InvalidDataException if some clients would read the indexes as another type
     void write(Descriptor type, WireWriter out) throws InvalidDataException {
         var indexes = new ArrayDeque<Integer>();
         for (var each = type; each != null; each = each.getContainingType()) {
-            var siblings = declaredTypes.get(each.getContainingType());
-            indexes.addFirst(siblings == null ? each.getIndex() : siblings.indexOf(each));
+            var parent = each.getContainingType();
+            if (parent != null
+                    && !each.equals(at(nested(parent, Counting.NONE), each.getIndex()))) {
+                throw new InvalidDataException(
+                        "some clients would misread a "
+                                + type.getFullName()
+                                + ", because they number the nested messages after a map field"
+                                + " differently; register a version that declares "
+                                + each.getName()
+                                + " before the map fields of "
+                                + parent.getFullName()
+                                + ", or use a top-level message");
+            }
+            indexes.addFirst(each.getIndex());
         }
         if (indexes.size() == 1 && type.getIndex() == 0) {
             indexes.clear();

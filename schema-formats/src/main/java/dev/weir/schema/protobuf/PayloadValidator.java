@@ -22,7 +22,6 @@ final class PayloadValidator {
     private final TypeIndex types;
     private final WorkBudget budget;
     private GenericDescriptor location;
-    private boolean allFieldsKnown = true;
 
     private PayloadValidator(
             Descriptor type, ByteBuffer message, TypeIndex types, WorkBudget budget) {
@@ -32,8 +31,8 @@ final class PayloadValidator {
         this.location = type;
     }
 
-    /// Checks a buffer's remaining bytes, and returns whether the schema declares all their fields.
-    static boolean validate(Descriptor type, ByteBuffer message, TypeIndex types, WorkBudget budget)
+    /// Checks a buffer's remaining bytes.
+    static void validate(Descriptor type, ByteBuffer message, TypeIndex types, WorkBudget budget)
             throws InvalidDataException {
         var validator = new PayloadValidator(type, message, types, budget);
         try {
@@ -42,7 +41,6 @@ final class PayloadValidator {
             throw new InvalidDataException(
                     validator.location.getFullName() + ": " + e.getMessage());
         }
-        return validator.allFieldsKnown;
     }
 
     /// @param endTag the tag that ends a group, or 0 for a message, which extends to `end`
@@ -61,7 +59,6 @@ final class PayloadValidator {
             }
             var field = types.field(type, WireFormat.getTagFieldNumber(tag));
             if (field == null) {
-                allFieldsKnown = false;
                 in.skip(tag, end, depth, budget);
                 continue;
             }

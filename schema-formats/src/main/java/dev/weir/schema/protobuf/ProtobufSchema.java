@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.schema.protobuf;
 
+import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.Descriptors.FileDescriptor;
 
 import dev.weir.schema.Incompatibility;
@@ -121,21 +122,33 @@ public final class ProtobufSchema implements ParsedSchema {
     }
 
     @Override
-    public String recordName(ByteBuffer payload) throws InvalidDataException {
-        // Choosing a type takes at most two passes over the payload, so it needs no limit.
-        return indexes.read(payload, new WorkBudget(Long.MAX_VALUE)).getFullName();
+    public List<String> recordNames(ByteBuffer payload) throws InvalidDataException {
+        // Choosing a type takes at most three passes over the payload, so it needs no limit.
+        return indexes.read(payload, new WorkBudget(Long.MAX_VALUE)).stream()
+                .map(Descriptor::getFullName)
+                .toList();
     }
 
     @Override
     public void validate(ByteBuffer payload, WorkBudget budget) throws InvalidDataException {
-        PayloadValidator.validate(indexes.read(payload, budget), payload, types, budget);
+        PayloadValidator.validate(indexes.read(payload, budget).getFirst(), payload, types, budget);
     }
 
     @Override
     public String toJson(ByteBuffer payload, int maxChars, WorkBudget budget)
             throws InvalidDataException {
-        var type = indexes.read(payload, budget);
+        var candidates = indexes.read(payload, budget);
+        var type = candidates.getFirst();
         PayloadValidator.validate(type, payload, types, budget);
+        if (candidates.size() > 1) {
+            throw new InvalidDataException(
+                    "the data can be a "
+                            + type.getFullName()
+                            + " or a "
+                            + candidates.getLast().getFullName()
+                            + ", because clients number the nested messages after a map field"
+                            + " differently; decode it with the producer's client library");
+        }
         return JsonPrinter.print(type, payload, maxChars, types, budget);
     }
 

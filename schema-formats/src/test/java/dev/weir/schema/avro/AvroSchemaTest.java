@@ -51,7 +51,7 @@ class AvroSchemaTest {
                             + "'aliases':['A','B','m.C']}");
         assertThat(schema.normalizedText()).isEqualTo(expected);
         assertThat(parse(expected).canonicalText()).isEqualTo(expected);
-        assertThat(schema.recordName(ByteBuffer.allocate(0))).isEqualTo("n.F");
+        assertThat(schema.recordNames(ByteBuffer.allocate(0))).containsExactly("n.F");
     }
 
     @Test

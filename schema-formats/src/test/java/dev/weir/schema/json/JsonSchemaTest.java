@@ -36,7 +36,7 @@ class JsonSchemaTest {
                 .isEqualTo(TestSchemas.json("{type:'number',title:'Price',default:1.50}"));
         assertThat(schema.normalizedText())
                 .isEqualTo(TestSchemas.json("{default:1.50,title:'Price',type:'number'}"));
-        assertThat(schema.recordName(payload("1"))).isEqualTo("Price");
+        assertThat(schema.recordNames(payload("1"))).containsExactly("Price");
     }
 
     @ParameterizedTest

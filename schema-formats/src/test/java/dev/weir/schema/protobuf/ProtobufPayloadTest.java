@@ -45,19 +45,47 @@ class ProtobufPayloadTest {
         for (String text :
                 List.of(parsed.canonicalText(), parsed.normalizedText(), parsed.serializedText())) {
             var stored = schema(text);
-            assertThat(stored.recordName(payload(0))).isEqualTo("M");
+            assertThat(stored.recordNames(payload(0))).containsExactly("M");
             boolean declaresEntry = stored.canonicalText().contains("message MEntry");
             assertThat(stored.countedMapEntries()).hasSize(declaresEntry ? 1 : 0);
-            assertThat(stored.recordName(payload(4, 0, 2)))
-                    .isEqualTo(declaresEntry ? "M.A" : "M.B");
-            assertThat(stored.recordName(payload(4, 0, 2, 8, 1))).isEqualTo("M.A");
-            assertThat(stored.recordName(payload(4, 0, 4))).isEqualTo("M.B");
-            assertThat(stored.recordName(payload(4, 0, 0))).isEqualTo("M.A");
-            assertThat(stored.recordName(payload(4, 0, 2, 10, 1, 'x'))).isEqualTo("M.B");
-            assertThat(stored.fromJson("{}", "M.B", MAX, budget()))
-                    .containsExactly(4, 0, declaresEntry ? 4 : 2);
-            assertThatThrownBy(() -> stored.recordName(payload(4, 0, 6)))
+            assertThat(stored.recordNames(payload(4, 0, 2)))
+                    .containsExactlyInAnyOrder("M.A", "M.B");
+            assertThat(stored.recordNames(payload(4, 0, 2, 8, 1))).containsExactly("M.A");
+            assertThat(stored.recordNames(payload(4, 0, 4))).containsExactly("M.B");
+            assertThat(stored.recordNames(payload(4, 0, 0))).containsExactly("M.A");
+            assertThat(stored.recordNames(payload(4, 0, 2, 10, 1, 'x'))).containsExactly("M.B");
+            assertThatThrownBy(() -> stored.recordNames(payload(4, 0, 6)))
                     .isInstanceOf(InvalidDataException.class);
+        }
+    }
+
+    @Test
+    void ambiguousMessageIsValidButNeitherDecodedNorEncoded() throws Exception {
+        var parsed =
+                proto3(
+                        """
+                        message M {
+                          message Before {}
+                          map<string, string> m = 1;
+                          message Credit { int32 credit = 1; message Inner {} }
+                          message Debit { int32 debit = 1; int32 fee = 2; }
+                        }
+                        """);
+        for (String text :
+                List.of(parsed.canonicalText(), parsed.normalizedText(), parsed.serializedText())) {
+            var stored = schema(text);
+            for (int tag : new int[] {8, 16}) {
+                stored.validate(payload(4, 0, 4, tag, 1), budget());
+                assertThatThrownBy(() -> stored.toJson(payload(4, 0, 4, tag, 1), MAX, budget()))
+                        .hasMessageContainingAll("M.Credit", "M.Debit");
+            }
+            assertThat(stored.toJson(payload(4, 0, 6, 8, 1), MAX, budget()))
+                    .isEqualTo("{\"debit\":1}");
+            assertThat(stored.fromJson("{}", "M.Before", MAX, budget())).containsExactly(4, 0, 0);
+            for (String name : List.of("M.Credit", "M.Credit.Inner")) {
+                assertThatThrownBy(() -> stored.fromJson("{}", name, MAX, budget()))
+                        .hasMessageContaining("declares Credit before the map fields of M");
+            }
         }
     }
 

@@ -46,7 +46,7 @@ record UnparsableSchema(SchemaType type, String canonicalText, boolean needsMore
     }
 
     @Override
-    public String recordName(ByteBuffer payload) throws InvalidDataException {
+    public List<String> recordNames(ByteBuffer payload) throws InvalidDataException {
         requireEnoughHeap();
         throw new InvalidDataException(MESSAGE);
     }
