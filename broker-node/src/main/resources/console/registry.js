@@ -2,7 +2,7 @@
 import { html, useState } from "./preact.js";
 import { call } from "./api.js";
 import { Dialog, setParams } from "./components.js";
-import { commandLine } from "./format.js";
+import { commandLine, commandOption } from "./format.js";
 import { settingName } from "./schema.js";
 
 const LEVELS = {
@@ -27,8 +27,19 @@ const SETTINGS = [
 ];
 
 // Describes a response of GetSchemaSettings.
-export const settingsText = ({ effective: { compatibility, mode, normalize } }) =>
+export const settingsText = ({ effective: { compatibility, mode, normalize, alias } }) =>
+  (alias ? `Alias of ${alias}, whose versions and settings apply. ` : "") +
   `Compatibility ${settingName(compatibility)}, mode ${settingName(mode)}${normalize ? ", always normalized" : ""}.`;
+
+// The settings that the dialog keeps but does not edit, with their options.
+const KEPT = {
+  alias: "--alias",
+  compatibilityGroup: "--compatibility-group",
+  defaultMetadataJson: "--default-metadata",
+  overrideMetadataJson: "--override-metadata",
+  defaultRuleSetJson: "--default-rule-set",
+  overrideRuleSetJson: "--override-rule-set",
+};
 
 // Returns the request and the command's options that change the settings `own` to the values of `valueOf`. To remove a
 // setting, the command resets all of them, and sets the remaining ones again.
@@ -40,6 +51,10 @@ function settingsChange(own, valueOf) {
     if (valueOf(name)) settings[name] = `SCHEMA_${name.toUpperCase()}_${valueOf(name)}`;
   if (isReset && own.normalize !== undefined) settings.normalize = own.normalize;
   const options = Object.entries(settings).map(([name, value]) => `--${name} ${settingName(String(value))}`);
+  for (const name of Object.keys(KEPT).filter(name => isReset && own[name])) {
+    settings[name] = own[name];
+    options.push(commandOption(KEPT[name], own[name]));
+  }
   return {
     request: { settings, clearConfig: isReset, clearMode: isReset },
     options: isReset ? ["--reset", ...options] : options,

@@ -15,18 +15,22 @@ import java.io.IOException;
 import java.io.Reader;
 import java.util.Arrays;
 import java.util.Collection;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 
 /// A JSON object of a request. Its methods throw a [RestException] for a value of the wrong type.
 ///
 /// The members of all objects are sorted, and those that are null are dropped. A schema's
 /// `metadata` and `ruleSet` are part of its identity, so their text must not depend on the client.
-record RequestJson(JsonObject members) {
+///
+/// @param nullNames the dropped members, if this object is a request's whole body
+record RequestJson(JsonObject members, Set<String> nullNames) {
 
-    static final RequestJson EMPTY = new RequestJson(new JsonObject());
+    static final RequestJson EMPTY = new RequestJson(new JsonObject(), Set.of());
 
     private static final int MAX_DEPTH = 32;
 
@@ -38,11 +42,12 @@ record RequestJson(JsonObject members) {
     static RequestJson parse(Reader text) {
         try (var reader = new JsonReader(text)) {
             reader.setNestingLimit(MAX_DEPTH);
-            var value = new TreeReader(reader).read();
+            var tree = new TreeReader(reader);
+            var value = tree.read();
             if (reader.peek() != JsonToken.END_DOCUMENT) {
                 throw new IOException("more than one value");
             }
-            return of(value, "The request body");
+            return new RequestJson(of(value, "The request body").members, tree.nullNames);
         } catch (IOException _) {
             throw new RestException(
                     400,
@@ -54,7 +59,7 @@ record RequestJson(JsonObject members) {
 
     private static RequestJson of(JsonElement value, String name) {
         if (value instanceof JsonObject object) {
-            return new RequestJson(object);
+            return new RequestJson(object, Set.of());
         }
         throw invalid(name, "must be a JSON object");
     }
@@ -62,7 +67,7 @@ record RequestJson(JsonObject members) {
     /// Estimates the heap of the tree without its text. For many tiny values, that is far more than
     /// the size of the request.
     long overheadBytes() {
-        return overheadBytes(members);
+        return overheadBytes(members) + (long) VALUE_OVERHEAD_BYTES * nullNames.size();
     }
 
     private static long overheadBytes(JsonElement value) {
@@ -139,6 +144,7 @@ record RequestJson(JsonObject members) {
 
     private static final class TreeReader {
         private final JsonReader reader;
+        private final Set<String> nullNames = new HashSet<>();
         private int valueCount;
 
         TreeReader(JsonReader reader) {
@@ -159,12 +165,18 @@ record RequestJson(JsonObject members) {
         }
 
         private JsonObject readObject() throws IOException {
+            boolean isRoot = valueCount == 1;
             var sorted = new TreeMap<String, JsonElement>();
             reader.beginObject();
             while (reader.hasNext()) {
                 sorted.put(reader.nextName(), read());
             }
             reader.endObject();
+            for (var member : sorted.entrySet()) {
+                if (isRoot && member.getValue().isJsonNull()) {
+                    nullNames.add(member.getKey());
+                }
+            }
             sorted.values().removeIf(JsonElement::isJsonNull);
             var object = new JsonObject();
             sorted.forEach(object::add);

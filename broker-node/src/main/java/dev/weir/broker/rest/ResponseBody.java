@@ -27,12 +27,14 @@ import java.util.List;
 final class ResponseBody {
 
     private static final int ITEM_BYTES = 16;
+    private static final int RETAINED_TEXT_BYTES = 100;
 
     private final ResponseMemoryLimiter memory;
     private final ResponseMemoryLimiter.Lease lease;
     private final List<byte[]> parts = new ArrayList<>();
     private long sizeBytes;
     private long reservedBytes;
+    private long retainedBytes;
 
     ResponseBody(ResponseMemoryLimiter memory, ResourceOwner owner) {
         this.memory = memory;
@@ -61,8 +63,17 @@ final class ResponseBody {
         return result;
     }
 
+    /// Charges for a text that the call keeps until it ends, and returns that text.
+    ///
+    /// @throws ApiException if it does not fit into the caller's share of the memory
+    String retain(String text) {
+        retainedBytes += RETAINED_TEXT_BYTES + 2L * text.length();
+        charge(sizeBytes + reservedBytes);
+        return text;
+    }
+
     private void charge(long bytes) {
-        if (!lease.trySet(bytes)) {
+        if (!lease.trySet(retainedBytes + bytes)) {
             throw new ApiException(OverloadErrors.ofResponses(memory, bytes));
         }
     }
@@ -82,12 +93,14 @@ final class ResponseBody {
             case SchemaDetails details ->
                     sizeOf(details.schema())
                             + sizeOf(details.usages())
+                            + sizeOf(details.aliases())
                             + sizeOf(details.dependencies());
             case SchemaDetails.Usage usage -> ITEM_BYTES + sizeOf(usage.subject());
             case SubjectSummary subject ->
                     sizeOf(subject.subject())
                             + sizeOf(subject.versions())
                             + sizeOf(subject.deletedVersions())
+                            + sizeOf(List.copyOf(subject.settings().options().values()))
                             + sizeOf(subject.settings().extraJson());
             case null, default -> ITEM_BYTES;
         };

@@ -75,6 +75,54 @@ final class SchemaConfigCommand extends ClientCommand {
     private @Nullable Boolean normalize;
 
     @Option(
+            names = "--alias",
+            paramLabel = "TARGET",
+            description =
+                    "Make the subject another name for this one. An empty value removes the"
+                        + " setting.")
+    private @Nullable String alias;
+
+    @Option(
+            names = "--compatibility-group",
+            paramLabel = "PROPERTY",
+            description =
+                    "The metadata property whose value selects the versions that a schema is"
+                        + " compared with. An empty value removes the setting.")
+    private @Nullable String compatibilityGroup;
+
+    @Option(
+            names = "--default-metadata",
+            paramLabel = "JSON",
+            description =
+                    "The metadata that a new version gets unless it has its own values. An empty"
+                        + " value removes the setting.")
+    private @Nullable String defaultMetadata;
+
+    @Option(
+            names = "--override-metadata",
+            paramLabel = "JSON",
+            description =
+                    "The metadata that replaces a new version's own values. An empty value removes"
+                        + " the setting.")
+    private @Nullable String overrideMetadata;
+
+    @Option(
+            names = "--default-rule-set",
+            paramLabel = "JSON",
+            description =
+                    "The rules that a new version gets unless it has its own with the same names."
+                        + " An empty value removes the setting.")
+    private @Nullable String defaultRuleSet;
+
+    @Option(
+            names = "--override-rule-set",
+            paramLabel = "JSON",
+            description =
+                    "The rules that replace a new version's own with the same names. An empty value"
+                        + " removes the setting.")
+    private @Nullable String overrideRuleSet;
+
+    @Option(
             names = "--reset",
             description = "First remove all settings, so that the defaults apply.")
     private boolean resets;
@@ -99,6 +147,24 @@ final class SchemaConfigCommand extends ClientCommand {
         }
         if (normalize != null) {
             change.getSettingsBuilder().setNormalize(normalize);
+        }
+        if (alias != null) {
+            change.getSettingsBuilder().setAlias(alias);
+        }
+        if (compatibilityGroup != null) {
+            change.getSettingsBuilder().setCompatibilityGroup(compatibilityGroup);
+        }
+        if (defaultMetadata != null) {
+            change.getSettingsBuilder().setDefaultMetadataJson(defaultMetadata);
+        }
+        if (overrideMetadata != null) {
+            change.getSettingsBuilder().setOverrideMetadataJson(overrideMetadata);
+        }
+        if (defaultRuleSet != null) {
+            change.getSettingsBuilder().setDefaultRuleSetJson(defaultRuleSet);
+        }
+        if (overrideRuleSet != null) {
+            change.getSettingsBuilder().setOverrideRuleSetJson(overrideRuleSet);
         }
         var schemas = client.schemas();
         if (resets || change.hasSettings()) {

@@ -76,6 +76,38 @@ final class SchemaText {
                         + name(effective.getMode())
                         + origin(own.getMode() == effective.getMode()));
         out.println("normalize: " + effective.getNormalize() + origin(own.hasNormalize()));
+        printIfSet(out, "alias", effective.getAlias(), own.hasAlias());
+        printIfSet(
+                out,
+                "compatibility group",
+                effective.getCompatibilityGroup(),
+                own.hasCompatibilityGroup());
+        printIfSet(
+                out,
+                "default metadata",
+                effective.getDefaultMetadataJson(),
+                own.hasDefaultMetadataJson());
+        printIfSet(
+                out,
+                "override metadata",
+                effective.getOverrideMetadataJson(),
+                own.hasOverrideMetadataJson());
+        printIfSet(
+                out,
+                "default rule set",
+                effective.getDefaultRuleSetJson(),
+                own.hasDefaultRuleSetJson());
+        printIfSet(
+                out,
+                "override rule set",
+                effective.getOverrideRuleSetJson(),
+                own.hasOverrideRuleSetJson());
+    }
+
+    private static void printIfSet(PrintWriter out, String label, String value, boolean isOwn) {
+        if (!value.isEmpty()) {
+            out.println(label + ": " + TextEscaper.controls(value) + origin(isOwn));
+        }
     }
 
     private static String origin(boolean isOwn) {

@@ -151,6 +151,89 @@ class RestApiTest {
     }
 
     @Test
+    void aliasAppliesToItsTargetAndIsResolvedOnce() throws IOException {
+        client.call("PUT /config/rest-alias", "{'alias':'rest-alias-target'}").ok();
+        client.call("PUT /config/rest-alias", "{'compatibility':'NONE'}").ok();
+        int id = client.register("rest-alias", STRING).id();
+
+        assertThat(client.get("/config/rest-alias").ok()).contains("rest-alias-target");
+        assertThat(client.get("/subjects/rest-alias-target/versions/1").id()).isEqualTo(id);
+        assertThat(client.call("POST /subjects/rest-alias", STRING).id()).isEqualTo(id);
+        assertThat(client.get("/subjects/rest-alias/versions").ok()).isEqualTo("[1]");
+        client.register("rest-alias", schema("AVRO", "'int'")).assertError(409);
+        client.call("PUT /config/rest-alias-chain", "{'alias':'rest-alias'}").assertError(42205);
+        client.call("PUT /config", "{'alias':'rest-alias-target'}").assertError(42205);
+
+        client.call("PUT /config/rest-alias-target", "{'alias':'rest-alias-next'}").ok();
+        assertThat(client.get("/subjects/rest-alias/versions/latest").id()).isEqualTo(id);
+        client.call("DELETE /subjects/rest-alias-target", "").assertError(42205);
+        assertThat(client.call("DELETE /subjects/rest-alias", "").ok()).isEqualTo("[1]");
+        client.call("PUT /config/rest-alias", "{'alias':null}").ok();
+        client.get("/subjects/rest-alias/versions?deleted=true").assertError(40401);
+    }
+
+    @Test
+    void aliasNeverChangesTheMeaningOfAReference() throws IOException {
+        client.register("rest-part", schema("AVRO", "{'type':'fixed','name':'Part','size':1}"))
+                .ok();
+        var whole =
+                schema(
+                        "AVRO",
+                        "['Part']",
+                        "'references':[{'name':'Part','subject':'rest-part','version':1}]");
+        client.call("PUT /config/rest-part", "{'alias':'rest-other'}").ok();
+        client.register("rest-whole", whole).assertError(42201);
+
+        client.call("PUT /config/rest-part", "{'alias':''}").ok();
+        client.register("rest-whole", whole).ok();
+        client.call("PUT /config/rest-part", "{'alias':'rest-other'}").assertError(42205);
+    }
+
+    @Test
+    void schemaIsComparedWithTheLatestVersionOfItsGroup() throws IOException {
+        var first = "'metadata':{'properties':{'major':'1'}}";
+        client.call("PUT /config/rest-group", "{'compatibilityGroup':'major'}").ok();
+        client.register("rest-group", schema("AVRO", "'int'", first)).ok();
+        client.register("rest-group", schema("AVRO", "'string'", first.replace('1', '2'))).ok();
+
+        client.register("rest-group", schema("AVRO", "'bytes'", first)).assertError(409);
+        var inheriting = schema("AVRO", "'long'");
+        client.register("rest-group", inheriting).assertError(409);
+        assertThat(client.call("POST /compatibility/subjects/rest-group/versions", inheriting).ok())
+                .contains("false", "version 2");
+        client.register("rest-group", schema("AVRO", "'long'", first)).ok();
+    }
+
+    @Test
+    void newVersionGetsDefaultsThenItsOwnValuesThenOverrides() throws IOException {
+        for (var setting :
+                List.of(
+                        "{'defaultMetadata':{'properties':{'a':'d','b':'d'},'sensitive':['b']}}",
+                        "{'overrideMetadata':{'properties':{'c':'o'}}}",
+                        "{'defaultRuleSet':{'domainRules':[{'name':'z'},{'name':'x'}]}}",
+                        "{'overrideRuleSet':{'domainRules':[{'name':'x','type':'ENCRYPT'}]}}")) {
+            client.call("PUT /config/rest-contract", setting).ok();
+        }
+        var given =
+                schema(
+                        "AVRO",
+                        "'int'",
+                        "'metadata':{'properties':{'b':'s','c':'s'},'sensitive':['a']}",
+                        "'ruleSet':{'domainRules':[{'name':'y'}]}");
+
+        var version = client.register("rest-contract", given).ok();
+
+        assertThat(version.replace('"', '\''))
+                .contains(
+                        "{'properties':{'a':'d','b':'s','c':'o'},'sensitive':['a','b']}",
+                        "[{'name':'z'},{'name':'y'},{'name':'x','type':'ENCRYPT'}]");
+        assertThat(client.register("rest-contract", given).ok()).isEqualTo(version);
+        assertThat(client.call("POST /subjects/rest-contract", given).ok()).isEqualTo(version);
+        assertThat(client.register("rest-contract", schema("AVRO", "'int'")).ok())
+                .isEqualTo(version);
+    }
+
+    @Test
     void importNeedsItsModeAndKeepsIdAndVersion() throws IOException {
         int id = client.register("rest-import-source", STRING).id();
         var imported = schema("AVRO", "'string'", "'id':" + id, "'version':7");

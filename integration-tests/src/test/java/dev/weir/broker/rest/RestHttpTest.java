@@ -65,7 +65,7 @@ class RestHttpTest {
                     POST /subjects/http/versions         | {'schema':{}}                  | 422
                     POST /subjects/http/versions         | {'schema':'','schemaType':'X'} | 422
                     PUT /config/http                     | {'compatibility':'X'}          | 42203
-                    PUT /config/http                     | {'alias':'other'}              | 42205
+                    PUT /config/http                     | {'alias':'http'}               | 42205
                     PUT /mode/http                       | {}                             | 42204
                     """)
     void invalidRequestGetsJsonAndKeepsItsConnection(String request, String body, int code)

@@ -76,6 +76,14 @@ class SchemaCommandsTest {
         for (var format : FORMATS) {
             createTopic(format.ending, format);
         }
+        // Every backup and import must copy these settings, and the version that an alias hides.
+        run("schema config aliased-value --alias avsc-value");
+        register(source, "renamed", "'boolean'");
+        run(
+                "schema config renamed --alias avsc-value --compatibility-group major"
+                    + " --default-metadata {\"sensitive\":[\"a\"]} --override-metadata"
+                    + " {\"tags\":{}} --default-rule-set {\"domainRules\":[]} --override-rule-set"
+                    + " {}");
     }
 
     @AfterAll
@@ -200,6 +208,19 @@ class SchemaCommandsTest {
                 run(source, "schema delete users --version 1 --permanent --output json"), "--yes");
         run("schema delete users --version 1 --permanent --yes");
         assertFails(run(source, "schema get --id " + id), "SCHEMA_NOT_FOUND");
+    }
+
+    @Test
+    void topicWhoseSubjectIsAnAliasIsEncodedAndValidatedWithTheTarget() throws IOException {
+        run("topic create aliased --partitions 1 --config value.schema.validation=payload");
+
+        produceOrders(source, "aliased");
+
+        assertDecodes(source, "aliased");
+        assertThat(run("schema config renamed"))
+                .contains(
+                        "alias: avsc-value", "compatibility group: major", "override rule set: {}");
+        assertFails(run(source, "schema config renamed --default-metadata [1]"), "JSON object");
     }
 
     @Test

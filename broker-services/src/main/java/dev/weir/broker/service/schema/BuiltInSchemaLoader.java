@@ -31,7 +31,8 @@ record BuiltInSchemaLoader(SchemaRegistry.Dependencies node, SchemaRouter router
         return new Loaded(
                 details.schema(),
                 SchemaReferences.source(details.schema().definition(), details.dependencies()),
-                Collections.unmodifiableSet(subjects));
+                Collections.unmodifiableSet(subjects),
+                Collections.unmodifiableSet(new HashSet<>(details.aliases())));
     }
 
     @Override

@@ -66,7 +66,8 @@ final class CachingSchemaResolver implements SchemaResolver {
                         new Loaded(
                                 previous.loaded.schema(),
                                 previous.loaded.source(),
-                                loaded.subjects());
+                                loaded.subjects(),
+                                loaded.aliases());
                 parsed = previous.parsed;
                 retained = previous.retained;
             } else {
@@ -74,10 +75,13 @@ final class CachingSchemaResolver implements SchemaResolver {
                 retained = new AtomicReference<@Nullable ParsedSchema>();
                 this.loaded = loaded;
             }
-            content = Optional.of(new ResolvedSchema.Content(parsed, loaded.subjects()));
+            content =
+                    Optional.of(
+                            new ResolvedSchema.Content(
+                                    parsed, loaded.subjects(), loaded.aliases()));
             var texts =
                     Stream.concat(
-                            loaded.subjects().stream(),
+                            Stream.concat(loaded.subjects().stream(), loaded.aliases().stream()),
                             loaded.source().dependencies().stream()
                                     .flatMap(each -> Stream.of(each.name(), each.text())));
             textBytes =
@@ -268,8 +272,16 @@ final class CachingSchemaResolver implements SchemaResolver {
                                                 Optional.<ResolvedSchema>empty()))
                 .thenApply(
                         found ->
-                                found.orElseThrow(
-                                        () -> SchemaErrors.versionNotFound(subject, version)));
+                                found.filter(schema -> maySeeThrough(caller, subject, schema))
+                                        .orElseThrow(
+                                                () ->
+                                                        SchemaErrors.versionNotFound(
+                                                                subject, version)));
+    }
+
+    /// The node has resolved any alias under its own identity, so only `subject` is authorized yet.
+    private boolean maySeeThrough(RequestContext caller, String subject, ResolvedSchema schema) {
+        return schema.subjects().contains(subject) || isVisible(caller, schema);
     }
 
     private CompletableFuture<Optional<Integer>> findId(
@@ -293,7 +305,7 @@ final class CachingSchemaResolver implements SchemaResolver {
     private CompletableFuture<Optional<ResolvedSchema>> loadInSubject(
             RequestContext caller, SchemaKey key, String subject) {
         var schema = cached(key);
-        return schema != null && schema.subjects().contains(subject)
+        return schema != null && schema.isIn(subject)
                 ? CompletableFuture.completedFuture(Optional.of(schema))
                 : load(caller, key);
     }
@@ -304,9 +316,9 @@ final class CachingSchemaResolver implements SchemaResolver {
     }
 
     /// Makes a registration through this node visible to its next lookup of the latest version.
-    void onRegistered(SchemaVersion version) {
-        var latest = new SubjectVersion(version.subject(), SchemaVersion.LATEST);
-        if (!Objects.equals(ids.peek(latest), version.schema().id())) {
+    void onRegistered(String subject, int id) {
+        var latest = new SubjectVersion(subject, SchemaVersion.LATEST);
+        if (!Objects.equals(ids.peek(latest), id)) {
             ids.invalidateKey(latest);
         }
     }
@@ -315,7 +327,10 @@ final class CachingSchemaResolver implements SchemaResolver {
     void onDeleted(String subject, boolean isPermanent) {
         ids.invalidate((key, _) -> key.subject().equals(subject));
         if (isPermanent) {
-            schemas.invalidate((_, entry) -> entry.loaded.subjects().contains(subject));
+            schemas.invalidate(
+                    (_, entry) ->
+                            entry.loaded.subjects().contains(subject)
+                                    || entry.loaded.aliases().contains(subject));
         }
     }
 

@@ -10,6 +10,7 @@ import dev.weir.broker.foundation.security.Principal;
 import dev.weir.broker.foundation.security.RequestContext;
 import dev.weir.broker.service.schema.model.SchemaError;
 import dev.weir.broker.service.schema.model.SchemaVersion;
+import dev.weir.broker.service.schema.state.RegistryState;
 import dev.weir.broker.service.schema.state.SchemaSizes;
 
 import java.util.List;
@@ -25,7 +26,6 @@ final class SubjectAccess {
 
     /// The most subjects of a schema that are cheap enough to test for every lookup.
     private static final int FEW_SUBJECTS = 8;
-
 
     /// The size at which [#hints] is cleared.
     private static final int MAX_HINTS = 4_096;
@@ -69,6 +69,14 @@ final class SubjectAccess {
     void require(RequestContext caller, Operation operation, String subject) {
         requireValid(subject);
         access.requireTopic(caller, operation, topicOf(subject));
+    }
+
+    /// Returns the subject to which a request applies: the target of an alias, and otherwise
+    /// `name`. Throws `ACL_DENIED` unless the caller may perform the operation on that target too.
+    String resolve(RequestContext caller, Operation operation, RegistryState state, String name) {
+        var target = state.aliasTarget(name);
+        target.ifPresent(subject -> require(caller, operation, subject));
+        return target.orElse(name);
     }
 
     /// Throws `ACL_DENIED`, without naming a subject, unless the caller may describe all of them.

@@ -5,6 +5,7 @@ import dev.weir.api.v1.SchemaSettings;
 import dev.weir.api.v1.SchemaVersion;
 
 import java.util.Collections;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -52,7 +53,15 @@ public record RegistryExport(
     }
 
     /// Returns a copy in which all other subjects have no settings and only soft-deleted versions.
-    public RegistryExport withOnlyActive(Set<String> subjects) {
+    /// The target of a selected alias counts as selected.
+    public RegistryExport withOnlyActive(Set<String> selected) {
+        var subjects = new HashSet<>(selected);
+        settings.forEach(
+                (subject, own) -> {
+                    if (own.hasAlias() && selected.contains(subject)) {
+                        subjects.add(own.getAlias());
+                    }
+                });
         var kept = new TreeMap<>(settings);
         kept.keySet().retainAll(subjects);
         var changed =

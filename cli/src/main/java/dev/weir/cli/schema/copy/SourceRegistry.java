@@ -7,6 +7,7 @@ import com.google.gson.JsonArray;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParseException;
+import com.google.gson.JsonPrimitive;
 
 import dev.weir.api.v1.SchemaCompatibility;
 import dev.weir.api.v1.SchemaDefinition;
@@ -20,12 +21,14 @@ import dev.weir.common.text.TextEscaper;
 import java.net.HttpURLConnection;
 import java.net.URLEncoder;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 
 /// Exports another schema registry through Confluent's REST API, without changing it. Thread-safe.
@@ -41,6 +44,9 @@ public final class SourceRegistry {
 
     /// The number of consecutive unused ids at which a search by id ends.
     private static final int MAX_ID_GAP = 1_000;
+
+    /// The number of schemas of the largest size that fit into one response.
+    private static final int PAGE_SCHEMAS = 12;
 
     private final RegistryHttpClient http;
 
@@ -68,23 +74,37 @@ public final class SourceRegistry {
     }
 
     private RegistryExport read(Consumer<String> warnings) {
-        var subjects = http.get("/subjects?deleted=true").json().getAsJsonArray();
+        var listed = new LinkedHashSet<String>();
+        http.get("/subjects?deleted=true")
+                .json()
+                .getAsJsonArray()
+                .forEach(each -> listed.add(each.getAsString()));
+        var subjects = new LinkedHashSet<>(listed);
+        subjects.addAll(aliases(warnings));
         var versions = new VersionCollector();
         var unreturned = new LinkedHashSet<VersionKey>();
         var settings = new HashMap<String, SchemaSettings>();
         // A registry is often made read-only for a migration, and its subjects may then report that
         // mode.
         boolean copiesModes = !mode("").startsWith("READONLY");
-        for (var element : subjects) {
-            var subject = element.getAsString();
+        var global = config("", warnings).clearAlias();
+        for (var subject : subjects) {
             if (subject.startsWith(":.")) {
                 warnings.accept(
                         SchemaImporter.scope(subject)
                                 + " is not copied, because Weir does not support contexts");
                 continue;
             }
-            readSubject(subject, versions, unreturned, warnings);
             var own = config(subject, warnings);
+            if (own.hasAlias() && own.getCompatibility() == global.getCompatibility()) {
+                // Registries report the inherited level for every subject that has any setting.
+                own.clearCompatibility();
+            }
+            if (!own.hasAlias()) {
+                readSubject(subject, versions, unreturned, warnings);
+            } else if (listed.contains(subject)) {
+                readHiddenVersions(subject, versions);
+            }
             if (copiesModes && mode(subject).equals("READONLY")) {
                 own.setMode(SchemaMode.SCHEMA_MODE_READONLY);
             }
@@ -93,7 +113,7 @@ public final class SourceRegistry {
         searchById(unreturned, versions);
         unreturned.forEach(
                 key -> warnings.accept(key + NOT_RETURNED + "; its records may not be decodable"));
-        var global = config("", warnings);
+
         if (global.getCompatibility() == SchemaCompatibility.SCHEMA_COMPATIBILITY_BACKWARD) {
             global.clearCompatibility();
         }
@@ -102,6 +122,69 @@ public final class SourceRegistry {
                 versions.inDependencyOrder(key -> version(key, numbers(key.subject(), ""))),
                 settings,
                 0);
+    }
+
+    /// Returns the aliases, which the list of subjects omits unless they have versions of their
+    /// own.
+    private Set<String> aliases(Consumer<String> warnings) {
+        var aliases = new TreeSet<String>();
+        try {
+            forEachSchema(
+                    "aliases=true&latestOnly=true&deleted=true",
+                    (_, json) -> {
+                        if (json.get("aliases") instanceof JsonArray names) {
+                            names.forEach(each -> aliases.add(each.getAsString()));
+                        }
+                    });
+        } catch (CommandFailedException e) {
+            warnings.accept(
+                    "the source does not list its aliases, so set any with 'weir schema config': "
+                            + e.getMessage());
+        }
+        return aliases;
+    }
+
+    /// Reads the own versions of an alias. The paths below `/subjects` would return its target's.
+    private void readHiddenVersions(String alias, VersionCollector versions) {
+        var query = "subjectPrefix=" + segment(alias).substring(1);
+        var live = new HashSet<VersionKey>();
+        forEachSchema(query, (key, _) -> live.add(key));
+        forEachSchema(
+                query + "&deleted=true",
+                (key, json) -> {
+                    if (key.subject().equals(alias)) {
+                        versions.add(
+                                toVersion(
+                                        key,
+                                        required(json, "id").getAsInt(),
+                                        json,
+                                        !live.contains(key)));
+                    }
+                });
+    }
+
+    /// Reads `/schemas` until a page has nothing new, because some registries ignore `offset`.
+    private void forEachSchema(String query, BiConsumer<VersionKey, JsonObject> action) {
+        var seen = new HashSet<VersionKey>();
+        int offset;
+        do {
+            offset = seen.size();
+            var page =
+                    http.get("/schemas?" + query + "&limit=" + PAGE_SCHEMAS + "&offset=" + offset);
+            if (ABSENT_STATUSES.contains(page.status())) {
+                return;
+            }
+            for (var each : canonical(page.json()).getAsJsonArray()) {
+                var json = each.getAsJsonObject();
+                var key =
+                        new VersionKey(
+                                text(json, "subject", ""),
+                                Integer.parseInt(text(json, "version", "0")));
+                if (seen.add(key)) {
+                    action.accept(key, json);
+                }
+            }
+        } while (seen.size() > offset);
     }
 
     private void readSubject(
@@ -204,9 +287,7 @@ public final class SourceRegistry {
                         .addReferencesBuilder()
                         .setName(required(reference, "name").getAsString())
                         .setSubject(
-                                required(reference, "subject")
-                                        .getAsString()
-                                        .replaceFirst("^:\\.:", ""))
+                                withoutDefaultContext(required(reference, "subject").getAsString()))
                         .setVersion(required(reference, "version").getAsInt());
             }
         }
@@ -217,12 +298,21 @@ public final class SourceRegistry {
         var settings = SchemaSettings.newBuilder();
         for (var member : optionalObject("/config" + segment(subject)).entrySet()) {
             var value = member.getValue();
+            if (value.equals(new JsonPrimitive(""))) {
+                continue;
+            }
             switch (member.getKey()) {
                 case "compatibilityLevel", "compatibility" ->
                         settings.setCompatibility(
                                 SchemaCompatibility.valueOf(
                                         "SCHEMA_COMPATIBILITY_" + value.getAsString()));
                 case "normalize" -> settings.setNormalize(value.getAsBoolean());
+                case "alias" -> settings.setAlias(withoutDefaultContext(value.getAsString()));
+                case "compatibilityGroup" -> settings.setCompatibilityGroup(value.getAsString());
+                case "defaultMetadata" -> settings.setDefaultMetadataJson(value.toString());
+                case "overrideMetadata" -> settings.setOverrideMetadataJson(value.toString());
+                case "defaultRuleSet" -> settings.setDefaultRuleSetJson(value.toString());
+                case "overrideRuleSet" -> settings.setOverrideRuleSetJson(value.toString());
                 default ->
                         warnings.accept(
                                 "the setting %s of %s is not copied, because Weir does not support it"
@@ -244,6 +334,10 @@ public final class SourceRegistry {
         return ABSENT_STATUSES.contains(response.status())
                 ? new JsonObject()
                 : canonical(response.json()).getAsJsonObject();
+    }
+
+    private static String withoutDefaultContext(String subject) {
+        return subject.replaceFirst("^:\\.:", "");
     }
 
     private static String segment(String subject) {

@@ -152,7 +152,10 @@ public final class SchemaLookups {
     }
 
     private LoadResult onLoaded(Query query, Optional<ResolvedSchema> schema, long startMs) {
-        var state = schema.isPresent() || resolver.isInUse() ? RegistryPresence.MAY_EXIST : RegistryPresence.ABSENT;
+        var state =
+                schema.isPresent() || resolver.isInUse()
+                        ? RegistryPresence.MAY_EXIST
+                        : RegistryPresence.ABSENT;
         return new LoadResult(query, schema, state, loadSteps(startMs));
     }
 
@@ -160,12 +163,14 @@ public final class SchemaLookups {
         var error = Failures.toError("a schema lookup", cause);
         if (error.reason() == ErrorReason.INVALID_SCHEMA) {
             // The parser's message can quote a schema that the caller is not allowed to see.
-            return new LoadResult(query, Optional.empty(), RegistryPresence.MAY_EXIST, loadSteps(startMs));
+            return new LoadResult(
+                    query, Optional.empty(), RegistryPresence.MAY_EXIST, loadSteps(startMs));
         }
         if (query.subject == null || resolver.isInUse()) {
             throw new ApiException(error);
         }
-        return new LoadResult(query, Optional.empty(), RegistryPresence.PROBABLY_ABSENT, loadSteps(startMs));
+        return new LoadResult(
+                query, Optional.empty(), RegistryPresence.PROBABLY_ABSENT, loadSteps(startMs));
     }
 
     private static long loadSteps(long startMs) {
@@ -248,7 +253,7 @@ public final class SchemaLookups {
                         pinned ->
                                 subject == null
                                         ? resolver.isVisible(caller, pinned)
-                                        : pinned.subjects().contains(subject));
+                                        : pinned.isIn(subject));
     }
 
     private void remember(Query query, @Nullable ResolvedSchema schema) {

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.service.schema.external;
 
-import dev.weir.broker.service.schema.state.SchemaReferences;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.gson.JsonElement;
@@ -12,6 +11,7 @@ import dev.weir.broker.service.schema.model.SchemaDefinition;
 import dev.weir.broker.service.schema.model.SchemaKey;
 import dev.weir.broker.service.schema.model.SchemaLoader;
 import dev.weir.broker.service.schema.model.SchemaVersion;
+import dev.weir.broker.service.schema.state.SchemaReferences;
 import dev.weir.schema.SchemaSource;
 import dev.weir.schema.SchemaType;
 
@@ -36,10 +36,8 @@ import java.util.stream.Collectors;
 /// limits the number of lookups. Thread-safe; never blocks, and needs no closing.
 public final class ExternalSchemaLoader implements SchemaLoader {
 
-
     /// Shorter than the cache's timeout, so that the caller's error names the external registry.
     private static final long TIMEOUT_MS = 4_500;
-
 
     private final URI url;
     private final long timeoutMs;
@@ -73,7 +71,8 @@ public final class ExternalSchemaLoader implements SchemaLoader {
                         .start(
                                 () -> {
                                     try {
-                                        result.complete(lookup.apply(new ExternalRegistryClient(url)));
+                                        result.complete(
+                                                lookup.apply(new ExternalRegistryClient(url)));
                                     } catch (RuntimeException e) {
                                         result.completeExceptionally(e);
                                     }
@@ -90,7 +89,8 @@ public final class ExternalSchemaLoader implements SchemaLoader {
                             }
                             throw failure instanceof ApiException known
                                     ? known
-                                    : ExternalRegistryClient.unavailable("sent a malformed response");
+                                    : ExternalRegistryClient.unavailable(
+                                            "sent a malformed response");
                         });
     }
 
@@ -134,26 +134,32 @@ public final class ExternalSchemaLoader implements SchemaLoader {
                 new Loaded(
                         new RegisteredSchema(id, guid, definition),
                         new SchemaSource(definition.type(), definition.text(), dependencies),
-                        subjects));
+                        subjects,
+                        Set.of()));
     }
 
     /// Returns the referenced schemas whose names are new, each after those that it refers to.
     private static List<SchemaSource.Dependency> readDependencies(
-            ExternalRegistryClient http, List<SchemaDefinition.Reference> references, Set<String> names) {
+            ExternalRegistryClient http,
+            List<SchemaDefinition.Reference> references,
+            Set<String> names) {
         var dependencies = new ArrayList<SchemaSource.Dependency>();
         for (var reference : references) {
             if (!names.add(reference.name())) {
                 continue;
             }
             if (names.size() > SchemaReferences.MAX_COUNT) {
-                throw ExternalRegistryClient.unusable("has more than " + SchemaReferences.MAX_COUNT + " references");
+                throw ExternalRegistryClient.unusable(
+                        "has more than " + SchemaReferences.MAX_COUNT + " references");
             }
             var schema =
                     http.get(
                                     versionPath(reference.subject(), reference.version())
                                             + "?deleted=true")
                             .orElseThrow(
-                                    () -> ExternalRegistryClient.unusable("refers to a missing version"));
+                                    () ->
+                                            ExternalRegistryClient.unusable(
+                                                    "refers to a missing version"));
             dependencies.addAll(readDependencies(http, referencesOf(schema), names));
             dependencies.add(new SchemaSource.Dependency(reference.name(), text(schema, "schema")));
         }

@@ -25,11 +25,13 @@ public record ResolvedSchema(int id, Supplier<Optional<Content>> content) {
     ///
     /// @param subjects includes those in which the schema is soft-deleted; not filtered for any
     ///   caller
-    public record Content(Supplier<ParsedSchema> parser, Set<String> subjects) {}
+    /// @param aliases the aliases of those subjects, which give no permission to see the schema
+    public record Content(
+            Supplier<ParsedSchema> parser, Set<String> subjects, Set<String> aliases) {}
 
     /// Creates a schema that is never reclaimed.
     public ResolvedSchema(int id, ParsedSchema parsed, Set<String> subjects) {
-        this(id, () -> Optional.of(new Content(() -> parsed, subjects)));
+        this(id, () -> Optional.of(new Content(() -> parsed, subjects, Set.of())));
     }
 
     /// Returns a copy that cannot be reclaimed, or nothing if this schema already was. Callers must
@@ -51,6 +53,14 @@ public record ResolvedSchema(int id, Supplier<Optional<Content>> content) {
     /// @throws ApiException the error of [#reclaimed]
     public Set<String> subjects() {
         return content.get().orElseThrow(ResolvedSchema::reclaimed).subjects();
+    }
+
+    /// Returns whether a subject has this schema, or is an alias of one that has it.
+    ///
+    /// @throws ApiException the error of [#reclaimed]
+    public boolean isIn(String subject) {
+        var current = content.get().orElseThrow(ResolvedSchema::reclaimed);
+        return current.subjects().contains(subject) || current.aliases().contains(subject);
     }
 
     /// Returns the retriable error for a call whose schema was reclaimed.

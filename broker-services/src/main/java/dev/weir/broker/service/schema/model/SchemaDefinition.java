@@ -7,7 +7,7 @@ import java.util.List;
 
 /// The content of a schema. All components are part of its identity.
 ///
-/// @param metadataJson Confluent's `metadata` object, or empty; stored but not interpreted
+/// @param metadataJson Confluent's `metadata` object, or empty
 /// @param ruleSetJson the same for `ruleSet`
 public record SchemaDefinition(
         SchemaType type,

@@ -17,7 +17,12 @@ public interface SchemaLoader {
     /// A schema with everything that is needed to parse and to authorize it.
     ///
     /// @param subjects includes those in which the schema is soft-deleted
-    record Loaded(RegisteredSchema schema, SchemaSource source, Set<String> subjects) {}
+    /// @param aliases the aliases of those subjects
+    record Loaded(
+            RegisteredSchema schema,
+            SchemaSource source,
+            Set<String> subjects,
+            Set<String> aliases) {}
 
     /// Reads a schema and its references.
     CompletableFuture<Optional<Loaded>> load(SchemaKey key);

@@ -2,33 +2,57 @@
 package dev.weir.broker.service.schema.state;
 
 import dev.weir.broker.service.schema.model.CompatibilityLevel;
+import dev.weir.broker.service.schema.model.SchemaDefinition;
+import dev.weir.broker.service.schema.model.SchemaOption;
 
 import java.util.List;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 /// The level that applies to a new schema, and the versions with which it must be compared.
 ///
 /// A registration is checked against one state and written to a later one. Its verdict still holds
 /// if both states have the same scope.
 ///
-/// @param versions the newest first
-public record CompatibilityScope(CompatibilityLevel level, List<SchemaRecord.Version> versions) {
+/// @param group the metadata property that divides the versions into compatibility groups, or empty
+/// @param candidates the versions from which [#select] chooses, the newest first
+public record CompatibilityScope(
+        CompatibilityLevel level, String group, List<SchemaRecord.Version> candidates) {
 
     /// Requires no comparison.
     public static final CompatibilityScope NONE =
-            new CompatibilityScope(CompatibilityLevel.NONE, List.of());
+            new CompatibilityScope(CompatibilityLevel.NONE, "", List.of());
 
-    /// Returns the scope of a registration.
+    /// Returns the scope of a registration. Parses no metadata, so the coordinator's thread can
+    /// call it.
     public static CompatibilityScope of(RegistryState state, String subject) {
-        var level = state.settings(subject).effective().compatibility().orElseThrow();
-        int count =
-                switch (level) {
-                    case NONE -> 0;
-                    case BACKWARD, FORWARD, FULL -> 1;
-                    case BACKWARD_TRANSITIVE, FORWARD_TRANSITIVE, FULL_TRANSITIVE ->
-                            Integer.MAX_VALUE;
-                };
+        var settings = state.settings(subject).effective();
+        var level = settings.compatibility().orElseThrow();
+        if (level == CompatibilityLevel.NONE) {
+            return NONE;
+        }
+        var group = settings.option(SchemaOption.COMPATIBILITY_GROUP);
+        var versions = state.subject(subject).newestFirst(false);
         return new CompatibilityScope(
-                level, state.subject(subject).newestFirst(false).limit(count).toList());
+                level, group, (group.isEmpty() ? versions.limit(count(level)) : versions).toList());
+    }
+
+    private static int count(CompatibilityLevel level) {
+        return switch (level) {
+            case NONE -> 0;
+            case BACKWARD, FORWARD, FULL -> 1;
+            case BACKWARD_TRANSITIVE, FORWARD_TRANSITIVE, FULL_TRANSITIVE -> Integer.MAX_VALUE;
+        };
+    }
+
+    /// Returns the versions with which a schema must be compared, the newest first.
+    ///
+    /// @param isInGroup whether a stored schema has the new one's value for the property [#group]
+    public Stream<SchemaRecord.Version> select(
+            RegistryState state, Predicate<SchemaDefinition> isInGroup) {
+        return candidates.stream()
+                .filter(each -> isInGroup.test(state.describe(each).schema().definition()))
+                .limit(count(level));
     }
 
     /// Returns whether the new schema must read the data of the versions.

@@ -64,6 +64,7 @@ public final class RegistryState {
     private PersistentMultimap<String, Integer> idsByFingerprint = PersistentMultimap.empty();
     private PersistentMultimap<UUID, Integer> idsByGuid = PersistentMultimap.empty();
     private PersistentMultimap<SubjectVersion, Integer> referrerIds = PersistentMultimap.empty();
+    private PersistentMultimap<String, String> aliasesByTarget = PersistentMultimap.empty();
 
     /// The ids that have a definition but no version.
     private PSortedSet<Integer> unusedIds = TreePSet.empty();
@@ -82,6 +83,7 @@ public final class RegistryState {
         next.idsByFingerprint = idsByFingerprint;
         next.idsByGuid = idsByGuid;
         next.referrerIds = referrerIds;
+        next.aliasesByTarget = aliasesByTarget;
         next.unusedIds = unusedIds;
         next.usage = usage;
         records.forEach(next::apply);
@@ -111,6 +113,10 @@ public final class RegistryState {
                 usage =
                         usage.plus(old.settings.owner(), -SchemaSizes.storedBytes(old.settings))
                                 .plus(settings.owner(), SchemaSizes.storedBytes(settings));
+                aliasesByTarget =
+                        aliasesByTarget
+                                .with(old.settings.alias(), old.name(), false)
+                                .with(settings.alias(), old.name(), !settings.alias().isEmpty());
                 put(new Subject(old.versions, settings));
             }
         }
@@ -270,7 +276,17 @@ public final class RegistryState {
                                         .orElse(CompatibilityLevel.BACKWARD)),
                         Optional.of(mode.orElse(SchemaMode.READWRITE)),
                         own.normalize().or(global::normalize),
+                        own.optionsOver(global),
                         own.extraJson().isEmpty() ? global.extraJson() : own.extraJson()));
+    }
+
+    /// Returns the subject of which `subject` is an alias. The target's own alias never applies.
+    public Optional<String> aliasTarget(String subject) {
+        return Optional.of(subject(subject).settings.alias()).filter(each -> !each.isEmpty());
+    }
+
+    Stream<String> aliasesOf(String target) {
+        return aliasesByTarget.get(target).stream();
     }
 
     SchemaMode mode(String subject) {

@@ -3,6 +3,7 @@ package dev.weir.broker.service.schema.state;
 
 import dev.weir.broker.service.schema.model.RegisteredSchema;
 import dev.weir.broker.service.schema.model.SchemaDefinition;
+import dev.weir.broker.service.schema.model.SchemaOption;
 import dev.weir.broker.service.schema.model.SchemaSettings;
 import dev.weir.common.limits.ResourceOwner;
 
@@ -64,6 +65,11 @@ public sealed interface SchemaRecord {
         /// Returns the record that removes all settings of a subject.
         public static Settings none(String subject) {
             return new Settings(subject, SchemaSettings.EMPTY, ResourceOwner.UNKNOWN);
+        }
+
+        /// Returns the subject of which this one is an alias, or an empty string.
+        String alias() {
+            return values.option(SchemaOption.ALIAS);
         }
 
         public boolean isEmpty() {

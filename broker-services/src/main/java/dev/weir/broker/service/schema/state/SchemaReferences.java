@@ -35,6 +35,11 @@ public final class SchemaReferences {
             RegistryState state, SchemaDefinition definition, boolean allowsDeleted) {
         var resolved = new ArrayList<Reference>();
         for (var each : definition.references()) {
+            if (!allowsDeleted && state.aliasTarget(each.subject()).isPresent()) {
+                throw SchemaError.INVALID_SCHEMA.toException(
+                        "Invalid schema: the reference %s names the alias %s; name its target instead"
+                                .formatted(quote(each.name()), quote(each.subject())));
+            }
             var version =
                     state.subject(each.subject())
                             .find(

@@ -2,6 +2,7 @@
 package dev.weir.broker.service.schema.state;
 
 import dev.weir.broker.service.schema.model.SchemaDefinition;
+import dev.weir.broker.service.schema.model.SchemaSettings;
 import dev.weir.broker.service.schema.state.SchemaRecord.Content;
 
 import java.util.function.ToLongFunction;
@@ -15,11 +16,24 @@ public final class SchemaSizes {
     /// Covers a reference's numbers and field tags in a record.
     private static final int ENCODED_REFERENCE_BYTES = 24;
 
+    /// The heap size of a string in a collection, without its characters.
+    private static final int STRING_BYTES = 100;
+
+    /// Nodes load and cache the aliases of a subject with each of its schemas. An alias counts this
+    /// many times, so that one user's aliases cannot make another's schema too large for the cache.
+    private static final int ALIAS_WEIGHT = 16;
+
     private SchemaSizes() {}
 
     /// Returns about the size of a definition in a record or message.
     public static long encodedBytes(SchemaDefinition definition) {
         return sum(definition, SchemaSizes::utf8Bytes, ENCODED_REFERENCE_BYTES);
+    }
+
+    /// Returns the length of the texts in settings, in UTF-8.
+    public static long encodedBytes(SchemaSettings settings) {
+        return utf8Bytes(settings.extraJson())
+                + settings.options().values().stream().mapToLong(SchemaSizes::utf8Bytes).sum();
     }
 
     /// Returns the length of a text in UTF-8, without encoding it.
@@ -49,6 +63,14 @@ public final class SchemaSizes {
         return sum(definition, SchemaSizes::heapBytes, REFERENCE_BYTES);
     }
 
+    /// Returns the heap size of the texts in settings.
+    public static long heapBytes(SchemaSettings settings) {
+        return heapBytes(settings.extraJson())
+                + settings.options().values().stream()
+                        .mapToLong(each -> STRING_BYTES + heapBytes(each))
+                        .sum();
+    }
+
     static long storedBytes(Content content) {
         return CONTENT_BYTES + content.definition().map(each -> heapBytes(each)).orElse(0L);
     }
@@ -62,7 +84,10 @@ public final class SchemaSizes {
                 ? 0
                 : SUBJECT_RECORD_BYTES
                         + heapBytes(settings.subject())
-                        + heapBytes(settings.values().extraJson());
+                        + heapBytes(settings.values())
+                        + (settings.alias().isEmpty()
+                                ? 0
+                                : ALIAS_WEIGHT * (STRING_BYTES + heapBytes(settings.subject())));
     }
 
     private static long sum(

@@ -1,14 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.service.schema.state;
 
+import dev.weir.broker.foundation.error.ApiException;
+import dev.weir.broker.foundation.error.MessageSanitizer;
 import dev.weir.broker.service.schema.model.SchemaError;
 import dev.weir.broker.service.schema.model.SchemaMode;
+import dev.weir.broker.service.schema.model.SchemaOption;
 import dev.weir.broker.service.schema.model.SchemaSettings;
 import dev.weir.broker.service.schema.model.SchemaVersion;
 import dev.weir.common.limits.ResourceOwner;
 
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /// Changes the settings of a subject or of the registry, and responds with the previous ones.
@@ -44,17 +48,60 @@ public record SettingsAlteration(
                             + SchemaErrors.scope(subject)
                             + " has versions; delete them, or force the change");
         }
+        var alias = values.option(SchemaOption.ALIAS);
+        if (!alias.isEmpty() && !alias.equals(before.own().option(SchemaOption.ALIAS))) {
+            requireValidAlias(state, alias);
+        }
         return new Accepted<>(
                 records,
                 before,
-                "set compatibility=%s mode=%s normalize=%s for %s"
+                "set compatibility=%s mode=%s normalize=%s%s for %s"
                         .formatted(
                                 text(values.compatibility()),
                                 text(values.mode()),
                                 text(values.normalize()),
+                                optionsText(values),
                                 subject.isEmpty()
                                         ? "the registry"
                                         : "subject \"" + subject + "\""));
+    }
+
+    private void requireValidAlias(RegistryState state, String target) {
+        if (subject.isEmpty() || subject.equals(target)) {
+            throw invalidAlias(target, "an alias needs two different subjects; name both");
+        }
+        if (state.aliasTarget(target).isPresent()) {
+            throw invalidAlias(target, "that subject is an alias too; name its target instead");
+        }
+        // Clients fetch a reference by its subject, so they would get another schema.
+        if (state.subject(subject)
+                .newestFirst(true)
+                .anyMatch(each -> state.referrersOf(each.key()).findAny().isPresent())) {
+            throw invalidAlias(
+                    target,
+                    "schemas refer to its own versions; delete those schemas permanently first");
+        }
+    }
+
+    private ApiException invalidAlias(String target, String cause) {
+        return SchemaError.OPERATION_NOT_PERMITTED.toException(
+                "cannot make %s an alias of %s, because %s"
+                        .formatted(SchemaErrors.scope(subject), SchemaErrors.scope(target), cause));
+    }
+
+    /// Omits metadata and rules, which can contain secrets.
+    private static String optionsText(SchemaSettings values) {
+        return Stream.of(SchemaOption.values())
+                .filter(values.options()::containsKey)
+                .map(
+                        each ->
+                                " "
+                                        + each.key()
+                                        + "="
+                                        + (each.isJson()
+                                                ? "set"
+                                                : MessageSanitizer.quote(values.option(each))))
+                .collect(Collectors.joining());
     }
 
     private SchemaSettings applyTo(SchemaSettings old) {
@@ -64,6 +111,7 @@ public record SettingsAlteration(
                 given.compatibility().or(kept::compatibility),
                 change.clearsMode() ? given.mode() : given.mode().or(old::mode),
                 given.normalize().or(kept::normalize),
+                given.optionsOver(kept),
                 given.extraJson().isEmpty() ? kept.extraJson() : given.extraJson());
     }
 
