@@ -31,6 +31,9 @@ import java.util.List;
                     + " loss is possible if a leader was elected without proof that it had all"
                     + " committed records, or if the metadata quorum was recovered. The cluster's"
                     + " health is degraded until each is acknowledged.",
+            "First restart the Kafka share consumers that ran before the loss. Until it is"
+                + " acknowledged, share groups repeat records so that these consumers cannot accept"
+                + " a new record in place of a lost one.",
             "The command changes no records, and acknowledges only the losses that it lists. A"
                     + " later loss is reported again."
         },

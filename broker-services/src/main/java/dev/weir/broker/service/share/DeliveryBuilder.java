@@ -100,7 +100,11 @@ final class DeliveryBuilder {
                 ? Optional.empty()
                 : Optional.of(
                         new ShareSession.Delivery(
-                                topic, acquisition.partition(), batches, delivered));
+                                topic,
+                                acquisition.partition(),
+                                batches,
+                                delivered,
+                                acquisition.pollSequence()));
     }
 
     /// Returns the acknowledgements for the records that are not in the delivery.

@@ -101,29 +101,41 @@ final class PartitionScan {
 
     private ScanOutcome scan() {
         var log = lookUp(query.start().orElseGet(OffsetQuery.Earliest::new));
-        int epoch = log.leaderEpoch();
-        var version = query.log();
-        if (!version.isReportedIn(epoch)) {
-            var tail = readTail(epoch);
-            version = LogVersion.of(epoch, tail);
-            if (query.start().isPresent()) {
-                return withoutRecords(
-                        log.offset(), log.logStartOffset(), withBatchBefore(log.offset(), version));
-            }
-            long commonEndOffset =
-                    query.log()
-                            .commonEndOffset(
-                                    epoch,
-                                    log.logStartOffset(),
-                                    this::endOfEpoch,
-                                    batch -> hasBatch(tail, batch));
-            requireEpoch(epoch, lookUp(new OffsetQuery.Earliest()).leaderEpoch());
-            if (commonEndOffset < query.offset()) {
-                return new ScanOutcome.Truncated(
-                        commonEndOffset, withBatchBefore(commonEndOffset, version));
-            }
-            version = version.withLastBatch(query.log().lastBatch());
+        if (query.log().isReportedIn(log.leaderEpoch())) {
+            return read(log, query.log());
         }
+        var tail = readTail(log.leaderEpoch());
+        var outcome = validateAndRead(log, tail);
+        return outcome instanceof ScanOutcome.Summary summary
+                ? summary.withLogEndOffset(tail.endOffset())
+                : outcome;
+    }
+
+    private ScanOutcome validateAndRead(ListOffsetsOutcome.Found log, LogTail tail) {
+        int epoch = log.leaderEpoch();
+        var version = LogVersion.of(epoch, tail);
+        if (query.start().isPresent()) {
+            return withoutRecords(
+                    log.offset(), log.logStartOffset(), withBatchBefore(log.offset(), version));
+        }
+        long commonEndOffset =
+                query.log()
+                        .commonEndOffset(
+                                epoch,
+                                log.logStartOffset(),
+                                this::endOfEpoch,
+                                batch -> hasBatch(tail, batch));
+        requireEpoch(epoch, lookUp(new OffsetQuery.Earliest()).leaderEpoch());
+        if (commonEndOffset < query.offset()) {
+            return new ScanOutcome.Truncated(
+                    commonEndOffset, withBatchBefore(commonEndOffset, version));
+        }
+        return read(log, version.withLastBatch(query.log().lastBatch()));
+    }
+
+    private ScanOutcome read(ListOffsetsOutcome.Found log, LogVersion validated) {
+        int epoch = log.leaderEpoch();
+        var version = validated;
         long offset = Math.max(query.offset(), log.logStartOffset());
         if (version.lastBatch().isEmpty() && offset > log.logStartOffset()) {
             version = withBatchBefore(offset, version);

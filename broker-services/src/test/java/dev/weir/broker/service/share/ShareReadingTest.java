@@ -172,7 +172,7 @@ class ShareReadingTest {
     private static DeliveryBuilder builder(Predicate<RecordBatch> fits) {
         return new DeliveryBuilder(
                 new ShareResult.Acquisition(
-                        PARTITION, EPOCH, 100, List.of(new AcquiredRange(0, 9, 1))),
+                        PARTITION, EPOCH, 100, List.of(new AcquiredRange(0, 9, 1)), 1),
                 fits);
     }
 

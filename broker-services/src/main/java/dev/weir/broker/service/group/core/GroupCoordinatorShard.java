@@ -110,7 +110,8 @@ public final class GroupCoordinatorShard
         this.memory = memory;
         this.settings = settings;
         this.shareGroups =
-                new ShareGroupTable(memory, disk, () -> pending, () -> image, leaderEpoch);
+                new ShareGroupTable(
+                        memory, disk, () -> pending, () -> image, partition, leaderEpoch);
     }
 
     @Override

@@ -12,6 +12,7 @@ import dev.weir.broker.service.group.share.core.ShareRecord;
 import dev.weir.broker.service.group.share.core.ShareResult;
 import dev.weir.broker.service.group.share.core.ShareTask;
 import dev.weir.broker.service.group.share.core.StoredShareGroup;
+import dev.weir.common.TopicIdPartition;
 import dev.weir.common.limits.ResourceOwner;
 import dev.weir.metadata.image.ClusterImage;
 
@@ -45,6 +46,7 @@ final class ShareGroupTable {
     private final GroupDiskBudget disk;
     private final Supplier<CoordinatorResult> result;
     private final Supplier<ClusterImage> image;
+    private final TopicIdPartition partition;
     private final SortedMap<String, HostedGroup> groups = new TreeMap<>();
     private final SortedSet<String> dirtyGroups = new TreeSet<>();
     private final DeadlineIndex deadlines = new DeadlineIndex();
@@ -64,11 +66,13 @@ final class ShareGroupTable {
             GroupDiskBudget disk,
             Supplier<CoordinatorResult> result,
             Supplier<ClusterImage> image,
+            TopicIdPartition partition,
             int leaderEpoch) {
         this.memory = memory;
         this.disk = disk;
         this.result = result;
         this.image = image;
+        this.partition = partition;
         this.lastTaskId = (long) leaderEpoch << Integer.SIZE;
     }
 
@@ -231,6 +235,11 @@ final class ShareGroupTable {
         @Override
         public ClusterImage image() {
             return image.get();
+        }
+
+        @Override
+        public TopicIdPartition statePartition() {
+            return partition;
         }
 
         @Override

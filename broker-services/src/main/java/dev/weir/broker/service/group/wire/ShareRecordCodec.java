@@ -54,8 +54,7 @@ final class ShareRecordCodec {
             case ShareRecord.Removed _ -> {
                 return null;
             }
-            case ShareRecord.GroupEpoch(int epoch, boolean expectsReturn) ->
-                    value.setGroupEpoch(epoch).setExpectsReturn(expectsReturn);
+            case ShareRecord.GroupEpoch(int epoch) -> value.setGroupEpoch(epoch);
             case ShareRecord.Member member ->
                     value.setMember(
                             ShareStateValue.Member.newBuilder()
@@ -63,8 +62,7 @@ final class ShareRecordCodec {
                                     .setClientId(member.clientId())
                                     .setHost(member.host())
                                     .setRack(member.rack())
-                                    .addAllTopics(member.topics())
-                                    .setLossesAtJoin(member.lossesAtJoin()));
+                                    .addAllTopics(member.topics()));
             case ShareRecord.Topic topic -> {
                 var message =
                         ShareStateValue.Topic.newBuilder()
@@ -85,7 +83,8 @@ final class ShareRecordCodec {
                                     .setNextOffset(header.nextOffset())
                                     .setLeaderEpoch(header.leaderEpoch())
                                     .setLog(LogVersionCodec.encode(header.log()))
-                                    .setLastLoss(header.lastLoss())
+                                    .setLastLoss(header.abandoned().followsLoss() ? 1 : 0)
+                                    .setUntrackedEndOffset(header.abandoned().untrackedEndOffset())
                                     .setAbandonedEndOffset(header.abandoned().endOffset())
                                     .setAmbiguousEndOffset(header.abandoned().ambiguousEndOffset())
                                     .setRecentAbandonedPerOffset(
@@ -150,8 +149,7 @@ final class ShareRecordCodec {
             return new ShareRecord.Removed(key);
         }
         return switch (key) {
-            case ShareRecord.Key.OfGroup _ ->
-                    new ShareRecord.GroupEpoch(value.getGroupEpoch(), value.getExpectsReturn());
+            case ShareRecord.Key.OfGroup _ -> new ShareRecord.GroupEpoch(value.getGroupEpoch());
             case ShareRecord.Key.OfMember(var memberId) -> {
                 var member = value.getMember();
                 yield new ShareRecord.Member(
@@ -160,8 +158,7 @@ final class ShareRecordCodec {
                         member.getClientId(),
                         member.getHost(),
                         member.getRack(),
-                        List.copyOf(member.getTopicsList()),
-                        member.getLossesAtJoin());
+                        List.copyOf(member.getTopicsList()));
             }
             case ShareRecord.Key.OfTopic(var name) -> {
                 var topic = value.getTopic();
@@ -223,12 +220,15 @@ final class ShareRecordCodec {
                 header.getNextOffset(),
                 header.getLeaderEpoch(),
                 LogVersionCodec.decode(header.hasLog(), header.getLog(), header.getLeaderEpoch()),
-                header.getLastLoss(),
                 new AbandonedDeliveries(
                         header.getAbandonedEndOffset(),
                         header.getAmbiguousEndOffset(),
                         header.getRecentAbandonedPerOffset(),
-                        header.getEarlierAbandonedPerOffset()),
+                        header.getEarlierAbandonedPerOffset(),
+                        header.hasUntrackedEndOffset()
+                                ? header.getUntrackedEndOffset()
+                                : Long.MAX_VALUE,
+                        header.getLastLoss() > 0),
                 header.getOrdered(),
                 totals,
                 header.getLastRemovalMs());

@@ -54,11 +54,13 @@ public interface ShareSession {
     ///   move the positions, but must not change the bytes. They may contain records outside
     ///   `ranges`, and lack compacted ones, which the receiver acknowledges as `GAP`
     /// @param ranges ascending and not empty
+    /// @param pollSequence see [Acknowledgement#pollSequence]
     record Delivery(
             String topic,
             TopicIdPartition partition,
             List<ByteBuffer> batches,
-            List<AcquiredRange> ranges) {}
+            List<AcquiredRange> ranges,
+            long pollSequence) {}
 
     /// Applies acknowledgements, and acquires and reads records. Requires `READ` on the group and
     /// the topics. The caller applies the byte-rate quota.

@@ -53,7 +53,11 @@ final class AcquiredRecords {
 
     /// A record to deliver, which shares no memory with its batch.
     record Entry(
-            String topic, TopicIdPartition partition, ResponseRecord record, int deliveryCount) {}
+            String topic,
+            TopicIdPartition partition,
+            ResponseRecord record,
+            int deliveryCount,
+            long pollSequence) {}
 
     private final List<Entry> entries = new ArrayList<>();
     private final List<Acknowledgement> omitted = new ArrayList<>();
@@ -168,7 +172,13 @@ final class AcquiredRecords {
                 return;
             }
             int deliveryCount = removeBelow(record.offset() + 1).deliveryCount();
-            entries.add(new Entry(fetched.topic(), fetched.partition(), copy, deliveryCount));
+            entries.add(
+                    new Entry(
+                            fetched.topic(),
+                            fetched.partition(),
+                            copy,
+                            deliveryCount,
+                            fetched.pollSequence()));
             responseBytes += bytes;
             objectBytes += (1L + record.headers().size()) * OBJECT_BYTES;
             isFull = responseBytes >= MAX_BYTES || steps >= MAX_STEPS;

@@ -47,10 +47,14 @@ final class DeliveryWindow {
     /// @param firstId the first delivery id of the fetch that acquired them
     /// @param renewal identifies their last renewal; 0 if there was none
     private record LockGroup(
-            TopicIdPartition partition, int deliveryCount, long firstId, long renewal) {
+            TopicIdPartition partition,
+            int deliveryCount,
+            long pollSequence,
+            long firstId,
+            long renewal) {
 
         LockGroup withRenewal(long next) {
-            return new LockGroup(partition, deliveryCount, firstId, next);
+            return new LockGroup(partition, deliveryCount, pollSequence, firstId, next);
         }
     }
 
@@ -59,7 +63,12 @@ final class DeliveryWindow {
         /// Returns a copy that the coordinator refuses, because no record has its delivery count.
         RecordLock invalidated() {
             return new RecordLock(
-                    new LockGroup(group.partition, Integer.MAX_VALUE, group.firstId, group.renewal),
+                    new LockGroup(
+                            group.partition,
+                            Integer.MAX_VALUE,
+                            group.pollSequence,
+                            group.firstId,
+                            group.renewal),
                     offset);
         }
     }
@@ -131,7 +140,13 @@ final class DeliveryWindow {
         var deliveries = new ArrayList<ReceiveUpdate.Delivery>(records.size());
         long firstId = lastId + 1;
         for (var entry : records) {
-            var group = new LockGroup(entry.partition(), entry.deliveryCount(), firstId, 0);
+            var group =
+                    new LockGroup(
+                            entry.partition(),
+                            entry.deliveryCount(),
+                            entry.pollSequence(),
+                            firstId,
+                            0);
             held.put(++lastId, new RecordLock(group, entry.record().offset()));
             deliveries.add(
                     new ReceiveUpdate.Delivery(
@@ -199,7 +214,8 @@ final class DeliveryWindow {
                 first.decision.type(),
                 first.lock.group.deliveryCount,
                 first.decision.delayMs(),
-                first.decision.reason());
+                first.decision.reason(),
+                first.lock.group.pollSequence);
     }
 
     /// Records the results of the submitted acknowledgements.

@@ -116,7 +116,8 @@ public final class ShareEventMessages {
                     ShareAcquisitionMessage.newBuilder()
                             .setPartition(ShareLogMessages.encode(each.partition()))
                             .setLeaderEpoch(each.leaderEpoch())
-                            .setSizeBytes(each.sizeBytes());
+                            .setSizeBytes(each.sizeBytes())
+                            .setPollSequence(each.pollSequence());
             for (var range : each.ranges()) {
                 acquisition.addRanges(
                         ShareRangeMessage.newBuilder()
@@ -171,6 +172,7 @@ public final class ShareEventMessages {
                 .setDeliveryCount(each.deliveryCount())
                 .setDelayMs(each.delayMs())
                 .setReason(each.reason())
+                .setPollSequence(each.pollSequence())
                 .build();
     }
 
@@ -246,7 +248,8 @@ public final class ShareEventMessages {
                             ShareLogMessages.decode(each.getPartition()),
                             each.getLeaderEpoch(),
                             each.getSizeBytes(),
-                            ranges));
+                            ranges,
+                            each.getPollSequence()));
         }
         return new ShareResult.Polled(
                 message.getRefusedList(), acquired, message.getLockDurationMs());
@@ -290,7 +293,8 @@ public final class ShareEventMessages {
                 type,
                 message.getDeliveryCount(),
                 message.getDelayMs(),
-                message.getReason());
+                message.getReason(),
+                message.getPollSequence());
     }
 
     private static SortedSet<TopicIdPartition> partitions(List<GroupPartitionKey> keys) {

@@ -24,6 +24,7 @@ import dev.weir.replica.core.OffsetQuery;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Optional;
+import java.util.OptionalLong;
 
 /// Converts the scans and reads of share groups to and from the messages between nodes. Stateless.
 public final class ShareLogMessages {
@@ -75,6 +76,7 @@ public final class ShareLogMessages {
                     .build();
         }
         var summary = (ScanOutcome.Summary) outcome;
+        summary.logEndOffset().ifPresent(message::setLogEndOffset);
         for (var run : summary.runs()) {
             message.addRuns(
                     ShareRunMessage.newBuilder()
@@ -160,7 +162,13 @@ public final class ShareLogMessages {
                             run.getKeyHashesList()));
         }
         return new ScanOutcome.Summary(
-                runs, message.getNextOffset(), message.getLogStartOffset(), log);
+                runs,
+                message.getNextOffset(),
+                message.getLogStartOffset(),
+                log,
+                message.hasLogEndOffset()
+                        ? OptionalLong.of(message.getLogEndOffset())
+                        : OptionalLong.empty());
     }
 
     static PartitionBatches decode(ShareReadResponse message) {

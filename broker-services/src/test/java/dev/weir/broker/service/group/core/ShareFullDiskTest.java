@@ -39,7 +39,7 @@ class ShareFullDiskTest {
     }
 
     @Test
-    void heartbeatsOfUnknownMembersWriteOnlyOneRecord() {
+    void heartbeatsOfUnknownMembersWriteNothing() {
         session.acquire(1);
         group.electUncleanly(0, 0);
         // The group stops expecting the return of members an hour after the last has expired.
@@ -56,7 +56,7 @@ class ShareFullDiskTest {
         }
 
         assertThat(errors).containsOnly(GroupError.UNKNOWN_MEMBER);
-        assertThat(group.coordinator.log).hasSize(earlierRecords + 1);
+        assertThat(group.coordinator.log).hasSize(earlierRecords);
     }
 
     @Test

@@ -21,7 +21,10 @@ import dev.weir.common.TopicIdPartition;
 import dev.weir.common.config.ConfigScope;
 import dev.weir.log.epoch.LeaderEpochHistory;
 import dev.weir.log.epoch.LeaderEpochHistory.EpochEnd;
+import dev.weir.metadata.image.ClusterImage;
+import dev.weir.metadata.image.RecoveryEpoch;
 import dev.weir.metadata.record.ConfigSet;
+import dev.weir.metadata.record.LossAcknowledged;
 import dev.weir.metadata.record.MetadataRecord;
 import dev.weir.metadata.record.PartitionChanged;
 import dev.weir.metadata.record.PartitionCreated;
@@ -65,6 +68,9 @@ final class ShareGroupFixture {
 
     long logStartOffset;
     boolean answersScans = true;
+
+    /// Whether the coordinator learns of an election only through [#announceLeader].
+    boolean delaysElections;
 
     private LeaderEpochHistory epochs = LeaderEpochHistory.empty().assign(0, 0);
     private int leaderEpoch;
@@ -131,6 +137,7 @@ final class ShareGroupFixture {
     ShareGroupFixture() {
         coordinator.addNode(1, NODE);
         apply(new TopicCreated(PARTITION.topicId(), "t"), newPartition(0));
+        coordinator.createTopic("__consumer_offsets", 1);
         call(heartbeat(0));
     }
 
@@ -197,13 +204,55 @@ final class ShareGroupFixture {
         changeLeader();
     }
 
+    /// Elects a coordinator that has only the first records of the group's log.
+    void truncateState(int keptRecords) {
+        changeStatePartition(1, 1);
+        coordinator.log.subList(keptRecords, coordinator.log.size()).clear();
+        failOver();
+    }
+
+    private void changeStatePartition(int epoch, int unclean) {
+        var state =
+                newPartition(0).state().toBuilder()
+                        .leaderEpoch(epoch)
+                        .partitionEpoch(1)
+                        .uncleanEpoch(unclean)
+                        .build();
+        apply(PartitionChanged.to(GroupFixture.SHARD.topicId(), 0, state));
+    }
+
+    void acknowledgeLoss(TopicIdPartition id) {
+        int epoch = coordinator.image.topics().partition(id).orElseThrow().uncleanEpoch();
+        if (epoch > 0) {
+            apply(new LossAcknowledged(id.topicId(), id.partition(), epoch));
+        }
+    }
+
     void recoverQuorum() {
+        var old = coordinator.image;
+        coordinator.image =
+                new ClusterImage(
+                        RecoveryEpoch.nextFirstOffset(old.offset()),
+                        old.activation(),
+                        old.features(),
+                        old.topics(),
+                        old.brokers(),
+                        old.configs(),
+                        old.security(),
+                        old.nextProducerId());
+        changeStatePartition(RecoveredLeaderEpochs.SKIPPED, 0);
         leaderEpoch += RecoveredLeaderEpochs.SKIPPED;
         changeLeader();
     }
 
     void changeLeader() {
         leaderEpoch++;
+        if (!delaysElections) {
+            announceLeader();
+        }
+    }
+
+    void announceLeader() {
         var state =
                 newPartition(0).state().toBuilder()
                         .leaderEpoch(leaderEpoch)
@@ -329,6 +378,9 @@ final class ShareGroupFixture {
             runs.add(new ScanOutcome.Run(offset, end - offset, 10, true, hashes));
             offset = end;
         }
-        return new ScanOutcome.Summary(runs, offset, logStartOffset, log);
+        var summary = new ScanOutcome.Summary(runs, offset, logStartOffset, log);
+        return query.log().isReportedIn(leaderEpoch)
+                ? summary
+                : summary.withLogEndOffset(keys.size());
     }
 }

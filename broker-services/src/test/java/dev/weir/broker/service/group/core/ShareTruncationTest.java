@@ -19,12 +19,16 @@ import dev.weir.broker.service.group.share.core.ShareGroupSnapshot.Limit;
 import dev.weir.common.RecoveredLeaderEpochs;
 import dev.weir.log.epoch.LeaderEpochHistory;
 import dev.weir.log.epoch.LeaderEpochHistory.EpochEnd;
+import dev.weir.metadata.image.RecoveryAcknowledgement;
 import dev.weir.metadata.record.PartitionCreated;
 import dev.weir.metadata.record.TopicCreated;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 import java.util.List;
@@ -33,9 +37,20 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.UUID;
+import java.util.stream.Stream;
 
 /// Tests that a share group skips no record that has taken the offset of a lost one.
 class ShareTruncationTest {
+
+    private static final int MAX_COPIES = 25;
+
+    /// The ways in which a group loses its knowledge of deliveries.
+    enum StateLoss {
+        TRUNCATED_LOG,
+        EMPTY_LOG,
+        DELETED_OFFSETS,
+        DELETED_GROUP
+    }
 
     private final ShareGroupFixture group = new ShareGroupFixture();
     private final ShareGroupFixture.Session grpc = group.grpcSession();
@@ -83,20 +98,134 @@ class ShareTruncationTest {
         assertOnlySecondAcknowledgementCounts(kafka);
     }
 
+    static Stream<Arguments> stateLosses() {
+        var cases = Stream.<Arguments>builder();
+        for (var loss : StateLoss.values()) {
+            for (boolean precedesElection : List.of(true, false)) {
+                cases.add(Arguments.of(loss, precedesElection, 2, false));
+                cases.add(Arguments.of(loss, precedesElection, 1, true));
+            }
+        }
+        return cases.build();
+    }
+
+    @ParameterizedTest
+    @MethodSource("stateLosses")
+    void forgottenDeliveriesDoNotFinishTheReplacement(
+            StateLoss loss, boolean precedesElection, int copies, boolean joinsAsNew) {
+        int keptRecords = deliverOffsetOne(copies);
+        if (precedesElection) {
+            loseState(loss, keptRecords);
+            replaceOffsetOne();
+        } else {
+            replaceOffsetOne();
+            loseState(loss, keptRecords);
+        }
+        if (joinsAsNew) {
+            joinAsNewMember();
+        }
+
+        for (int i = 0; i < copies; i++) {
+            kafka.acquire(1);
+            assertThat(kafka.tryAcknowledge(ACCEPT, 1, 1)).as("late acknowledgement").isFalse();
+        }
+
+        assertVerifiedAfter(MAX_COPIES - copies, kafka);
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void consumersThatPollOnceAdvanceAfterALossOfState(StateLoss loss) {
+        loseStateAfterElection(loss);
+
+        for (int i = 0; i < MAX_COPIES; i++) {
+            pollOnce("none");
+        }
+        assertThat(group.state().totals().accepted()).isZero();
+        for (int i = 0; i < MAX_COPIES + 2; i++) {
+            pollOnce("none");
+        }
+
+        assertThat(group.state().totals().accepted()).isEqualTo(5);
+        assertThat(group.state().totals().redelivered()).isZero();
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void acknowledgingTheLossEndsTheRepetitions(StateLoss loss) {
+        loseStateAfterElection(loss);
+
+        group.acknowledgeLoss(PARTITION);
+        group.acknowledgeLoss(GroupFixture.SHARD);
+
+        assertThat(kafka.acquire(10)).containsExactly(new AcquiredRange(1, 5, 1));
+        kafka.acknowledge(ACCEPT, 1, 5);
+    }
+
     @Test
-    void membersAreUnverifiedEvenIfTheCoordinatorHasLostTheirDeliveries() {
-        group.append(1, 1);
+    void acknowledgingTheLossKeepsTheStoredBounds() {
+        acquireOffsetOne();
+        replaceOffsetOne();
+
+        group.acknowledgeLoss(PARTITION);
+
+        assertOnlySecondAcknowledgementCounts(kafka);
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void lossOfStateAloneRefusesNothing(StateLoss loss) {
+        loseState(loss, deliverOffsetOne(1));
+
         kafka.acquire(1);
-        var log = group.coordinator.log;
-        int kept = log.size();
-        group.append(1, 1);
-        kafka.acquire(1);
-        log.subList(kept, log.size()).clear();
-        group.failOver();
+        kafka.acknowledge(ACCEPT, 1, 1);
+    }
+
+    @Test
+    void refusalsOfOtherSessionsDoNotRestartAVerification() {
+        loseStateAfterElection(StateLoss.DELETED_GROUP);
+        pollOnce("none");
+
+        assertVerifiedAfter(MAX_COPIES, kafka);
+    }
+
+    @Test
+    void highDeliveryLimitRaisesTheNumberOfCopies() {
+        group.configure("share.delivery.count.limit", 40);
+        deliverOffsetOne(30);
 
         replaceOffsetOne();
 
-        assertOnlySecondAcknowledgementCounts(kafka);
+        assertVerifiedAfter(30, kafka);
+    }
+
+    @Test
+    void replacementIsNotDeliveredBeforeTheMetadataReportsTheElection() {
+        group.delaysElections = true;
+        loseStateAfterElection(StateLoss.DELETED_GROUP);
+        assertThat(kafka.acquire(10)).isEmpty();
+
+        group.announceLeader();
+
+        assertVerifiedAfter(MAX_COPIES, kafka);
+    }
+
+    @Test
+    void lateGrpcAcknowledgementDoesNotFinishALockThatWasNeverReceived() {
+        group.append(1, 1);
+        grpc.acquire(1);
+        long received = grpc.sequence;
+        group.electUncleanly(0, 0);
+        group.append(1, 1);
+        assertThat(grpc.acquire(1)).containsExactly(new AcquiredRange(0, 0, 1));
+        int keptRecords = group.coordinator.log.size();
+        grpc.receivedSequence = received;
+        grpc.poll(ShareDemand.NONE, false);
+
+        group.truncateState(keptRecords);
+
+        var late = new Acknowledgement(PARTITION, 0, 0, ACCEPT, 1, 0, "", received);
+        assertThat(grpc.poll(ShareDemand.NONE, false, late).refused()).containsExactly(0);
     }
 
     @Test
@@ -298,16 +427,14 @@ class ShareTruncationTest {
         group.recoverQuorum();
 
         assertThat(group.coordinator.shard.usedBytes()).isEqualTo(usedBytes);
-        assertThat(group.coordinator.log)
-                .as("ten headers and the group epoch")
-                .hasSize(written + 11);
+        assertThat(group.coordinator.log).hasSize(written + 10);
     }
 
     @Test
     void memberIsVerifiedOnceInEachPartition() {
         recoverQuorumWithTwoPartitions();
 
-        assertThat(acceptAllAndCountRefusals()).isEqualTo(2);
+        assertThat(acceptAllAndCountRefusals()).isEqualTo(2 * MAX_COPIES);
     }
 
     @Test
@@ -317,7 +444,7 @@ class ShareTruncationTest {
         recoverQuorumWithTwoPartitions();
         memory.add(group.scans.get(PARTITION).owner(), 2 << 20);
 
-        assertThat(acceptAllAndCountRefusals()).isGreaterThan(2);
+        assertThat(acceptAllAndCountRefusals()).isGreaterThan(2 * MAX_COPIES);
     }
 
     @Test
@@ -362,14 +489,19 @@ class ShareTruncationTest {
     }
 
     @Test
-    void membersAreUnverifiedAfterAQuorumRecovery() {
+    void membersAreUnverifiedUntilAQuorumRecoveryIsAcknowledged() {
         group.append(1, 1);
         kafka.acquire(1);
 
         group.recoverQuorum();
         group.append(5, 1);
+        assertVerifiedAfter(MAX_COPIES, kafka);
 
-        assertOnlySecondAcknowledgementCounts(kafka);
+        group.apply(RecoveryAcknowledgement.toRecord(1));
+        group.failOver();
+        group.append(1, 1);
+        kafka.acquire(1);
+        kafka.acknowledge(ACCEPT, 6, 6);
     }
 
     @Test
@@ -440,7 +572,47 @@ class ShareTruncationTest {
         assertThat(read.commonEndOffset(4, 10, _ -> sameEpoch, _ -> false)).isEqualTo(90);
     }
 
-    /// Joins after the group has forgotten the member, and has stopped expecting its return.
+    /// Delivers the log's only record, and returns the size of the group's log before that.
+    private int deliverOffsetOne(int copies) {
+        group.configure("share.auto.offset.reset", "earliest");
+        group.logStartOffset = 1;
+        group.append(1, 1);
+        kafka.acquire(1);
+        int records = group.coordinator.log.size();
+        group.append(1, 1);
+        for (int count = 1; count <= copies; count++) {
+            assertThat(kafka.acquire(1)).containsExactly(new AcquiredRange(1, 1, count));
+            group.advance(LOCK_MS);
+            group.call(heartbeat(1));
+        }
+        return records;
+    }
+
+    private void loseStateAfterElection(StateLoss loss) {
+        int keptRecords = deliverOffsetOne(1);
+        replaceOffsetOne();
+        loseState(loss, keptRecords);
+    }
+
+    /// Loses the state, and lets the group start in the partition again.
+    private void loseState(StateLoss loss, int keptRecords) {
+        group.call(heartbeat(-1));
+        switch (loss) {
+            case TRUNCATED_LOG -> group.truncateState(keptRecords);
+            case EMPTY_LOG -> group.truncateState(0);
+            case DELETED_OFFSETS ->
+                    group.call(
+                            new ShareEvent.DeleteOffsets(
+                                    new TreeSet<>(List.of(PARTITION.topicId()))));
+            case DELETED_GROUP ->
+                    group.coordinator.handle(
+                            new GroupEvent.DeleteGroup(group.coordinator.nextCallId()));
+        }
+        group.call(heartbeat(0));
+        group.call(new ShareEvent.Await(kafka.id, demand(1, false), 0));
+    }
+
+    /// Joins long after the group has forgotten the member.
     private void joinAsNewMember() {
         group.call(heartbeat(-1));
         group.advance(86_400_000);
@@ -476,7 +648,7 @@ class ShareTruncationTest {
 
     private int acceptAllAndCountRefusals() {
         int refusals = 0;
-        for (int i = 0; i < 50; i++) {
+        for (int i = 0; i < 20 * (MAX_COPIES + 1); i++) {
             for (var acquired : kafka.poll(demand(1, false), false).acquired()) {
                 long offset = acquired.ranges().getFirst().firstOffset();
                 var accept = Acknowledgement.of(acquired.partition(), offset, offset, ACCEPT);
@@ -502,8 +674,14 @@ class ShareTruncationTest {
     }
 
     private void assertOnlySecondAcknowledgementCounts(ShareGroupFixture.Session session) {
-        assertThat(session.acquire(10)).containsExactly(new AcquiredRange(1, 1, 1));
-        assertThat(session.tryAcknowledge(ACCEPT, 1, 1)).isFalse();
+        assertVerifiedAfter(1, session);
+    }
+
+    private void assertVerifiedAfter(int refusals, ShareGroupFixture.Session session) {
+        for (int i = 0; i < refusals; i++) {
+            assertThat(session.acquire(10)).containsExactly(new AcquiredRange(1, 1, 1));
+            assertThat(session.tryAcknowledge(ACCEPT, 1, 1)).isFalse();
+        }
         assertThat(session.acquire(10)).containsExactly(new AcquiredRange(1, 1, 1));
         session.acknowledge(ACCEPT, 1, 1);
 

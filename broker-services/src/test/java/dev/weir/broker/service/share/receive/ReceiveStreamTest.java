@@ -100,6 +100,7 @@ class ReceiveStreamTest {
 
         var fetch = next(session.fetches);
         assertThat(fetch.acknowledgements()).containsExactly("ACCEPT 0-1", "ACCEPT 3-3");
+        assertThat(fetch.request.acknowledgements()).allMatch(each -> each.pollSequence() == 7);
         assertThat(fetch.request.demand().maxRecords()).isEqualTo(4);
         assertThat(fetch.request.maxWaitMs()).isZero();
         assertThat(transport.updates).allMatch(update -> update.outcomes().isEmpty());
@@ -228,7 +229,7 @@ class ReceiveStreamTest {
         var batch = InMemorySchemas.batch(InMemorySchemas.number(1, 7));
         var fetched =
                 new ShareSession.Delivery(
-                        "t", PARTITION, List.of(batch), List.of(new AcquiredRange(0, 0, 1)));
+                        "t", PARTITION, List.of(batch), List.of(new AcquiredRange(0, 0, 1)), 7);
         start(1);
 
         next(session.fetches).respond(fetched);
@@ -281,7 +282,8 @@ class ReceiveStreamTest {
         for (int i = 0; i < records; i++) {
             builder.tryAppend(0, (byte[]) null, new byte[valueBytes], List.of());
         }
-        return new ShareSession.Delivery("t", PARTITION, List.of(builder.build()), List.of(range));
+        return new ShareSession.Delivery(
+                "t", PARTITION, List.of(builder.build()), List.of(range), 7);
     }
 
     private record Fetch(

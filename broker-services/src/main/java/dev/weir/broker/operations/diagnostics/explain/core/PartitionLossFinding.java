@@ -46,6 +46,10 @@ public final class PartitionLossFinding {
                 image.featureLevel() < FeatureLevels.RECOVERY_LEVEL
                         ? "finalize the upgrade and "
                         : "";
-        return "then " + upgrade + "run 'weir cluster acknowledge-loss" + options + "'";
+        return "restart the Kafka share consumers that ran before the loss, then "
+                + upgrade
+                + "run 'weir cluster acknowledge-loss"
+                + options
+                + "'";
     }
 }

@@ -11,6 +11,8 @@ import dev.weir.common.TopicIdPartition;
 ///   [#DEFAULT_DELAY]
 /// @param reason for `REJECT`: the message of the dead letter; for `UNDELIVERED`: the error of a
 ///   failed read, if any; otherwise empty
+/// @param pollSequence the poll that acquired the records, or 0 for any. After a loss of records,
+///   the offset and the delivery count alone can also match a lock that the session never received
 public record Acknowledgement(
         TopicIdPartition partition,
         long firstOffset,
@@ -18,7 +20,8 @@ public record Acknowledgement(
         Type type,
         int deliveryCount,
         int delayMs,
-        String reason) {
+        String reason,
+        long pollSequence) {
 
     /// Selects the group's retry delay.
     public static final int DEFAULT_DELAY = -1;
@@ -39,10 +42,27 @@ public record Acknowledgement(
         UNDELIVERED
     }
 
+    /// Creates an acknowledgement that names no poll.
+    public Acknowledgement(
+            TopicIdPartition partition,
+            long firstOffset,
+            long lastOffset,
+            Type type,
+            int deliveryCount,
+            int delayMs,
+            String reason) {
+        this(partition, firstOffset, lastOffset, type, deliveryCount, delayMs, reason, 0);
+    }
+
     /// Creates an acknowledgement of the current delivery, with the default delay and no reason.
     public static Acknowledgement of(
             TopicIdPartition partition, long firstOffset, long lastOffset, Type type) {
         return new Acknowledgement(partition, firstOffset, lastOffset, type, 0, DEFAULT_DELAY, "");
+    }
+
+    /// Returns whether this can refer to records that the poll with this sequence number acquired.
+    boolean matchesPoll(long sequence) {
+        return pollSequence == 0 || pollSequence == sequence;
     }
 
     /// Returns whether this is a consumer's decision that does not name its delivery.
@@ -57,6 +77,13 @@ public record Acknowledgement(
                 length < text.length() && Character.isHighSurrogate(text.charAt(length - 1));
         var truncated = text.substring(0, splitsPair ? length - 1 : length);
         return new Acknowledgement(
-                partition, firstOffset, lastOffset, type, deliveryCount, delayMs, truncated);
+                partition,
+                firstOffset,
+                lastOffset,
+                type,
+                deliveryCount,
+                delayMs,
+                truncated,
+                pollSequence);
     }
 }

@@ -16,7 +16,7 @@ final class LockHolder {
     final ShareSessionId id;
 
     /// Null for a gRPC session, and until a poll or a stored lock has named the member.
-    MemberHistories.@Nullable History history;
+    MemberVerifications.@Nullable Proofs proofs;
 
     private final NavigableSet<RecordLock> locks = new TreeSet<>(RecordLock.BY_SEQUENCE);
     private int isolatedLocks;

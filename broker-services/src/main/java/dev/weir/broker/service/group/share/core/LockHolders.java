@@ -46,8 +46,8 @@ final class LockHolders {
     /// Like [#use(ShareSessionId)], for a session whose member id is known.
     LockHolder use(ShareSessionId id, String memberId) {
         var holder = use(id);
-        if (id.isKafka() && holder.history == null) {
-            holder.history = context.histories.retain(memberId, MemberHistories.UNKNOWN);
+        if (id.isKafka() && holder.proofs == null) {
+            holder.proofs = context.verifications.retain(memberId);
         }
         return holder;
     }
@@ -55,8 +55,8 @@ final class LockHolders {
     private void expire(LockHolder holder) {
         if (holder.locks().isEmpty()) {
             sessions.remove(holder.id);
-            if (holder.history != null) {
-                holder.history.release();
+            if (holder.proofs != null) {
+                holder.proofs.release();
             }
             context.host.chargeState(-ShareSizes.SESSION_BYTES);
         } else {

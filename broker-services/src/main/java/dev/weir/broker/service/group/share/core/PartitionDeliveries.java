@@ -183,7 +183,10 @@ final class PartitionDeliveries {
         long offset = acknowledgement.firstOffset();
         int count = acknowledgement.deliveryCount();
         for (var record : records.byOffset.tailMap(offset, true).values()) {
-            boolean isHeld = record.lock != null && record.lock.holder.equals(holder);
+            boolean isHeld =
+                    record.lock != null
+                            && record.lock.holder.equals(holder)
+                            && acknowledgement.matchesPoll(record.lock.status.sequence());
             if (record.offset != offset
                     || !isHeld
                     || (count != 0 && count != record.deliveryCount)) {

@@ -167,14 +167,14 @@ final class PollProcessor {
             var records = partition.deliveries.acquire(holder, status, allowance);
             if (!records.isEmpty()) {
                 partition.lastAcquisition = ++acquisitionCount;
-                acquired.add(toAcquisition(partition, records));
+                acquired.add(toAcquisition(partition, records, poll.sequence()));
             }
         }
         return acquired;
     }
 
     private static ShareResult.Acquisition toAcquisition(
-            SharePartition partition, List<UnfinishedRecord> records) {
+            SharePartition partition, List<UnfinishedRecord> records, long pollSequence) {
         var ranges = new ArrayList<AcquiredRange>();
         long sizeBytes = 0;
         var first = records.getFirst();
@@ -192,6 +192,7 @@ final class PollProcessor {
                 partition.id,
                 partition.validatedEpoch(),
                 Math.clamp(sizeBytes, 0, Integer.MAX_VALUE),
-                ranges);
+                ranges,
+                pollSequence);
     }
 }

@@ -12,7 +12,7 @@ import dev.weir.metadata.record.PartitionState;
 ///
 /// - The *current* epoch is the one in the coordinator's metadata.
 /// - The *validated* epoch is that of the last successful scan, or -1 after a start or a reset. It
-///   exceeds the current epoch while the coordinator's metadata lags behind the leader's.
+///   does not advance beyond the current epoch, whose metadata shows whether records were lost.
 /// - The epoch of the *log* that the offsets refer to equals the validated epoch, except between a
 ///   reset and the next scan. It is then the epoch in which the offset was chosen.
 /// - The *first intact* epoch is the lowest one whose records no unclean election or quorum
@@ -72,6 +72,11 @@ final class PositionValidation {
         return leaderEpoch < Math.max(currentEpoch, validatedEpoch);
     }
 
+    /// Returns whether the coordinator's metadata has yet to report this leader's election.
+    boolean isUnknownLeader(int leaderEpoch) {
+        return leaderEpoch > currentEpoch;
+    }
+
     /// Returns whether the position must be validated now. After a possible loss of records, that
     /// cannot wait for a reader, because the lag and backups also use the position.
     boolean isDue(boolean hasReader) {
@@ -82,10 +87,6 @@ final class PositionValidation {
 
     boolean mayHaveLostRecordsSinceValidation() {
         return precedesLoss(log.leaderEpoch());
-    }
-
-    boolean mayEverHaveLostRecords() {
-        return firstIntactEpoch > 0;
     }
 
     private boolean precedesLoss(int leaderEpoch) {

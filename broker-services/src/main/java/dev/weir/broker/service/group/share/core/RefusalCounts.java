@@ -6,7 +6,7 @@ package dev.weir.broker.service.group.share.core;
 /// byte for each type. That value is also stored. Stateless.
 final class RefusalCounts {
 
-    /// The value at which a count stops.
+    /// The value at which a count stops. No record needs more refusals to be confirmed.
     static final int MAX = 0xff;
 
     private RefusalCounts() {}

@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.service.group.share.core;
 
+import dev.weir.common.RecoveredLeaderEpochs;
 import dev.weir.common.TopicIdPartition;
+import dev.weir.metadata.image.RecoveryAcknowledgement;
 
 import java.util.Map;
 import java.util.Optional;
@@ -19,7 +21,7 @@ final class ShareContext {
     final String group;
     final ShareGroupHost host;
     final ShareTimers timers = new ShareTimers();
-    final MemberHistories histories;
+    final MemberVerifications verifications;
 
     /// The partitions that the next [ShareGroup#drain] has to visit.
     final SortedSet<TopicIdPartition> dirtyPartitions = new TreeSet<>();
@@ -31,7 +33,7 @@ final class ShareContext {
     ShareContext(String group, ShareGroupHost host) {
         this.group = group;
         this.host = host;
-        histories = new MemberHistories(host);
+        verifications = new MemberVerifications(host);
     }
 
     long nowMs() {
@@ -40,6 +42,22 @@ final class ShareContext {
 
     long wallMs() {
         return host.time().wallMs();
+    }
+
+    /// Returns whether a partition may have lost records in an unclean election or a quorum
+    /// recovery that no operator has acknowledged.
+    boolean hasUnacknowledgedLoss(TopicIdPartition id) {
+        var image = host.image();
+        var state = image.topics().partition(id).orElse(null);
+        return state != null
+                && (state.hasUnacknowledgedLoss()
+                        || (RecoveredLeaderEpochs.mayFollowRecovery(state.leaderEpoch())
+                                && RecoveryAcknowledgement.pendingEpoch(image).isPresent()));
+    }
+
+    /// Returns whether the partition that stores the group has an unacknowledged loss.
+    boolean mayHaveLostState() {
+        return hasUnacknowledgedLoss(host.statePartition());
     }
 
     void writeTombstone(ShareRecord.Key key) {

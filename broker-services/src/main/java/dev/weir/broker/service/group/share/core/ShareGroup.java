@@ -157,9 +157,6 @@ public final class ShareGroup {
                             heartbeat.topics().orElse(Collections.emptySortedSet()),
                             growthBytes.getAsLong());
         }
-        if (exists && error.isPresent()) {
-            members.onRefused(error.get());
-        }
         error.ifPresentOrElse(
                 found -> host.reject(callId, found),
                 () -> host.respond(callId, members.onHeartbeat(heartbeat)));
@@ -178,7 +175,7 @@ public final class ShareGroup {
         if (!exists) {
             exists = true;
             host.chargeState(ShareSizes.GROUP_BYTES);
-            host.write(new ShareRecord.GroupEpoch(0, false));
+            host.write(new ShareRecord.GroupEpoch(0));
             host.keepOrder();
         }
         if (topics.subscribe(names)) {
@@ -202,7 +199,6 @@ public final class ShareGroup {
         }
         var error = subscribe(names, growthBytes);
         if (error.isEmpty()) {
-            context.histories.invalidateAll();
             offsets.forEach(topics::reset);
             waiters.onPartitionsAdded();
         }
@@ -213,7 +209,6 @@ public final class ShareGroup {
         if (!members.isEmpty()) {
             return Optional.of(ShareGroupError.GROUP_NOT_EMPTY);
         }
-        context.histories.invalidateAll();
         topicIds.forEach(topics::delete);
         removeResendOffsets(id -> topicIds.contains(id.topicId()));
         return Optional.empty();

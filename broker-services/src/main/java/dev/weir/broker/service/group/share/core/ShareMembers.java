@@ -15,33 +15,22 @@ import java.util.TreeMap;
 /// The members of a share group and their epochs. Every member may read all partitions of its
 /// topics, so there is no rebalance: an epoch only tells a member that its assignment has changed.
 ///
-/// A member that was removed joins again like a new one, but may still hold lost records. A list of
-/// such members could be filled with invented ids. While the group *expects a return*, it instead
-/// gives every joining member an [unknown history][MemberHistories#UNKNOWN].
-///
 /// Not thread-safe.
 final class ShareMembers {
-
-    /// The least time for which the group expects a removed member to join again.
-    private static final int MIN_RETURN_TIMEOUT_MS = 3_600_000;
 
     /// @param assignment the last one returned; null if an earlier coordinator returned it
     private record Member(
             ShareRecord.Member stored,
             @Nullable List<ShareResult.AssignedTopic> assignment,
             ShareTimers.Timer session,
-            MemberHistories.History history) {}
+            MemberVerifications.Proofs proofs) {}
 
     private final ShareContext context;
     private final SortedMap<String, Member> members = new TreeMap<>();
-    private final ShareTimers.Timer returnTimeout;
     private int groupEpoch;
 
     ShareMembers(ShareContext context) {
         this.context = context;
-        returnTimeout = context.timers.create(this::writeGroup);
-        // A member that was removed earlier can join again without first being refused.
-        context.histories.setLossListener(this::expectReturn);
     }
 
     boolean isEmpty() {
@@ -54,46 +43,11 @@ final class ShareMembers {
 
     void restoreGroup(ShareRecord.GroupEpoch stored) {
         groupEpoch = Math.max(groupEpoch, stored.epoch());
-        if (stored.expectsReturn()) {
-            restartReturnTimeout();
-        }
     }
 
     void restore(ShareRecord.Member stored) {
         groupEpoch = Math.max(groupEpoch, stored.epoch());
-        context.histories.restoreLossCount(stored.lossesAtJoin());
-        put(stored, null, context.histories.retain(stored.memberId(), stored.lossesAtJoin()));
-    }
-
-    private void writeGroup() {
-        context.host.write(new ShareRecord.GroupEpoch(groupEpoch, expectsReturn()));
-    }
-
-    private boolean expectsReturn() {
-        return returnTimeout.dueMs() != ShareTimers.NEVER;
-    }
-
-    /// The timeout exceeds the time that a consumer may take for a record.
-    private void restartReturnTimeout() {
-        long timeoutMs = Math.max(MIN_RETURN_TIMEOUT_MS, 2L * context.config.lockDurationMs);
-        returnTimeout.set(context.nowMs() + timeoutMs);
-    }
-
-    private void expectReturn() {
-        boolean isStored = expectsReturn();
-        restartReturnTimeout();
-        if (!isStored) {
-            writeGroup();
-            context.host.keepOrder();
-        }
-    }
-
-    /// Handles the refusal of a heartbeat. `UNKNOWN_MEMBER` makes its sender join again, and other
-    /// errors, such as that of a full group, can delay its return.
-    void onRefused(ShareGroupError error) {
-        if (error == ShareGroupError.UNKNOWN_MEMBER || expectsReturn()) {
-            expectReturn();
-        }
+        put(stored, null);
     }
 
     /// Returns an error if the sender of a heartbeat may not join or stay.
@@ -116,10 +70,7 @@ final class ShareMembers {
     OptionalLong growthBytes(ShareEvent.Heartbeat heartbeat) {
         var member = members.get(heartbeat.memberId());
         var before = member == null ? null : member.stored;
-        var after =
-                before == null
-                        ? updated(heartbeat, 0, 0)
-                        : updated(heartbeat, before.epoch(), before.lossesAtJoin());
+        var after = updated(heartbeat, before == null ? 0 : before.epoch());
         return after.equals(before)
                 ? OptionalLong.empty()
                 : OptionalLong.of(ShareSizes.onHeap(after) - ShareSizes.onHeap(before));
@@ -128,12 +79,7 @@ final class ShareMembers {
     /// Applies a valid heartbeat that joins or stays.
     ShareResult.Membership onHeartbeat(ShareEvent.Heartbeat heartbeat) {
         var before = members.get(heartbeat.memberId());
-        var history = before == null ? retainAtJoin(heartbeat.memberId()) : before.history;
-        var stored =
-                updated(
-                        heartbeat,
-                        before == null ? 0 : before.stored.epoch(),
-                        history.lossesAtJoin());
+        var stored = updated(heartbeat, before == null ? 0 : before.stored.epoch());
         var assignment =
                 stored.topics().stream()
                         .flatMap(name -> context.host.image().topics().topic(name).stream())
@@ -141,20 +87,15 @@ final class ShareMembers {
                         .toList();
         if (before == null || !assignment.equals(before.assignment)) {
             groupEpoch++;
-            writeGroup();
-            stored = updated(heartbeat, groupEpoch, history.lossesAtJoin());
+            context.host.write(new ShareRecord.GroupEpoch(groupEpoch));
+            stored = updated(heartbeat, groupEpoch);
         }
         if (before == null || !stored.equals(before.stored)) {
             context.host.write(stored);
         }
-        put(stored, assignment, history);
+        put(stored, assignment);
         return new ShareResult.Membership(
                 stored.epoch(), context.config.heartbeatIntervalMs(), assignment);
-    }
-
-    private MemberHistories.History retainAtJoin(String memberId) {
-        long losses = expectsReturn() ? MemberHistories.UNKNOWN : context.histories.lossCount();
-        return context.histories.retain(memberId, losses);
     }
 
     private static ShareResult.AssignedTopic toAssignment(TopicImage topic) {
@@ -162,8 +103,7 @@ final class ShareMembers {
                 topic.name(), topic.topicId(), topic.partitions().size());
     }
 
-    private ShareRecord.Member updated(
-            ShareEvent.Heartbeat heartbeat, int epoch, long lossesAtJoin) {
+    private ShareRecord.Member updated(ShareEvent.Heartbeat heartbeat, int epoch) {
         var before = members.get(heartbeat.memberId());
         List<String> topics = before == null ? List.of() : before.stored.topics();
         return new ShareRecord.Member(
@@ -174,20 +114,18 @@ final class ShareMembers {
                 before != null && heartbeat.rack().isEmpty()
                         ? before.stored.rack()
                         : heartbeat.rack(),
-                heartbeat.topics().isPresent() ? List.copyOf(heartbeat.topics().get()) : topics,
-                lossesAtJoin);
+                heartbeat.topics().isPresent() ? List.copyOf(heartbeat.topics().get()) : topics);
     }
 
     private void put(
-            ShareRecord.Member stored,
-            @Nullable List<ShareResult.AssignedTopic> assignment,
-            MemberHistories.History history) {
+            ShareRecord.Member stored, @Nullable List<ShareResult.AssignedTopic> assignment) {
         var memberId = stored.memberId();
         var before = members.get(memberId);
         var session =
                 before == null ? context.timers.create(() -> remove(memberId)) : before.session;
         session.set(context.nowMs() + context.config.sessionTimeoutMs());
-        members.put(memberId, new Member(stored, assignment, session, history));
+        var proofs = before == null ? context.verifications.retain(memberId) : before.proofs;
+        members.put(memberId, new Member(stored, assignment, session, proofs));
         context.host.chargeState(
                 ShareSizes.onHeap(stored)
                         - (before == null ? 0 : ShareSizes.onHeap(before.stored)));
@@ -197,10 +135,7 @@ final class ShareMembers {
     void remove(String memberId) {
         var member = members.remove(memberId);
         if (member != null) {
-            if (member.history.precedesLastLoss()) {
-                expectReturn();
-            }
-            member.history.release();
+            member.proofs.release();
             member.session.cancel();
             context.writeTombstone(member.stored.key());
             context.host.chargeState(-ShareSizes.onHeap(member.stored));

@@ -152,17 +152,22 @@ final class SharePartition {
             return;
         }
         markDirty();
-        var outdated = "a former leader of the partition responded";
         switch (outcome) {
             case ScanOutcome.Failed(var cause) -> scans.fail(cause);
-            case ScanOutcome.Truncated(_, var version)
-                    when validation.isFormerLeader(version.leaderEpoch()) ->
-                    scans.fail(outdated);
-            case ScanOutcome.Truncated(long offset, var version) -> truncate(offset, version);
-            case ScanOutcome.Summary summary
-                    when validation.isFormerLeader(summary.leaderEpoch()) ->
-                    scans.fail(outdated);
-            case ScanOutcome.Summary summary -> onSummary(summary);
+            case ScanOutcome.Truncated(long offset, var version) ->
+                    ifFromCurrentLeader(version, () -> truncate(offset, version));
+            case ScanOutcome.Summary summary ->
+                    ifFromCurrentLeader(summary.log(), () -> onSummary(summary));
+        }
+    }
+
+    /// Applies the outcome of a scan. That of an unknown leader is ignored, because its election
+    /// may have been unclean. [#updateLeader] then repeats the scan.
+    private void ifFromCurrentLeader(LogVersion version, Runnable apply) {
+        if (validation.isFormerLeader(version.leaderEpoch())) {
+            scans.fail("a former leader of the partition responded");
+        } else if (!validation.isUnknownLeader(version.leaderEpoch())) {
+            apply.run();
         }
     }
 
@@ -176,8 +181,8 @@ final class SharePartition {
                 nextOffset == NO_POSITION ? 0 : Math.max(0, summary.logStartOffset() - nextOffset);
         deliveries.removeBelow(summary.logStartOffset(), unscanned);
         nextOffset = Math.max(nextOffset, admit(summary, storable));
-        // If the coordinator's log has lost records too, members may have read beyond this
-        // position.
+        summary.logEndOffset().ifPresent(deliveries.unverified::onLogEnd);
+        // Members may have read beyond this position before a reset or a loss of the group's state.
         if (validation.mayHaveLostRecordsSinceValidation()) {
             deliveries.unverified.onLoss();
         }
@@ -281,6 +286,7 @@ final class SharePartition {
     private void writeAbandoned() {
         var abandoned = deliveries.unverified.abandoned();
         if (storedHeader.nextOffset() != NO_POSITION
+                && abandoned.endOffset() > 0
                 && !abandoned.equals(storedHeader.abandoned())) {
             storedHeader = storedHeader.withAbandoned(abandoned);
             context.host.write(storedHeader);
@@ -296,7 +302,6 @@ final class SharePartition {
                         nextOffset,
                         validation.validatedEpoch(),
                         validation.log(),
-                        deliveries.unverified.lastLoss(),
                         deliveries.unverified.abandoned(),
                         records.isOrdered(),
                         deliveries.totals(),

@@ -43,9 +43,7 @@ public sealed interface ShareRecord {
     record Removed(Key key) implements ShareRecord {}
 
     /// The highest epoch that a member has received. Every group has this record.
-    ///
-    /// @param expectsReturn whether a removed member may be about to join again
-    record GroupEpoch(int epoch, boolean expectsReturn) implements ShareRecord {
+    record GroupEpoch(int epoch) implements ShareRecord {
         @Override
         public Key key() {
             return new Key.OfGroup();
@@ -53,16 +51,13 @@ public sealed interface ShareRecord {
     }
 
     /// A member, with the sorted names of the topics that it subscribes to.
-    ///
-    /// @param lossesAtJoin see [MemberHistories]
     record Member(
             String memberId,
             int epoch,
             String clientId,
             String host,
             String rack,
-            List<String> topics,
-            long lossesAtJoin)
+            List<String> topics)
             implements ShareRecord {
         @Override
         public Key key() {
@@ -109,7 +104,6 @@ public sealed interface ShareRecord {
     /// @param stateEpoch rises with each reset
     /// @param leaderEpoch the last leader epoch in which `nextOffset` was validated, or -1
     /// @param log the log that the offsets refer to
-    /// @param lastLoss see [UnverifiedMembers#lastLoss]
     /// @param isOrdered whether all unfinished records are delivered in order per key
     record Header(
             TopicIdPartition partition,
@@ -117,7 +111,6 @@ public sealed interface ShareRecord {
             long nextOffset,
             int leaderEpoch,
             LogVersion log,
-            long lastLoss,
             AbandonedDeliveries abandoned,
             boolean isOrdered,
             Totals totals,
@@ -133,8 +126,7 @@ public sealed interface ShareRecord {
                     offset,
                     -1,
                     LogVersion.inEpoch(chosenInEpoch),
-                    0,
-                    AbandonedDeliveries.NONE,
+                    AbandonedDeliveries.UNTRACKED,
                     false,
                     new Totals(0, 0, 0, 0, 0),
                     0);
@@ -147,7 +139,6 @@ public sealed interface ShareRecord {
                     nextOffset,
                     leaderEpoch,
                     log,
-                    lastLoss,
                     changed,
                     isOrdered,
                     totals,

@@ -38,11 +38,13 @@ public sealed interface ShareResult {
     /// @param leaderEpoch the partition's leader epoch in which the offsets are known to be valid
     /// @param sizeBytes the estimated stored size of the records
     /// @param ranges ascending and not empty
+    /// @param pollSequence see [Acknowledgement#pollSequence]
     record Acquisition(
             TopicIdPartition partition,
             int leaderEpoch,
             int sizeBytes,
-            List<AcquiredRange> ranges) {}
+            List<AcquiredRange> ranges,
+            long pollSequence) {}
 
     /// The end of a wait.
     ///

@@ -2,6 +2,7 @@
 package dev.weir.broker.service.group.share.core;
 
 import dev.weir.broker.service.group.share.core.ShareRecord.Status;
+import dev.weir.common.TopicIdPartition;
 
 import org.jspecify.annotations.Nullable;
 
@@ -20,8 +21,11 @@ import java.util.TreeMap;
 /// send it at any later time, or discard it.
 ///
 /// Every member is therefore *unverified* at the offsets that [AbandonedDeliveries] reports as
-/// ambiguous. The coordinator's own log may have lost deliveries too, so a member that may have
-/// joined before the loss is unverified at all offsets; see [MemberHistories].
+/// ambiguous. Those bounds can be incomplete: the group or its offsets may have been deleted, or
+/// the coordinator's own log may have lost records. Wherever the group cannot rule that out, it
+/// assumes the highest count. The assumption ends when an operator, who has restarted the
+/// consumers, acknowledges the loss. It depends on the cluster metadata, which outlives the group's
+/// state.
 ///
 /// An unverified member's acknowledgement is refused, and the record is delivered again, until
 /// there are more equal acknowledgements than lost records can explain:
@@ -35,6 +39,11 @@ import java.util.TreeMap;
 final class UnverifiedMembers {
 
     private static final int NO_PROOFS = -1;
+
+    /// The most copies of one lost record that all consumers together are assumed to hold, unless
+    /// the delivery limit is higher. Each copy takes a delivery, so this allows for five times the
+    /// default limit, as after several resets. Without a maximum, no record could be confirmed.
+    private static final int MAX_HELD_COPIES = 25;
 
     /// A record whose acknowledgement was refused, and the lock under which its session holds it.
     ///
@@ -57,14 +66,13 @@ final class UnverifiedMembers {
     }
 
     private final ShareContext context;
-    private final MemberHistories histories;
+    private final TopicIdPartition partition;
     private final PositionValidation validation;
 
     /// Not stored: a new coordinator refuses one more acknowledgement instead.
     private final Map<ShareSessionId, Repetition> repetitions = new TreeMap<>();
 
     private AbandonedDeliveries abandoned;
-    private long lastLoss;
 
     /// Whether the latest verification ended because its session gave up the record.
     private boolean wasVerificationIncomplete;
@@ -76,10 +84,8 @@ final class UnverifiedMembers {
             ShareContext context, PositionValidation validation, ShareRecord.Header header) {
         this.context = context;
         this.validation = validation;
-        histories = context.histories;
+        partition = header.partition();
         abandoned = header.abandoned();
-        lastLoss = header.lastLoss();
-        histories.restoreLossCount(lastLoss);
     }
 
     AbandonedDeliveries abandoned() {
@@ -100,41 +106,45 @@ final class UnverifiedMembers {
         }
     }
 
-    /// Returns the number of the partition's last loss of records, or 0 if the group has seen none.
-    long lastLoss() {
-        return lastLoss;
+    /// Notes the end offset of the current leader's log. Consumers can hold records beyond it only
+    /// if the partition has lost them.
+    void onLogEnd(long logEndOffset) {
+        if (!context.hasUnacknowledgedLoss(partition)) {
+            abandoned = abandoned.trackedFrom(logEndOffset);
+        }
     }
 
     /// Returns whether a session's member is unverified at an offset, and thus at all lower ones.
     /// That of a gRPC session never is, because its node knows which delivery an acknowledgement
     /// refers to.
     boolean contains(LockHolder holder, long offset) {
-        var history = holder.history;
-        return history != null
-                && (abandoned.maxLateAcknowledgements(offset) > 0 || mayPrecedeLoss(history))
-                && (proofIndex == NO_PROOFS || !history.hasProof(proofIndex));
+        var proofs = holder.proofs;
+        return proofs != null
+                && (proofIndex == NO_PROOFS || !proofs.contains(proofIndex))
+                && maxLateAcknowledgements(offset) > 0;
     }
 
-    private boolean mayPrecedeLoss(MemberHistories.History history) {
-        return (lastLoss > 0 || validation.mayEverHaveLostRecords())
-                && history.lossesAtJoin() < lastLoss;
+    /// Returns how many acknowledgements of an offset can be meant for lost records.
+    private int maxLateAcknowledgements(long offset) {
+        int highest = Math.clamp(context.config.deliveryLimit, MAX_HELD_COPIES, RefusalCounts.MAX);
+        return mayLackLostDeliveries(offset)
+                ? highest
+                : Math.min(highest, abandoned.maxLateAcknowledgements(offset));
+    }
+
+    /// Returns whether a consumer may hold a lost record at this offset that the bounds omit.
+    private boolean mayLackLostDeliveries(long offset) {
+        if (context.hasUnacknowledgedLoss(partition)) {
+            return offset < abandoned.untrackedEndOffset() || context.mayHaveLostState();
+        }
+        // A scan can also find a truncation that the metadata does not report.
+        return abandoned.followsLoss() && context.mayHaveLostState();
     }
 
     /// Returns whether one more acknowledgement of this type proves that a consumer has decided so
-    /// about the current record. Only the delivery limit bounds deliveries that the coordinator has
-    /// lost.
-    private boolean isConfirmed(
-            LockHolder holder, UnfinishedRecord record, Acknowledgement.Type type) {
-        int unknown =
-                mayPrecedeLoss(Objects.requireNonNull(holder.history))
-                        ? context.config.deliveryLimit
-                        : 0;
-        int required =
-                Math.clamp(
-                        unknown,
-                        abandoned.maxLateAcknowledgements(record.offset),
-                        RefusalCounts.MAX);
-        return RefusalCounts.get(record.refusals, type) >= required;
+    /// about the current record.
+    private boolean isConfirmed(UnfinishedRecord record, Acknowledgement.Type type) {
+        return RefusalCounts.get(record.refusals, type) >= maxLateAcknowledgements(record.offset);
     }
 
     /// Selects the records that a session may acquire together. An unverified member gets one,
@@ -165,7 +175,6 @@ final class UnverifiedMembers {
     void onLoss() {
         repetitions.clear();
         abandoned = abandoned.afterLoss();
-        lastLoss = histories.nextLoss();
         proofIndex = NO_PROOFS;
     }
 
@@ -187,7 +196,7 @@ final class UnverifiedMembers {
             if (repetition.type != type) {
                 // A client that closes can release a repetition that it has only prefetched.
                 wasVerificationIncomplete = true;
-            } else if (repetition.refusals >= abandoned.maxLateAcknowledgements(record.offset)) {
+            } else if (repetition.refusals >= maxLateAcknowledgements(record.offset)) {
                 verify(holder);
                 return true;
             } else {
@@ -195,9 +204,11 @@ final class UnverifiedMembers {
                         holder.id,
                         new Repetition(
                                 record, record.status, type, repetition.refusals + 1, false));
+                // Confirming the record now would restart the verification with the next one.
+                return false;
             }
         }
-        if (acknowledged.stream().allMatch(record -> isConfirmed(holder, record, type))) {
+        if (acknowledged.stream().allMatch(record -> isConfirmed(record, type))) {
             return true;
         }
         var first = acknowledged.getFirst();
@@ -209,9 +220,9 @@ final class UnverifiedMembers {
         repetitions.remove(holder.id);
         wasVerificationIncomplete = false;
         if (proofIndex == NO_PROOFS) {
-            proofIndex = histories.nextProofIndex();
+            proofIndex = context.verifications.nextProofIndex();
         }
-        Objects.requireNonNull(holder.history).addProof(proofIndex);
+        Objects.requireNonNull(holder.proofs).add(proofIndex);
     }
 
     /// Ends a session's repetition if it is of this record, and returns whether it was.
