@@ -30,13 +30,14 @@ abstract class ObservedGroupShard
     private final GroupCoordinatorShard shard;
 
     ObservedGroupShard(GroupCoordinatorSettings settings) {
-        this(settings, new GroupMemoryBudget(Long.MAX_VALUE));
+        this(settings, new GroupMemoryBudget(Long.MAX_VALUE), new UUID(0, 0));
     }
 
-    ObservedGroupShard(GroupCoordinatorSettings settings, GroupMemoryBudget memory) {
+    ObservedGroupShard(
+            GroupCoordinatorSettings settings, GroupMemoryBudget memory, UUID offsetsTopicId) {
         shard =
                 new GroupCoordinatorShard(
-                        settings, memory, new TopicIdPartition(new UUID(0, 0), 0), 0);
+                        settings, memory, new TopicIdPartition(offsetsTopicId, 0), 0);
     }
 
     final List<ShareGroupSnapshot> shareGroups() {

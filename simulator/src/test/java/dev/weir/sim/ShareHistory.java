@@ -39,6 +39,7 @@ final class ShareHistory {
     record Drained(List<ShareTask.CopyDeadLetters> copies, long atMs) implements Entry {}
 
     private final List<Entry> entries = new ArrayList<>();
+    private final List<List<Entry>> lostBranches = new ArrayList<>();
     private final Map<Long, GroupEffect> responses = new HashMap<>();
     private final Map<Long, ShareEvent.Poll> pollsOfDeposed = new HashMap<>();
     private final IdentityHashMap<Acknowledgement, Integer> readEpochs = new IdentityHashMap<>();
@@ -54,6 +55,17 @@ final class ShareHistory {
 
     List<Entry> entries() {
         return entries;
+    }
+
+    /// Returns the entries as they were before each [#rollBack].
+    List<List<Entry>> lostBranches() {
+        return lostBranches;
+    }
+
+    /// Continues after the first `size` entries, because the effects of the others are lost.
+    void rollBack(int size) {
+        lostBranches.add(List.copyOf(entries));
+        entries.subList(size, entries.size()).clear();
     }
 
     @Nullable GroupEffect responseTo(Request request) {

@@ -12,9 +12,10 @@ import dev.weir.common.TopicIdPartition;
 import org.jspecify.annotations.Nullable;
 
 import java.util.ArrayList;
-import java.util.EnumSet;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.IdentityHashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -33,11 +34,12 @@ import java.util.Set;
 ///   valid, even after a failover. The exception is a Kafka acknowledgement after an unclean
 ///   election, whose records may be delivered again.
 /// - `REPLACED`: a member's acknowledgement never finishes or releases another record than the one
-///   that it has read, unless a member that has read the current record has decided the same.
+///   that it has read, unless a member that has read the current record has decided the same. Each
+///   such refused decision excuses one acknowledgement.
 /// - `ORDER`: with order per key, a record is acquired only after the earlier ones of its key are
 ///   finished.
 /// - `COUNT`: the delivery count includes every delivery, excludes responses that are known to be
-///   lost, and stays within the limit.
+///   lost, and stays within the limit. A repetition after a refusal keeps the count.
 /// - `DELAY`: no record is acquired during the retry delay that follows its release.
 /// - `DEAD`: only a record that was rejected or has reached the limit becomes a dead letter.
 /// - `OFFSET`: an acquired offset is that of a record in the reported leader epoch.
@@ -49,8 +51,14 @@ final class ShareInvariantChecker {
         final List<ShareHistory.Request> requests = new ArrayList<>();
 
         /// The refused decisions of members that have read this record.
-        final Set<Acknowledgement.Type> refusedDecisions =
-                EnumSet.noneOf(Acknowledgement.Type.class);
+        final Set<Acknowledgement> refusedDecisions =
+                Collections.newSetFromMap(new IdentityHashMap<>());
+
+        /// The confirmed acknowledgements that were meant for a replaced record.
+        final List<Acknowledgement> excused = new ArrayList<>();
+
+        /// The last call that refused a decision while the lock was certainly valid.
+        long refusedInCallId;
 
         /// The poll that last acquired the record; null once that lock has certainly ended.
         ShareEvent.@Nullable Poll holder;
@@ -103,8 +111,8 @@ final class ShareInvariantChecker {
     }
 
     /// Checks all invariants except `LOST`.
-    void checkHistory() {
-        for (var entry : history.entries()) {
+    void checkHistory(List<ShareHistory.Entry> entries) {
+        for (var entry : entries) {
             switch (entry) {
                 case ShareHistory.Request request -> onRequest(request);
                 case ShareHistory.Unfenced(var incarnations) -> {
@@ -202,13 +210,7 @@ final class ShareInvariantChecker {
             if (isHolder
                     && isAmbiguous(acknowledgement)
                     && (result == null || result.refused().contains(i))) {
-                for (var record : meant) {
-                    record.mayBeRepeated = true;
-                    if (hasRead(record, acknowledgement)) {
-                        record.refusedDecisions.add(acknowledgement.type());
-                    }
-                    onUndelivered(record, false);
-                }
+                meant.forEach(record -> onPossiblyRefused(record, acknowledgement, request));
             }
             if (result != null && result.refused().contains(i)) {
                 counters.refusals++;
@@ -254,14 +256,25 @@ final class ShareInvariantChecker {
                         <= nowMs;
     }
 
-    private void checkIdentity(Progress record, Acknowledgement acknowledgement) {
-        require(
-                acknowledgement.type() == Acknowledgement.Type.RENEW
-                        || hasRead(record, acknowledgement)
-                        || record.refusedDecisions.contains(acknowledgement.type()),
-                "REPLACED",
-                record,
-                "got the acknowledgement of the record that it has replaced");
+    private void onPossiblyRefused(
+            Progress record, Acknowledgement acknowledgement, ShareHistory.Request request) {
+        record.mayBeRepeated = true;
+        if (isLocked(record)) {
+            record.refusedInCallId = request.callId();
+        }
+        if (hasRead(record, acknowledgement)) {
+            record.refusedDecisions.add(acknowledgement);
+        }
+        onUndelivered(record, false);
+    }
+
+    /// Returns whether a member that has read the record has made this decision.
+    private boolean isJustified(Progress record, Acknowledgement acknowledgement) {
+        var type = acknowledgement.type();
+        return type == Acknowledgement.Type.RENEW
+                || hasRead(record, acknowledgement)
+                || record.refusedDecisions.stream().filter(each -> each.type() == type).count()
+                        > record.excused.stream().filter(each -> each.type() == type).count();
     }
 
     private boolean hasRead(Progress record, Acknowledgement acknowledgement) {
@@ -273,11 +286,20 @@ final class ShareInvariantChecker {
                                 .find(record.item.offset, readEpoch));
     }
 
+    /// Returns whether the record is the lost one, and the member has read its replacement. A
+    /// truncation of the offsets log can bring back such a lock, whose end skips nothing.
+    private boolean isLostBeforeRead(Progress record, Acknowledgement acknowledgement) {
+        var readEpoch = history.readEpochOf(acknowledgement);
+        return readEpoch != null && record.item.isTruncatedIn(readEpoch);
+    }
+
     private static boolean isMeant(Progress record, Acknowledgement acknowledgement) {
         return record.holder != null
                 && record.item.partition.equals(acknowledgement.partition())
                 && record.item.offset >= acknowledgement.firstOffset()
                 && record.item.offset <= acknowledgement.lastOffset()
+                && (acknowledgement.pollSequence() == 0
+                        || acknowledgement.pollSequence() == record.holder.sequence())
                 && (acknowledgement.deliveryCount() == 0
                         || acknowledgement.deliveryCount() == record.count);
     }
@@ -299,8 +321,20 @@ final class ShareInvariantChecker {
 
     private void onAcknowledged(
             Progress record, Acknowledgement acknowledgement, boolean isConfirmed) {
+        if (!isJustified(record, acknowledgement) && !isLostBeforeRead(record, acknowledgement)) {
+            require(
+                    !isConfirmed,
+                    "REPLACED",
+                    record,
+                    "got the acknowledgement of the record that it has replaced");
+            // If it has taken effect without a response, the record is reported as `LOST`.
+            unlock(record, false);
+            return;
+        }
         if (isConfirmed) {
-            checkIdentity(record, acknowledgement);
+            if (!hasRead(record, acknowledgement)) {
+                record.excused.add(acknowledgement);
+            }
             // The lock still existed, so no earlier attempt took effect.
             record.mayBeAccepted = false;
             record.mayBeRejected = false;
@@ -319,6 +353,7 @@ final class ShareInvariantChecker {
             }
             case RELEASE -> {
                 if (isConfirmed) {
+                    record.minCount = record.count;
                     int delayMs = acknowledgement.delayMs();
                     record.delayedUntilMs =
                             nowMs
@@ -368,9 +403,17 @@ final class ShareInvariantChecker {
                 if (isRepetition) {
                     record.lockedUntilMs = 0;
                 }
+                boolean keepsCount = range.deliveryCount() == record.count;
+                require(
+                        keepsCount
+                                || record.refusedInCallId != request.callId()
+                                || poll.abandoned().contains(item.partition),
+                        "COUNT",
+                        record,
+                        "used a delivery attempt for a refused acknowledgement");
                 checkAcquirable(record, range.deliveryCount());
                 lock(record, poll, range.deliveryCount());
-                if (isRepetition) {
+                if (isRepetition && keepsCount) {
                     // A repetition uses no attempt unless it is acknowledged.
                     record.minCount--;
                 }

@@ -85,13 +85,14 @@ final class ShareMutations {
                                     "PollProcessor",
                                     "holder.undoLocksAfter(poll.receivedSequence());",
                                     "")
-                            .withLikelySeed(6),
+                            .withLikelySeed(1),
                     inShare(
-                            "forgets retry delays in a failover",
-                            "DELAY",
-                            "PartitionDeliveries",
-                            "case Status.Delayed status -> delay(record, status);",
-                            "case Status.Delayed status -> {}"),
+                                    "forgets retry delays in a failover",
+                                    "DELAY",
+                                    "PartitionDeliveries",
+                                    "case Status.Delayed status -> delay(record, status);",
+                                    "case Status.Delayed status -> {}")
+                            .withLikelySeed(6),
                     inShare(
                             "gives a record up one delivery too early",
                             "DEAD LOST ORDER",
@@ -128,25 +129,53 @@ final class ShareMutations {
                                     "trusts all members after a truncation",
                                     "REPLACED",
                                     "UnverifiedMembers",
-                                    "abandoned = abandoned.afterLoss(); lastLoss ="
-                                            + " histories.nextLoss();",
+                                    "abandoned = abandoned.afterLoss();",
                                     "")
-                            .withLikelySeed(155),
+                            .withLikelySeed(129),
                     inShare(
                                     "applies an unverified member's first acknowledgement",
                                     "REPLACED",
                                     "UnverifiedMembers",
-                                    "acknowledged.stream().allMatch(record -> isConfirmed(holder,"
-                                            + " record, type))",
+                                    "acknowledged.stream().allMatch(record -> isConfirmed(record,"
+                                            + " type))",
                                     "true")
-                            .withLikelySeed(30),
+                            .withLikelySeed(3),
                     inShare(
                                     "forgets unverified members in a failover",
                                     "REPLACED",
                                     "UnverifiedMembers",
-                                    "abandoned = header.abandoned(); lastLoss = header.lastLoss();",
-                                    "abandoned = AbandonedDeliveries.NONE;")
-                            .withLikelySeed(122),
+                                    "abandoned = header.abandoned();",
+                                    "abandoned = AbandonedDeliveries.UNTRACKED.trackedFrom(0);")
+                            .withLikelySeed(129),
+                    inShare(
+                                    "trusts the bounds of a group that was deleted",
+                                    "REPLACED",
+                                    "UnverifiedMembers",
+                                    "offset < abandoned.untrackedEndOffset()",
+                                    "false")
+                            .withLikelySeed(10),
+                    inShare(
+                                    "trusts the bounds in a truncated offsets log",
+                                    "REPLACED",
+                                    "ShareContext",
+                                    "hasUnacknowledgedLoss(host.statePartition())",
+                                    "false")
+                            .withLikelySeed(386),
+                    inShare(
+                                    "assumes that a consumer holds a forgotten delivery only once",
+                                    "REPLACED",
+                                    "UnverifiedMembers",
+                                    "? highest",
+                                    "? Math.max(1, abandoned.maxLateAcknowledgements(offset))")
+                            .withLikelySeed(261),
+                    inShare(
+                                    "counts a repetition as a delivery",
+                                    "COUNT",
+                                    "UnverifiedMembers",
+                                    "refused.countRefusal();",
+                                    "refused.countRefusal(); record.deliveryCount = Math.max(2,"
+                                            + " record.deliveryCount);")
+                            .withLikelySeed(1),
                     inShare(
                             "never verifies a member",
                             "STUCK",

@@ -57,6 +57,11 @@ final class ShareSimulation extends CoordinatorSimulation {
     /// Much shorter than the timeouts of scans and waits, so that a missed notification is noticed.
     private static final long DELIVERY_MS = 5_000;
 
+    /// The offsets log and the length of the history between two coordinators.
+    private record Checkpoint(List<SimOffsetsLog.Entry> log, int historySize) {
+        static final Checkpoint EMPTY = new Checkpoint(List.of(), 0);
+    }
+
     private final ShareSimulationPlan plan;
     private final ShareCounters counters = new ShareCounters();
     private final ShareHistory history = new ShareHistory();
@@ -67,6 +72,7 @@ final class ShareSimulation extends CoordinatorSimulation {
     /// Receives the copy tasks of the append whose effects are being delivered.
     private List<ShareTask.CopyDeadLetters> committedCopies = new ArrayList<>();
 
+    private Checkpoint checkpoint = Checkpoint.EMPTY;
     private long deadLettersFailUntilMs;
     private long lastNumber;
 
@@ -91,8 +97,11 @@ final class ShareSimulation extends CoordinatorSimulation {
             engine.trace("HEAL");
             heal();
             boolean hasFinished = finishes();
+            for (var branch : history.lostBranches()) {
+                new ShareInvariantChecker(this, history).checkHistory(branch);
+            }
             var checker = new ShareInvariantChecker(this, history);
-            checker.checkHistory();
+            checker.checkHistory(history.entries());
             if (!hasFinished) {
                 throw new InvariantViolation("STUCK", "records are unfinished: " + progress());
             }
@@ -158,6 +167,8 @@ final class ShareSimulation extends CoordinatorSimulation {
         if (!isFinishedAfter(RECOVERY_MS)) {
             return false;
         }
+        // No worker holds a lost record any more.
+        metadata().acknowledgeLosses();
         partitions.forEach(partition -> partition.append(2));
         if (!isFinishedAfter(DELIVERY_MS)) {
             return false;
@@ -254,6 +265,23 @@ final class ShareSimulation extends CoordinatorSimulation {
 
     void changeCoordinator() {
         metadata().lead(randomNode().id());
+        if (plan.losesState()) {
+            checkpoint = new Checkpoint(log().copyEntries(), history.entries().size());
+        }
+    }
+
+    /// Makes the group forget deliveries. Either an unclean election truncates the offsets log, or
+    /// all state disappears without a trace in the metadata, as in a deletion of the group.
+    void loseState() {
+        boolean isDeletion = engine.chance(400);
+        engine.trace(isDeletion ? "the group is deleted" : "the offsets log is truncated");
+        if (isDeletion) {
+            checkpoint = Checkpoint.EMPTY;
+        }
+        log().restore(checkpoint.log());
+        history.rollBack(checkpoint.historySize());
+        metadata().lead(randomNode().id(), !isDeletion);
+        sessions.forEach(SimShareSession::joinAsNew);
     }
 
     void configure(ConfigKey key, Object value) {
@@ -434,7 +462,7 @@ final class ShareSimulation extends CoordinatorSimulation {
         private List<ShareTask.CopyDeadLetters> drainedCopies = new ArrayList<>();
 
         RecordingShard(int leaderEpoch, GroupMemoryBudget memory) {
-            super(SETTINGS, memory);
+            super(SETTINGS, memory, SimGroupMetadata.GROUPS);
             this.leaderEpoch = leaderEpoch;
             this.memory = memory;
         }

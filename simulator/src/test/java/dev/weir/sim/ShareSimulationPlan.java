@@ -79,6 +79,11 @@ record ShareSimulationPlan(
                 || faults.contains(ShareFaultInjector.Fault.ELECT_FORMER_LEADER);
     }
 
+    /// Returns whether the group can lose its state. Only members would create it again.
+    boolean losesState() {
+        return hasMembers() && faults.contains(ShareFaultInjector.Fault.ELECT_UNCLEANLY);
+    }
+
     /// Returns whether workers join the group. Offsets can be reset only while it has no members.
     boolean hasMembers() {
         return !faults.contains(ShareFaultInjector.Fault.RESET_OFFSETS);

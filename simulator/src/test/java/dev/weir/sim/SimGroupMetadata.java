@@ -3,6 +3,7 @@ package dev.weir.sim;
 
 import static dev.weir.broker.service.group.GroupCoordinator.OFFSETS_TOPIC;
 
+import dev.weir.broker.service.admin.loss.core.UnacknowledgedLosses;
 import dev.weir.common.Endpoint;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.common.config.ConfigScope;
@@ -13,6 +14,7 @@ import dev.weir.metadata.record.BrokerRegistered;
 import dev.weir.metadata.record.BrokerRegistration;
 import dev.weir.metadata.record.BrokerUnfenced;
 import dev.weir.metadata.record.ConfigSet;
+import dev.weir.metadata.record.LossAcknowledged;
 import dev.weir.metadata.record.MetadataRecord;
 import dev.weir.metadata.record.PartitionChanged;
 import dev.weir.metadata.record.PartitionCreated;
@@ -30,7 +32,7 @@ import java.util.UUID;
 /// the offsets partition. Nodes receive changes with a delay, but in order.
 final class SimGroupMetadata {
 
-    private static final UUID GROUPS = new UUID(0, 1);
+    static final UUID GROUPS = new UUID(0, 1);
 
     private final CoordinatorSimulation simulation;
     private ClusterImage latest = ClusterImage.EMPTY;
@@ -62,15 +64,33 @@ final class SimGroupMetadata {
     /// Makes a node the leader of the offsets partition in a new epoch. It may be the current
     /// leader.
     void lead(int leader) {
+        lead(leader, false);
+    }
+
+    /// Like [#lead(int)], but can report the election as unclean.
+    void lead(int leader, boolean isUnclean) {
         var before = groupsPartition(latest);
         int epoch = before.leaderEpoch() + 1;
         simulation.counters().elections++;
         simulation.engine().trace("node " + leader + " leads in epoch " + epoch);
         simulation.log().changeLeader(leader, epoch);
-        change(
-                List.of(
-                        PartitionChanged.to(
-                                GROUPS, 0, state(leader, epoch, before.partitionEpoch() + 1))));
+        var next =
+                state(leader, epoch, before.partitionEpoch() + 1).toBuilder()
+                        .uncleanEpoch(isUnclean ? epoch : before.uncleanEpoch())
+                        .build();
+        change(List.of(PartitionChanged.to(GROUPS, 0, next)));
+    }
+
+    /// Acknowledges all unclean elections, as an operator does.
+    void acknowledgeLosses() {
+        for (var loss : UnacknowledgedLosses.of(latest, _ -> true, _ -> true).partitions()) {
+            change(
+                    List.of(
+                            new LossAcknowledged(
+                                    loss.id().topicId(),
+                                    loss.id().partition(),
+                                    loss.uncleanEpoch())));
+        }
     }
 
     /// Returns the id of the `number`th topic that is created, counting from 1.

@@ -93,6 +93,20 @@ final class SimOffsetsLog {
                 });
     }
 
+    List<Entry> copyEntries() {
+        return List.copyOf(entries);
+    }
+
+    /// Replaces the log with an earlier copy. A change of the leader must follow at once.
+    void restore(List<Entry> copy) {
+        entries.clear();
+        entries.addAll(copy);
+        committed = copy.size();
+        cleaned = 0;
+        endOffset = copy.isEmpty() ? 0 : copy.getLast().offset() + 1;
+        highWatermark = endOffset;
+    }
+
     boolean isCurrentEpoch(int inEpoch) {
         return epoch == inEpoch;
     }

@@ -47,6 +47,10 @@ final class SimSharePartition {
             this.previousOfKey = key == 0 ? null : log.lastOf(key);
         }
 
+        boolean isTruncatedIn(int leaderEpoch) {
+            return truncatedInEpoch <= leaderEpoch;
+        }
+
         boolean isTruncated() {
             return truncatedInEpoch != Integer.MAX_VALUE;
         }
@@ -206,7 +210,11 @@ final class SimSharePartition {
 
     /// Raises the log start offset, as retention does.
     void deletePrefix() {
-        startOffset += engine.nextInt((int) (endOffset - startOffset) + 1);
+        deleteBelow(startOffset + engine.nextInt((int) (endOffset - startOffset) + 1));
+    }
+
+    void deleteBelow(long offset) {
+        startOffset = Math.clamp(offset, startOffset, endOffset);
         remove(0, startOffset);
     }
 
@@ -255,7 +263,8 @@ final class SimSharePartition {
             return new ScanOutcome.Failed("the partition has no leader");
         }
         if (query.start().isPresent()) {
-            return new ScanOutcome.Summary(List.of(), startOffset, startOffset, version());
+            return new ScanOutcome.Summary(List.of(), startOffset, startOffset, version())
+                    .withLogEndOffset(endOffset);
         }
         long validEndOffset =
                 query.log().commonEndOffset(epoch, startOffset, this::endOfEpoch, _ -> true);
@@ -263,7 +272,8 @@ final class SimSharePartition {
             simulation.counters().truncations++;
             return new ScanOutcome.Truncated(validEndOffset, version());
         }
-        return summarize(query);
+        var summary = summarize(query);
+        return query.log().isReportedIn(epoch) ? summary : summary.withLogEndOffset(endOffset);
     }
 
     private LogVersion version() {
@@ -275,7 +285,7 @@ final class SimSharePartition {
                 .orElseGet(() -> new EpochEnd(epochs.latestEpoch().orElse(requested), endOffset));
     }
 
-    private ScanOutcome summarize(ScanQuery query) {
+    private ScanOutcome.Summary summarize(ScanQuery query) {
         // A real leader also stops early, at a limit in bytes.
         int remaining = Math.min(query.maxRecords(), engine.pick(5, 1_000, 1_000));
         long offset = Math.max(query.offset(), startOffset);

@@ -10,6 +10,8 @@ import dev.weir.broker.service.group.share.core.ShareResult;
 import dev.weir.broker.service.group.share.core.ShareSessionId;
 import dev.weir.common.TopicIdPartition;
 
+import org.jspecify.annotations.Nullable;
+
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -53,6 +55,7 @@ final class SimShareSession {
     private long receivedSequence;
     private int memberEpoch;
     private boolean isClosed;
+    private @Nullable SimStalledWorker stall;
 
     /// Rises whenever the session stops waiting, which invalidates earlier responses and timers.
     private long step;
@@ -85,6 +88,12 @@ final class SimShareSession {
             poll(takeDue());
             simulation.call(node, heartbeatOf(-1), _ -> {});
         }
+    }
+
+    /// Joins again without first being told that the group has forgotten the member.
+    void joinAsNew() {
+        memberEpoch = 0;
+        engine.scheduleOn(node, 150, "join", () -> simulation.call(node, heartbeatOf(0), _ -> {}));
     }
 
     private String memberId() {
@@ -179,6 +188,9 @@ final class SimShareSession {
         if (id.isKafka() && simulation.isFaulty() && engine.chance(20)) {
             abandoned.add(simulation.randomPartition().id());
         }
+        if (stall != null) {
+            stall.partitionToAbandon().ifPresent(abandoned::add);
+        }
         var poll =
                 new ShareEvent.Poll(
                         id,
@@ -222,6 +234,15 @@ final class SimShareSession {
             decide(0, log.id(), range, Acknowledgement.Type.UNDELIVERED, engine.pick(0, 500));
             return;
         }
+        if (stall != null && stall.isActive()) {
+            stall.onReceived(log.id(), range)
+                    .ifPresent(
+                            late ->
+                                    decisions.add(
+                                            new Decision(
+                                                    engine.nowMs(), sequence, log.epoch(), late)));
+            return;
+        }
         if (tryReplaceWhileProcessing(log, range)) {
             return;
         }
@@ -257,6 +278,10 @@ final class SimShareSession {
                 || lostOffsets > 200
                 || !engine.chance(150)) {
             return false;
+        }
+        if (simulation.plan().losesState() && engine.chance(500)) {
+            stall = new SimStalledWorker(simulation, log, offset);
+            return true;
         }
         decide(800, log.id(), new AcquiredRange(offset, offset, 0), Acknowledgement.Type.ACCEPT);
         engine.schedule(0, "elect", () -> log.electUncleanly((int) lostOffsets));
@@ -322,7 +347,8 @@ final class SimShareSession {
                         type,
                         range.deliveryCount(),
                         delayMs,
-                        reason);
+                        reason,
+                        id.isKafka() ? 0 : sequence);
         int leaderEpoch = simulation.partition(partition).epoch();
         long dueMs = engine.nowMs() + afterMs;
         boolean isFromWorker =
