@@ -49,7 +49,7 @@ class ClusterLifecycleIT {
     @TempDir private Path directory;
 
     @Test
-    @Tag("long")
+    @Tag("operations")
     @Timeout(600)
     void clientsAreNotInterruptedByUpgradeScaleOutDecommissionAndVoterReplacement() {
         runProcedures(ProcessCluster.LOOPBACK);

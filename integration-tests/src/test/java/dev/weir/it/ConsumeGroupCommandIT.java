@@ -26,7 +26,7 @@ import java.util.stream.Stream;
 /// Tests `weir consume --group` against a real node: where it starts, what it commits, and how
 /// members share a topic.
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
-@Tag("long")
+@Tag("operations")
 class ConsumeGroupCommandIT {
 
     private DevNodeProcess node;

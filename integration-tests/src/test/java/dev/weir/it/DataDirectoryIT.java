@@ -72,14 +72,21 @@ class DataDirectoryIT {
         }
     }
 
-    static Stream<DataDirectoryArchive> archives() {
-        return IntStream.rangeClosed(FIRST_LEVEL, FeatureLevels.MAX_WEIR_VERSION_LEVEL)
+    static Stream<DataDirectoryArchive> earlierArchives() {
+        return IntStream.range(FIRST_LEVEL, FeatureLevels.MAX_WEIR_VERSION_LEVEL)
                 .mapToObj(level -> new DataDirectoryArchive(ARCHIVES, level));
     }
 
     @ParameterizedTest
-    @MethodSource("archives")
-    void readsDirectoryOfEveryFeatureLevel(DataDirectoryArchive archive) throws IOException {
+    @MethodSource("earlierArchives")
+    @Tag("long")
+    void readsDirectoryOfEveryEarlierFeatureLevel(DataDirectoryArchive archive) throws IOException {
+        assertReadable(archive);
+    }
+
+    @Test
+    void readsDirectoryOfCurrentFeatureLevel() throws IOException {
+        var archive = new DataDirectoryArchive(ARCHIVES, FeatureLevels.MAX_WEIR_VERSION_LEVEL);
         assertThat(archive.file())
                 .as("the level's directory; see 'Add a feature level' in CONTRIBUTING.md")
                 .exists();
@@ -139,11 +146,15 @@ class DataDirectoryIT {
         var versions =
                 Stream.of("int", "long", "string")
                         .map(DataDirectoryWriter::registration)
-                        .map(request -> schemas.registerSchema(request).getVersion());
+                        .map(request -> schemas.registerSchema(request).getVersion())
+                        .toList();
 
         assertThat(versions)
                 .extracting(SchemaVersion::getVersion, SchemaVersion::getId)
-                .containsExactly(tuple(1, 1), tuple(3, 2), tuple(4, 101));
+                .startsWith(tuple(1, 1), tuple(3, 2));
+        assertThat(versions.getLast().getVersion()).isEqualTo(4);
+        // A restarted node skips the reserved block and an unpredictable number of further ids.
+        assertThat(versions.getLast().getId()).isGreaterThan(100);
     }
 
     private static void assertNeedsReplayAndHasSnapshot(Path dataDir) throws IOException {

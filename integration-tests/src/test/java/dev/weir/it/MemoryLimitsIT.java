@@ -84,7 +84,7 @@ import java.util.stream.Stream;
 /// Tests that nodes with a 256 MB heap do not run out of memory when clients send or request more
 /// than that. Node 1 leads the partitions that are used; node 3 is a Kafka gateway and forwards to
 /// it.
-@Tag("long")
+@Tag("operations")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class MemoryLimitsIT {
 

@@ -29,7 +29,7 @@ import java.util.UUID;
 /// Tests that reassignments of a partition under load transfer its leadership, and complete even if
 /// a node is killed. Runs on four nodes. `-Dreassignment.kills=N` sets how many times a node is
 /// killed.
-@Tag("long")
+@Tag("operations")
 class ReassignmentIT {
 
     private static final String TOPIC = "orders";

@@ -36,7 +36,7 @@ import java.util.stream.IntStream;
 /// Tests nodes whose disk is wiped or restored from an old backup. Wiped nodes are replaced under
 /// load, following docs/guides/operations.md.
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
-@Tag("long")
+@Tag("operations")
 class ReplacedDiskIT {
 
     private static final int BROKER = 4;
