@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.schema;
 
+import java.util.Optional;
+import java.util.function.LongConsumer;
+
 /// Limits the time and the temporary memory of operations on a client's schema or data.
 ///
 /// A few bytes of input can describe much work, such as an array of a billion empty records. An
@@ -17,20 +20,33 @@ public final class WorkBudget {
     private final long limitSteps;
     private long spentSteps;
 
-    /// The next count at which [#spend] has to act: the threshold, and then the limit.
+    /// The next count at which [#spend] has to act: a checkpoint, or the limit.
     private long checkpointSteps;
 
-    private Runnable onThreshold = () -> {};
+    private LongConsumer onCheckpoint = _ -> {};
+    private Optional<RuntimeException> abortCause = Optional.empty();
 
     public WorkBudget(long limitSteps) {
         this.limitSteps = limitSteps;
         checkpointSteps = limitSteps;
     }
 
-    /// Makes [#spend] run `action` once, before it spends more than `steps` in total.
-    public void setThreshold(long steps, Runnable action) {
-        checkpointSteps = Math.min(steps, limitSteps);
-        onThreshold = action;
+    /// Makes [#spend] call `listener` before it spends more than `firstSteps` in total, and again
+    /// whenever the total has doubled.
+    ///
+    /// @param listener gets the total that can be spent before its next call; may throw to abort
+    ///   the operation
+    public void setCheckpoints(long firstSteps, LongConsumer listener) {
+        checkpointSteps = Math.min(firstSteps, limitSteps);
+        onCheckpoint = listener;
+    }
+
+    /// Throws the listener's exception again, if there was one. Code that catches all exceptions of
+    /// a library must call this before it blames the input.
+    public void rethrowIfAborted() {
+        if (abortCause.isPresent()) {
+            throw abortCause.get();
+        }
     }
 
     /// Returns a budget that is enough to validate or convert realistic data of the given size.
@@ -52,8 +68,14 @@ public final class WorkBudget {
                 spentSteps = limitSteps;
                 throw new ExceededException(limitSteps);
             }
-            checkpointSteps = limitSteps;
-            onThreshold.run();
+            long totalSteps = spentSteps + steps;
+            checkpointSteps = totalSteps + Math.min(totalSteps, limitSteps - totalSteps);
+            try {
+                onCheckpoint.accept(checkpointSteps);
+            } catch (RuntimeException e) {
+                abortCause = Optional.of(e);
+                throw e;
+            }
         }
         spentSteps += steps;
     }

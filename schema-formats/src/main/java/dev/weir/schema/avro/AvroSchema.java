@@ -89,6 +89,7 @@ public final class AvroSchema implements ParsedSchema {
         } catch (InvalidSchemaException | AvroRuntimeException e) {
             throw new InvalidSchemaException(location + e.getMessage());
         } catch (RuntimeException e) {
+            budget.rethrowIfAborted();
             // The library does not check attributes such as "order" before it converts them.
             throw new InvalidSchemaException(
                     location + "an attribute is invalid: " + e.getMessage());

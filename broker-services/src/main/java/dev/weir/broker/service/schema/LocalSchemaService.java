@@ -2,6 +2,7 @@
 package dev.weir.broker.service.schema;
 
 import dev.weir.broker.foundation.error.ApiException;
+import dev.weir.broker.foundation.error.ErrorReason;
 import dev.weir.broker.foundation.error.Failures;
 import dev.weir.broker.foundation.security.Authorizer.Operation;
 import dev.weir.broker.foundation.security.RequestContext;
@@ -219,6 +220,9 @@ final class LocalSchemaService implements SchemaService {
                             SchemaAnalyzer.parse(source, ParseCapacity.LOCAL),
                             form);
         } catch (ApiException e) {
+            if (e.error().reason() == ErrorReason.SCHEMA_REGISTRY_UNAVAILABLE) {
+                throw e;
+            }
             candidate =
                     candidate(reader, definition, SchemaAnalyzer.unparsable(source), Form.AS_GIVEN);
             if (!allowsUnparsable.test(candidate)) {

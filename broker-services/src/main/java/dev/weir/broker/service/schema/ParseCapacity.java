@@ -23,8 +23,9 @@ record ParseCapacity(String node, long steps) {
     /// The heap that an idle node needs.
     private static final long BASE_BYTES = 32L << 20;
 
-    /// A comparison holds two parsed schemas and its own data, each with about 4 bytes for a step.
-    /// This keeps them at about half of the remaining heap.
+    /// A comparison holds two parsed schemas and its own data, each typically with 4 bytes for a
+    /// step. This keeps them at about half of the remaining heap. `SchemaMemoryPermit` checks that
+    /// the memory is actually free.
     private static final int HEAP_BYTES_PER_STEP = 24;
 
     /// A low estimate: with the default settings, a heap of 256 MB allows 5,000 replicas.

@@ -50,7 +50,8 @@ final class SchemaAnalyzer {
         }
     }
 
-    /// Like [#parse], but returns an [UnparsableSchema] instead of failing.
+    /// Like [#parse], but returns an [UnparsableSchema] instead of refusing the schema. It still
+    /// fails with a retriable error while the heap is too full.
     static ParsedSchema parseStored(SchemaSource source) {
         return parseStored(source, ParseCapacity.LOCAL.steps());
     }

@@ -69,7 +69,7 @@ final class SchemaRegistryMonitor {
     void onHeapTooSmall(int schemaId) {
         failures.onFailure(
                 "the heap is too small to parse schema " + schemaId + ", which clients use",
-                "Set WEIR_HEAP to at least 256m.");
+                "Increase WEIR_HEAP, to at least 256m.");
     }
 
     Optional<NodeProblem> problem() {

@@ -50,7 +50,8 @@ public final class SchemaDecoder {
 
     /// Decodes the record for which [#isReady] has just returned true.
     ///
-    /// @throws ApiException a retriable error if the JVM has reclaimed the schema since then
+    /// @throws ApiException a retriable error if the JVM has reclaimed the schema since then, or if
+    ///   the heap is too full
     public DecodedParts decode(Record record, DecodeScope scope) {
         var key = decodePart(key(record, scope), MAX_KEY_BYTES);
         var value = decodePart(value(record, scope), MAX_VALUE_BYTES);
