@@ -153,6 +153,30 @@ class KafkaSchemaValidationTest {
         }
     }
 
+    @Test
+    void validationFollowsAnAliasOfAnExternalRegistry(@TempDir Path directory) throws Exception {
+        var avro = AvroStrings.register(cluster.bootstrap(), "kafka-alias-target");
+        var command = "schema config --bootstrap " + cluster.bootstrap();
+        CliRunResult.of(command + " kafka-alias-value --alias kafka-alias-target").succeeded();
+        CliRunResult.of(command + " kafka-misaliased-value --alias kafka-alias-other").succeeded();
+        var settings = Map.of("schema.registry.url", "http://127.0.0.1:" + cluster.node(1).port());
+
+        try (var node = TestCluster.singleNode(directory, settings);
+                var producer = producer(node.address(), Map.of())) {
+            var create =
+                    "topic create --config value.schema.validation=payload --bootstrap "
+                            + node.address();
+            CliRunResult.of(create + " kafka-alias").succeeded();
+            CliRunResult.of(create + " kafka-misaliased").succeeded();
+            for (int i = 0; i < 2; i++) {
+                producer.send(new ProducerRecord<>("kafka-alias", avro.valid("a"))).get();
+                var refused =
+                        producer.send(new ProducerRecord<>("kafka-misaliased", avro.valid("a")));
+                assertThatThrownBy(refused::get).hasMessageContaining("not registered");
+            }
+        }
+    }
+
     /// A second cluster uses the shared one as its external registry, through a port that opens
     /// late. Its clients use a gateway, which leads one of three partitions.
     @Test

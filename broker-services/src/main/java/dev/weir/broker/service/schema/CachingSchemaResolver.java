@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.service.schema;
 
+import dev.weir.broker.foundation.error.ApiException;
 import dev.weir.broker.foundation.security.Authorizer.Operation;
 import dev.weir.broker.foundation.security.RequestContext;
 import dev.weir.broker.service.schema.model.RegisteredSchema;
@@ -38,7 +39,8 @@ final class CachingSchemaResolver implements SchemaResolver {
     private static final int ENTRY_BYTES = 1 << 10;
     private static final int STRING_BYTES = 100;
 
-    /// The map from subject versions to schema ids gets the cache's size divided by this number.
+    /// The ids of versions and the targets of aliases share the cache's size divided by this
+    /// number.
     private static final int VERSIONS_DIVISOR = 8;
 
     /// A schema as of one load.
@@ -112,6 +114,7 @@ final class CachingSchemaResolver implements SchemaResolver {
     private final OwnerTaskLimiter lookups = new OwnerTaskLimiter(MAX_LOADS_PER_OWNER);
     private final RefreshingCache<SchemaKey, CachedSchema> schemas;
     private final RefreshingCache<SubjectVersion, Integer> ids;
+    private final RefreshingCache<String, String> aliasTargets;
 
     CachingSchemaResolver(
             SchemaRegistry.Dependencies node,
@@ -129,9 +132,16 @@ final class CachingSchemaResolver implements SchemaResolver {
         schemas =
                 new RefreshingCache<>(
                         node.cacheBytes() - idBytes, clock, this::fetch, CachedSchema::sizeBytes);
+        long aliasBytes = idBytes / 4;
+        aliasTargets =
+                new RefreshingCache<>(
+                        aliasBytes,
+                        clock,
+                        loader::findAliasTarget,
+                        target -> ENTRY_BYTES + SchemaSizes.heapBytes(target));
         ids =
                 new RefreshingCache<>(
-                        idBytes,
+                        idBytes - aliasBytes,
                         clock,
                         key -> loader.findId(key.subject(), key.version()),
                         _ -> ENTRY_BYTES);
@@ -242,6 +252,32 @@ final class CachingSchemaResolver implements SchemaResolver {
                                 .thenCompose(found -> resolve(caller, key, found)));
     }
 
+    @Override
+    public @Nullable ResolvedSchema cachedFor(SchemaKey key, String subject) {
+        var schema = cached(key);
+        var target = aliasTargets.get(subject);
+        return schema == null || target == null ? schema : schema.withAlias(subject, target);
+    }
+
+    @Override
+    public CompletableFuture<Optional<ResolvedSchema>> loadFor(
+            RequestContext caller, SchemaKey key, String subject) {
+        return load(caller, key).thenCompose(found -> followAlias(caller, found, subject));
+    }
+
+    private CompletableFuture<Optional<ResolvedSchema>> followAlias(
+            RequestContext caller, Optional<ResolvedSchema> found, String subject) {
+        if (found.isEmpty() || found.get().pin().filter(each -> each.isIn(subject)).isPresent()) {
+            return CompletableFuture.completedFuture(found);
+        }
+        var schema = found.get();
+        return limitPerOwner(caller, () -> aliasTargets.load(caller.owner(), subject))
+                .thenApply(
+                        target ->
+                                target.map(each -> schema.withAlias(subject, each))
+                                        .or(() -> found));
+    }
+
     private CompletableFuture<Optional<ResolvedSchema>> resolve(
             RequestContext caller, SchemaKey key, Optional<CachedSchema> found) {
         return found.isPresent() && found.get().parsed.peek() == null
@@ -250,7 +286,13 @@ final class CachingSchemaResolver implements SchemaResolver {
     }
 
     private ResolvedSchema parse(SchemaKey key, CachedSchema entry) {
-        var schema = entry.parsed.get();
+        ParsedSchema schema;
+        try {
+            schema = entry.parsed.get();
+        } catch (ApiException e) {
+            monitor.onHeapTooSmall(entry.loaded.schema().id());
+            throw e;
+        }
         // A larger schema would evict all others, or even its own text.
         if (entry.textBytes + schema.memoryBytes() <= node.cacheBytes() / 2
                 && entry.retained.compareAndSet(null, schema)) {
@@ -279,7 +321,7 @@ final class CachingSchemaResolver implements SchemaResolver {
                                                                 subject, version)));
     }
 
-    /// The node has resolved any alias under its own identity, so only `subject` is authorized yet.
+    /// Authorizes a schema that was found through an alias. Access to the alias is not enough.
     private boolean maySeeThrough(RequestContext caller, String subject, ResolvedSchema schema) {
         return schema.subjects().contains(subject) || isVisible(caller, schema);
     }
@@ -304,10 +346,10 @@ final class CachingSchemaResolver implements SchemaResolver {
 
     private CompletableFuture<Optional<ResolvedSchema>> loadInSubject(
             RequestContext caller, SchemaKey key, String subject) {
-        var schema = cached(key);
+        var schema = cachedFor(key, subject);
         return schema != null && schema.isIn(subject)
                 ? CompletableFuture.completedFuture(Optional.of(schema))
-                : load(caller, key);
+                : loadFor(caller, key, subject);
     }
 
     private <T> CompletableFuture<T> limitPerOwner(

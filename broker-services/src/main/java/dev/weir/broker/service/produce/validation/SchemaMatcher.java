@@ -114,7 +114,10 @@ final class SchemaMatcher {
 
     /// Starts to load the schema that [#match] lacked. The result must be passed to [#onLoaded].
     CompletableFuture<Optional<ResolvedSchema>> load() {
-        return resolver.load(caller, Objects.requireNonNull(key));
+        var missing = Objects.requireNonNull(key);
+        return rule.appendsRecordName()
+                ? resolver.load(caller, missing)
+                : resolver.loadFor(caller, missing, rule.subject());
     }
 
     void onLoaded(Optional<ResolvedSchema> result) {
@@ -164,7 +167,7 @@ final class SchemaMatcher {
             key = envelope.schema();
             var earlier = loaded == null ? null : loadResults().get(envelope.schema());
             isLoaded = earlier != null && earlier.content().get().isPresent();
-            use(isLoaded ? earlier : resolver.cached(envelope.schema()));
+            use(isLoaded ? earlier : resolver.cachedFor(envelope.schema(), rule.subject()));
         }
         return envelope.payload();
     }

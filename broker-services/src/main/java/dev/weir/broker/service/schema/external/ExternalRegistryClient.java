@@ -16,6 +16,7 @@ import java.net.HttpURLConnection;
 import java.net.URI;
 import java.util.Base64;
 import java.util.Optional;
+import java.util.Set;
 
 /// Makes the HTTP requests of one lookup in an external schema registry, and limits the total size
 /// of their responses.
@@ -28,13 +29,19 @@ final class ExternalRegistryClient {
     /// The limit on all responses of one lookup together.
     private static final int MAX_BYTES = 4 << 20;
 
-    private record Response(boolean isFound, String body) {
+    private static final Set<Integer> NOT_FOUND = Set.of(HttpURLConnection.HTTP_NOT_FOUND);
+    private static final Set<Integer> NOT_FOUND_OR_FORBIDDEN =
+            Set.of(HttpURLConnection.HTTP_NOT_FOUND, HttpURLConnection.HTTP_FORBIDDEN);
+
+    private record Response(int status, String body) {
         boolean lacksErrorCode() {
-            return !isFound && !body.contains("\"error_code\"");
+            return status == HttpURLConnection.HTTP_NOT_FOUND && !body.contains("\"error_code\"");
         }
 
         Optional<JsonElement> json() {
-            return isFound ? Optional.of(JsonParser.parseString(body)) : Optional.empty();
+            return status == HttpURLConnection.HTTP_OK
+                    ? Optional.of(JsonParser.parseString(body))
+                    : Optional.empty();
         }
     }
 
@@ -48,7 +55,15 @@ final class ExternalRegistryClient {
     /// Returns a resource, or empty if the registry reports that it does not exist. A proxy can
     /// also respond with 404 while the registry is down, so the response must have an error code.
     Optional<JsonElement> get(String path) {
-        var response = send(path);
+        return confirmed(send(path, NOT_FOUND));
+    }
+
+    /// Like [#get], but also empty if the node's user may not read the resource.
+    Optional<JsonElement> getIfPermitted(String path) {
+        return confirmed(send(path, NOT_FOUND_OR_FORBIDDEN));
+    }
+
+    private static Optional<JsonElement> confirmed(Response response) {
         if (response.lacksErrorCode()) {
             throw unavailable("returned HTTP status 404 without an error code");
         }
@@ -58,18 +73,18 @@ final class ExternalRegistryClient {
     /// Like [#get], for a path that older registries do not have. After a 404 without an error
     /// code, another request shows whether the registry or a proxy has responded.
     Optional<JsonElement> getIfSupported(String path) {
-        var response = send(path);
+        var response = send(path, NOT_FOUND);
         if (response.lacksErrorCode()) {
             var _ = get("schemas/ids/" + Integer.MAX_VALUE);
         }
         return response.json();
     }
 
-    private Response send(String path) {
+    private Response send(String path, Set<Integer> emptyStatuses) {
         try {
             var connection = open(path);
             try {
-                return read(connection);
+                return read(connection, emptyStatuses);
             } catch (IOException | ApiException e) {
                 connection.disconnect();
                 throw e;
@@ -94,10 +109,11 @@ final class ExternalRegistryClient {
         return connection;
     }
 
-    private Response read(HttpURLConnection connection) throws IOException {
+    private Response read(HttpURLConnection connection, Set<Integer> emptyStatuses)
+            throws IOException {
         int status = connection.getResponseCode();
         boolean isFound = status == HttpURLConnection.HTTP_OK;
-        if (!isFound && status != HttpURLConnection.HTTP_NOT_FOUND) {
+        if (!isFound && !emptyStatuses.contains(status)) {
             throw unavailable("returned HTTP status " + status);
         }
         try (var in = isFound ? connection.getInputStream() : connection.getErrorStream()) {
@@ -106,7 +122,7 @@ final class ExternalRegistryClient {
                 throw unusable("has more than " + MAX_BYTES + " bytes with its references");
             }
             remainingBytes -= bytes.length;
-            return new Response(isFound, new String(bytes, UTF_8));
+            return new Response(status, new String(bytes, UTF_8));
         }
     }
 

@@ -63,6 +63,15 @@ public final class ExternalSchemaLoader implements SchemaLoader {
                 http -> http.get(versionPath(subject, version)).map(ExternalSchemaLoader::idIn));
     }
 
+    @Override
+    public CompletableFuture<Optional<String>> findAliasTarget(String subject) {
+        return start(
+                http ->
+                        http.getIfPermitted("config/" + encode(subject))
+                                .flatMap(config -> member(config, "alias"))
+                                .map(JsonElement::getAsString));
+    }
+
     private <T> CompletableFuture<T> start(Function<ExternalRegistryClient, T> lookup) {
         var result = new CompletableFuture<T>();
         var thread =
@@ -188,9 +197,13 @@ public final class ExternalSchemaLoader implements SchemaLoader {
 
     private static String versionPath(String subject, int version) {
         return "subjects/"
-                + URLEncoder.encode(subject, UTF_8).replace("+", "%20")
+                + encode(subject)
                 + "/versions/"
                 + (version == SchemaVersion.LATEST ? "latest" : String.valueOf(version));
+    }
+
+    private static String encode(String subject) {
+        return URLEncoder.encode(subject, UTF_8).replace("+", "%20");
     }
 
     private static int idIn(JsonElement object) {

@@ -9,6 +9,7 @@ import dev.weir.schema.ParsedSchema;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 
 /// A reference to a parsed schema and to the subjects that it had when it was last loaded.
 ///
@@ -61,6 +62,16 @@ public record ResolvedSchema(int id, Supplier<Optional<Content>> content) {
     public boolean isIn(String subject) {
         var current = content.get().orElseThrow(ResolvedSchema::reclaimed);
         return current.subjects().contains(subject) || current.aliases().contains(subject);
+    }
+
+    /// Returns a view whose only alias is `alias` if the subject `target` has this schema.
+    public ResolvedSchema withAlias(String alias, String target) {
+        UnaryOperator<Content> addAlias =
+                each ->
+                        each.subjects().contains(target)
+                                ? new Content(each.parser(), each.subjects(), Set.of(alias))
+                                : each;
+        return new ResolvedSchema(id, () -> content.get().map(addAlias));
     }
 
     /// Returns the retriable error for a call whose schema was reclaimed.

@@ -29,4 +29,10 @@ public interface SchemaLoader {
 
     /// Returns the schema id of a version, which may be [SchemaVersion#LATEST].
     CompletableFuture<Optional<Integer>> findId(String subject, int version);
+
+    /// Returns the subject of which `subject` is an alias. Only a loader that cannot provide
+    /// [Loaded#aliases] implements this.
+    default CompletableFuture<Optional<String>> findAliasTarget(String subject) {
+        return CompletableFuture.completedFuture(Optional.empty());
+    }
 }

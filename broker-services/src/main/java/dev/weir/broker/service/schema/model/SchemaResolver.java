@@ -36,6 +36,18 @@ public interface SchemaResolver {
     /// @param caller is charged for the lookup, the parsing and the cache entry
     CompletableFuture<Optional<ResolvedSchema>> load(RequestContext caller, SchemaKey key);
 
+    /// Like [#cached], for a caller that will test [ResolvedSchema#isIn] with `subject`. An
+    /// external registry does not list a schema's aliases, so they can only be looked up by name.
+    default @Nullable ResolvedSchema cachedFor(SchemaKey key, String subject) {
+        return cached(key);
+    }
+
+    /// Like [#load], with the addition of [#cachedFor], which can take five more seconds.
+    default CompletableFuture<Optional<ResolvedSchema>> loadFor(
+            RequestContext caller, SchemaKey key, String subject) {
+        return load(caller, key);
+    }
+
     /// Returns the schema of a version. Also fails with `ACL_DENIED` or `SCHEMA_NOT_FOUND`.
     ///
     /// @param version a version or [SchemaVersion#LATEST]

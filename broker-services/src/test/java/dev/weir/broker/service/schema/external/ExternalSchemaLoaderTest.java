@@ -113,6 +113,16 @@ class ExternalSchemaLoaderTest {
     }
 
     @Test
+    void subjectWithoutReadableSettingsIsNoAlias() {
+        respond("config/hidden", 403, "Forbidden");
+        respond("config/down", 503, "{}");
+
+        assertThat(loader.findAliasTarget("hidden").join()).isEmpty();
+        assertThat(loader.findAliasTarget("plain").join()).isEmpty();
+        assertFails(loader.findAliasTarget("down"), ErrorReason.SCHEMA_REGISTRY_UNAVAILABLE);
+    }
+
+    @Test
     void oversizedSchemaIsInvalid() {
         respond("schemas/ids/7", 200, "{'schema':'" + "x".repeat(4 << 20) + "'}");
 
