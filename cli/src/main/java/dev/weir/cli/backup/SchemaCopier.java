@@ -13,6 +13,7 @@ import dev.weir.cli.schema.copy.SchemaImporter;
 import dev.weir.client.ClientException;
 import dev.weir.client.ErrorReasons;
 import dev.weir.client.WeirClient;
+import dev.weir.common.config.SchemaConfigKeys;
 
 import org.jspecify.annotations.Nullable;
 
@@ -103,8 +104,11 @@ final class SchemaCopier {
                                             .setAllowStale(current.isStale())
                                             .build());
         }
-        return new RegistryExporter.Result(
-                current.export().withRemovedVersionsOf(earlier), current.isStale());
+        var merged =
+                current.isStale()
+                        ? current.export().withMissingPartsOf(earlier)
+                        : current.export().withRemovedVersionsOf(earlier);
+        return new RegistryExporter.Result(merged, current.isStale());
     }
 
     private static Set<String> activeSubjects(RegistryExport export) {
@@ -139,13 +143,12 @@ final class SchemaCopier {
     /// Raises the highest id by one for each second since the backup, because the source cluster
     /// skips that many when it restarts.
     private static RegistryExport withIdsSince(RegistryExport saved, long createdAtMs) {
-        if (saved.highestId() == 0) {
+        if (saved.highestId() == 0 || saved.highestId() > SchemaConfigKeys.MAX_SKIPPED_ID) {
             return saved;
         }
         long ageSeconds = TimeUnit.MILLISECONDS.toSeconds(System.currentTimeMillis() - createdAtMs);
-        long highestId = (long) saved.highestId() + Math.clamp(ageSeconds, 0, MAX_AGE_SECONDS);
-        return new RegistryExport(
-                saved.versions(), saved.settings(), (int) Math.min(highestId, Integer.MAX_VALUE));
+        int highestId = saved.highestId() + Math.clamp(ageSeconds, 0, MAX_AGE_SECONDS);
+        return new RegistryExport(saved.versions(), saved.settings(), highestId);
     }
 
     private static Set<String> subjectsOf(List<String> topics) {

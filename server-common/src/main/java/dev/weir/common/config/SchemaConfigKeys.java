@@ -11,8 +11,16 @@ public final class SchemaConfigKeys {
     /// The number of ids in one reservation, and so the smallest increase of [#RESERVED_ID].
     public static final int ID_BLOCK_SIZE = 100;
 
-    /// The highest id that a client may choose. The ids above it remain for the registry to assign.
+    /// A restarted registry skips only a fraction of the ids that are left below this one, so that
+    /// no sequence of restarts or wrong clocks can exhaust the ids.
+    public static final int MAX_SKIPPED_ID = 1_900_000_000;
+
+    /// The highest id that a user may choose. The ids above it remain for the registry to assign.
     public static final int MAX_EXPLICIT_ID = 2_000_000_000;
+
+    /// The highest id that the restore of a backup may set. It exceeds [#MAX_EXPLICIT_ID], because
+    /// a backup also has the ids that the registry has assigned above that one.
+    public static final int MAX_RESTORED_ID = 2_140_000_000;
 
     private static final String STRATEGY_PACKAGE = "io.confluent.kafka.serializers.subject.";
 

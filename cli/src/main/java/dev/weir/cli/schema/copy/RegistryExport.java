@@ -11,6 +11,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 
 /// The contents of a schema registry.
@@ -34,16 +35,31 @@ public record RegistryExport(
     /// Adds the versions of an earlier export that were since deleted permanently, as soft-deleted
     /// ones. Records that were written with them can then still be decoded.
     public RegistryExport withRemovedVersionsOf(RegistryExport earlier) {
+        return merge(earlier, each -> each.toBuilder().setDeleted(true).build(), settings);
+    }
+
+    /// Adds the versions and settings that only an earlier export has, unchanged. Use it if this
+    /// export may be stale, so that their absence does not prove a deletion.
+    public RegistryExport withMissingPartsOf(RegistryExport earlier) {
+        var allSettings = new TreeMap<>(earlier.settings);
+        allSettings.putAll(settings);
+        return merge(earlier, UnaryOperator.identity(), allSettings);
+    }
+
+    private RegistryExport merge(
+            RegistryExport earlier,
+            UnaryOperator<SchemaVersion> convertMissing,
+            Map<String, SchemaSettings> mergedSettings) {
         var all = new VersionCollector();
         versions.forEach(all::add);
         for (var each : VersionPlacement.of(earlier, this)) {
             if (!each.isPresent()) {
-                all.add(each.target().toBuilder().setDeleted(true).build());
+                all.add(convertMissing.apply(each.target()));
             }
         }
         return new RegistryExport(
                 all.inDependencyOrder(_ -> Optional.empty()),
-                settings,
+                mergedSettings,
                 Math.max(highestId, earlier.highestId));
     }
 

@@ -3,6 +3,7 @@ package dev.weir.cli.schema.copy;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.weir.api.v1.SchemaSettings;
 import dev.weir.api.v1.SchemaVersion;
 
 import org.junit.jupiter.api.Test;
@@ -54,6 +55,19 @@ class RegistryExportTest {
         collector.add(broken);
 
         assertThat(collector.inDependencyOrder(_ -> Optional.empty())).containsExactly(broken);
+    }
+
+    @Test
+    void staleExportDeletesNothingFromAnEarlierOne() {
+        var first = version("a", 1, 1);
+        var earlier =
+                new RegistryExport(
+                        List.of(first, version("a", 2, 2), deleted(version("a", 3, 3))),
+                        Map.of("b", SchemaSettings.newBuilder().setAlias("a").build()),
+                        100);
+
+        assertThat(export(first).withMissingPartsOf(earlier)).isEqualTo(earlier);
+        assertThat(RegistryExport.EMPTY.withMissingPartsOf(earlier)).isEqualTo(earlier);
     }
 
     @Test

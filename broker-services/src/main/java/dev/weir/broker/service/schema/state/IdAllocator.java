@@ -2,6 +2,7 @@
 package dev.weir.broker.service.schema.state;
 
 import static dev.weir.common.config.SchemaConfigKeys.ID_BLOCK_SIZE;
+import static dev.weir.common.config.SchemaConfigKeys.MAX_SKIPPED_ID;
 
 import dev.weir.broker.service.schema.model.SchemaError;
 import dev.weir.metadata.controller.core.SchemaRegistryConfig;
@@ -36,10 +37,6 @@ public final class IdAllocator {
 
     /// The lead of the id clock after a reset, which leaves consecutive ids for a burst.
     private static final int BURST_IDS = 100_000;
-
-    /// Skips take only a fraction of the ids that are left below this one, so that no sequence of
-    /// restarts or wrong clocks can exhaust the ids.
-    private static final int MAX_SKIPPED_ID = 1_900_000_000;
 
     /// The id clock is implausible if it would skip more than this fraction, at first 3.7 years.
     private static final int CLOCK_SKIP_DIVISOR = 16;
