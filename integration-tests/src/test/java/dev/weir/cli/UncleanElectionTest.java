@@ -21,11 +21,16 @@ import dev.weir.client.ProducerRecord;
 import dev.weir.client.ReaderConfig;
 import dev.weir.client.StartPosition;
 import dev.weir.client.WeirClient;
+import dev.weir.testkit.Await;
 
 import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.AlterConfigOp;
+import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.clients.consumer.KafkaShareConsumer;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -36,7 +41,9 @@ import org.junit.jupiter.api.io.TempDir;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -307,6 +314,85 @@ class UncleanElectionTest {
                 assertThat(poll(resumed::poll, 1)).containsExactly(3L);
             }
         }
+    }
+
+    @Test
+    void recreatedShareGroupRepeatsRecordsUntilTheLossIsAcknowledged() throws Exception {
+        var bootstrap = operator.address(1, Listener.CLIENT).toString();
+        try (var admin = Admin.create(Map.<String, Object>of("bootstrap.servers", bootstrap))) {
+            produce(3);
+            startShareGroupAtEarliest(admin);
+            assertThat(acceptThrough(2, true)).containsExactly(0L, 1L, 2L);
+            operator.awaitHealthyExceptFor("TOO_FEW_VOTERS");
+            cluster.stop(3);
+            awaitExplanation("in sync 2 of");
+            produce(2);
+            assertThat(acceptThrough(4, true)).containsExactly(3L, 4L);
+            admin.deleteShareGroups(List.of("workers")).all().get();
+            startShareGroupAtEarliest(admin);
+        }
+        cluster.stop(2);
+        cluster.start(3);
+        awaitExplanation("would elect node 3");
+        operator.run(ELECT + " --yes").succeeded();
+
+        produce(3);
+        var committed = acceptThrough(5, true);
+        assertThat(committed).containsOnly(0L, 1L, 2L, 3L, 4L, 5L);
+        assertThat(Collections.frequency(committed, 0L)).isGreaterThan(25);
+        produce(3);
+        var polled = acceptThrough(8, false);
+        assertThat(polled).containsOnly(6L, 7L, 8L);
+        assertThat(Collections.frequency(polled, 6L)).isGreaterThan(25);
+
+        operator.run("cluster acknowledge-loss --yes").succeeded();
+        cluster.awaitMetadataSync();
+        produce(3);
+        assertThat(acceptThrough(11, true)).containsExactly(9L, 10L, 11L);
+    }
+
+    private void startShareGroupAtEarliest(Admin admin) throws Exception {
+        var entry = new ConfigEntry("share.auto.offset.reset", "earliest");
+        var group = new ConfigResource(ConfigResource.Type.GROUP, "workers");
+        var change = new AlterConfigOp(entry, AlterConfigOp.OpType.SET);
+        admin.incrementalAlterConfigs(Map.of(group, List.of(change))).all().get();
+        cluster.awaitMetadataSync();
+    }
+
+    /// Runs a new Kafka share consumer until it has received `lastOffset` and the group has
+    /// confirmed the acceptance of all its records. Returns the offset of each delivery.
+    ///
+    /// @param commits whether to commit after each poll, instead of acknowledging with the next one
+    private List<Long> acceptThrough(long lastOffset, boolean commits) {
+        var config = new HashMap<String, Object>();
+        config.put("bootstrap.servers", operator.address(1, Listener.CLIENT).toString());
+        config.put("group.id", "workers");
+        config.put("fetch.max.wait.ms", 50);
+        var received = new ArrayList<Long>();
+        var accepted = new HashSet<Long>();
+        var deserializer = new ByteArrayDeserializer();
+        try (var consumer = new KafkaShareConsumer<>(config, deserializer, deserializer)) {
+            consumer.setAcknowledgementCommitCallback(
+                    (offsets, error) -> {
+                        if (error == null) {
+                            offsets.values().forEach(accepted::addAll);
+                        }
+                    });
+            consumer.subscribe(List.of("t"));
+            Await.repeatUntil(
+                    "the acceptance of offset " + lastOffset,
+                    Await.TIMEOUT,
+                    () -> received.contains(lastOffset) && accepted.containsAll(received),
+                    () -> {
+                        for (var record : consumer.poll(Duration.ofMillis(50))) {
+                            received.add(record.offset());
+                        }
+                        if (commits) {
+                            consumer.commitSync();
+                        }
+                    });
+        }
+        return received;
     }
 
     private static ConsumerConfig manual(String group) {

@@ -23,9 +23,9 @@ import java.util.TreeMap;
 /// Every member is therefore *unverified* at the offsets that [AbandonedDeliveries] reports as
 /// ambiguous. Those bounds can be incomplete: the group or its offsets may have been deleted, or
 /// the coordinator's own log may have lost records. Wherever the group cannot rule that out, it
-/// assumes the highest count. The assumption ends when an operator, who has restarted the
-/// consumers, acknowledges the loss. It depends on the cluster metadata, which outlives the group's
-/// state.
+/// assumes that consumers hold [#MAX_HELD_COPIES] copies of a lost record, until an operator has
+/// restarted them and acknowledged the loss. The unacknowledged losses are in the cluster metadata,
+/// which outlives the group's state.
 ///
 /// An unverified member's acknowledgement is refused, and the record is delivered again, until
 /// there are more equal acknowledgements than lost records can explain:
@@ -69,7 +69,7 @@ final class UnverifiedMembers {
     private final TopicIdPartition partition;
     private final PositionValidation validation;
 
-    /// Not stored: a new coordinator refuses one more acknowledgement instead.
+    /// Not stored: a new coordinator starts the verification again.
     private final Map<ShareSessionId, Repetition> repetitions = new TreeMap<>();
 
     private AbandonedDeliveries abandoned;
