@@ -39,7 +39,8 @@ import java.util.Set;
 /// - `ORDER`: with order per key, a record is acquired only after the earlier ones of its key are
 ///   finished.
 /// - `COUNT`: the delivery count includes every delivery, excludes responses that are known to be
-///   lost, and stays within the limit. A repetition after a refusal keeps the count.
+///   lost, and stays within the limit. A repetition after a refusal keeps the count. So may a last
+///   attempt that a Kafka member has abandoned after an unclean election.
 /// - `DELAY`: no record is acquired during the retry delay that follows its release.
 /// - `DEAD`: only a record that was rejected or has reached the limit becomes a dead letter.
 /// - `OFFSET`: an acquired offset is that of a record in the reported leader epoch.
@@ -434,7 +435,7 @@ final class ShareInvariantChecker {
                 record,
                 "was acquired during its retry delay");
         require(
-                count > record.minCount
+                (count > record.minCount || mayBeExtraAttempt(record, count))
                         && count <= Math.min(maxCount(record) + 1, plan.deliveryLimit()),
                 "COUNT",
                 record,
@@ -457,6 +458,13 @@ final class ShareInvariantChecker {
                 earlier.hasAcquiredSuccessor = true;
             }
         }
+    }
+
+    private boolean mayBeExtraAttempt(Progress record, int count) {
+        return count == plan.deliveryLimit()
+                && record.holder != null
+                && record.holder.session().isKafka()
+                && simulation.partition(record.item.partition).firstUncleanElectionMs() <= nowMs;
     }
 
     private void lock(Progress record, ShareEvent.Poll poll, int count) {

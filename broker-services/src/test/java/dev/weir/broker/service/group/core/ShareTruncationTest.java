@@ -71,6 +71,30 @@ class ShareTruncationTest {
     }
 
     @Test
+    void abandonedPrefetchesDuringVerificationDoNotExhaustTheAttempts() {
+        loseStateAfterElection(StateLoss.DELETED_GROUP);
+
+        for (int i = 0; i <= MAX_COPIES; i++) {
+            assertThat(acquireAndClose()).isOne();
+            pollOnce("none");
+        }
+
+        assertThat(group.state().totals().accepted()).isOne();
+    }
+
+    @Test
+    void recordThatUnverifiedMembersAlwaysAbandonIsGivenUp() {
+        loseStateAfterElection(StateLoss.DELETED_GROUP);
+        int deliveryLimit = 5;
+
+        for (int i = 0; i < deliveryLimit * (MAX_COPIES + 1); i++) {
+            assertThat(acquireAndClose()).isOne();
+        }
+
+        assertThat(acquireAndClose()).isEqualTo(2);
+    }
+
+    @Test
     void retriedAcknowledgementDoesNotVerifyItsMember() {
         acquireOffsetOne();
         replaceOffsetOne();
@@ -659,6 +683,14 @@ class ShareTruncationTest {
                 .extracting(each -> each.totals().accepted())
                 .containsExactly(10L, 10L);
         return refusals;
+    }
+
+    /// Returns the offset of the record that a new session has acquired and abandoned.
+    private long acquireAndClose() {
+        var session = group.kafkaSession();
+        long offset = session.acquire(1).getFirst().firstOffset();
+        session.close();
+        return offset;
     }
 
     private void acquireOffsetOne() {

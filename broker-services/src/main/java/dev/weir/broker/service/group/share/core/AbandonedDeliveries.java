@@ -38,6 +38,17 @@ public record AbandonedDeliveries(
                 followsLoss);
     }
 
+    /// Adds an abandoned delivery that its record's delivery count will not include.
+    AbandonedDeliveries withExtraAttempt() {
+        return new AbandonedDeliveries(
+                endOffset,
+                ambiguousEndOffset,
+                saturatedSum(recentPerOffset, 1),
+                earlierPerOffset,
+                untrackedEndOffset,
+                followsLoss);
+    }
+
     /// Limits the untracked deliveries, given that no consumer holds a record at or above `offset`.
     AbandonedDeliveries trackedFrom(long offset) {
         return new AbandonedDeliveries(

@@ -255,7 +255,8 @@ final class PartitionDeliveries {
     /// attempt, because the consumer has acknowledged the record before.
     void abandon(UnfinishedRecord record, LockHolder holder) {
         unverified.onAbandoned(record);
-        if (unverified.tryEndRepetition(holder, record)) {
+        if (unverified.tryEndRepetition(holder, record)
+                || unverified.tryGrantExtraAttempt(holder, record)) {
             undoDelivery(record, 0);
         } else {
             release(record, holder, Acknowledgement.DEFAULT_DELAY);

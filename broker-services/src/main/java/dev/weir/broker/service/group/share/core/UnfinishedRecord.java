@@ -33,6 +33,9 @@ final class UnfinishedRecord {
     /// See [RefusalCounts].
     int refusals;
 
+    /// See [UnverifiedMembers#tryGrantExtraAttempt]. Not stored, so a new coordinator grants more.
+    short extraAttempts;
+
     /// The consecutive failures that [ReadFailures] has counted.
     byte failedReads;
 

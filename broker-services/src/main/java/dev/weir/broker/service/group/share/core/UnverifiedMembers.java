@@ -239,6 +239,25 @@ final class UnverifiedMembers {
         return true;
     }
 
+    /// Returns whether a record whose last attempt a session has abandoned gets another one.
+    ///
+    /// Refusals multiply the deliveries that a record needs, and a consumer that closes can abandon
+    /// each of them. The delivery limit is multiplied likewise for unverified members, so that
+    /// verification causes no dead letters, and a record that crashes its consumers still ends.
+    boolean tryGrantExtraAttempt(LockHolder holder, UnfinishedRecord record) {
+        int limit = context.config.deliveryLimit;
+        if (record.deliveryCount < limit || !contains(holder, record.offset)) {
+            return false;
+        }
+        long maxAttempts = (long) limit * maxLateAcknowledgements(record.offset);
+        if (record.extraAttempts >= Math.min(maxAttempts, Short.MAX_VALUE)) {
+            return false;
+        }
+        record.extraAttempts++;
+        abandoned = abandoned.withExtraAttempt();
+        return true;
+    }
+
     /// Returns the record that a session holds and has yet to receive again, if any.
     @Nullable UnfinishedRecord recordToRepeat(LockHolder holder) {
         var repetition = repetitions.get(holder.id);
