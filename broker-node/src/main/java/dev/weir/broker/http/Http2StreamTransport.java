@@ -52,6 +52,9 @@ final class Http2StreamTransport implements HttpTransport {
     /// The heap of a queued piece of the body, apart from its bytes.
     private static final int PART_OVERHEAD_BYTES = 128;
 
+    /// A connection with more open streams does not wait for the body of an unknown user.
+    private static final int MAX_STREAMS_FOR_DISCARD = 8;
+
     private final ChannelHandlerContext context;
     private final Http2ConnectionHandler http2;
     private final Http2Stream stream;
@@ -60,6 +63,7 @@ final class Http2StreamTransport implements HttpTransport {
     private final Supplier<Runnable> onLoginStarted;
     private final Queue<Body> unread = new ArrayDeque<>();
     private long unreadBytes;
+    private boolean isUserKnown;
     private @Nullable Reader reader;
     private @Nullable CompletableFuture<?> pendingLogin;
     private @Nullable Future<?> readTimer;
@@ -184,6 +188,7 @@ final class Http2StreamTransport implements HttpTransport {
 
     @Override
     public boolean tryChargeTo(ResourceOwner owner) {
+        isUserKnown = true;
         memory.setOwner(owner);
         updateCharge();
         return !isClosed;
@@ -242,16 +247,25 @@ final class Http2StreamTransport implements HttpTransport {
         }
     }
 
-    /// The listener reads little from a client that has not logged in, so that client could never
-    /// finish a body that exceeds its window. Its stream is reset instead.
+    /// Completes at once if the body is not worth waiting for. The stream is then reset.
     @Override
     public CompletableFuture<Void> discardBody() {
-        boolean fitsWindow =
-                HttpUtil.getContentLength(request, Long.MAX_VALUE)
+        return later(
+                () ->
+                        isUserKnown || mayWaitForUnknownUser()
+                                ? HttpTransport.super.discardBody()
+                                : CompletableFuture.completedFuture(null));
+    }
+
+    private boolean mayWaitForUnknownUser() {
+        // Behind a proxy, these streams take the memory of the connection's first user.
+        if (http2.connection().numActiveStreams() > MAX_STREAMS_FOR_DISCARD) {
+            return false;
+        }
+        // The listener reads little before a login, so a larger body could never arrive.
+        return ConnectionSlot.of(channel()).isAdmitted()
+                || HttpUtil.getContentLength(request, Long.MAX_VALUE)
                         <= Http2CodecUtil.DEFAULT_WINDOW_SIZE;
-        return fitsWindow || ConnectionSlot.of(channel()).isAdmitted()
-                ? HttpTransport.super.discardBody()
-                : CompletableFuture.completedFuture(null);
     }
 
     @Override

@@ -139,7 +139,7 @@ public final class Http2RestClient implements AutoCloseable {
 
     public String call(String method, String path, String body, String... fields) {
         var call = open(method, path, body.isEmpty(), fields);
- return (body.isEmpty() ? call : call.send(body, true)).result();
+        return (body.isEmpty() ? call : call.send(body, true)).result();
     }
 
     /// Calls gRPC's health service, and returns the transcript.

@@ -15,6 +15,9 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+
 /// Tests the schema registry's REST API on a plaintext HTTP/2 connection that also carries gRPC.
 class RestHttp2Test {
 
@@ -86,6 +89,33 @@ class RestHttp2Test {
                                 ":authority",
                                 "evil"))
                 .startsWith("403 ");
+    }
+
+    @Test
+    void rejectedRequestsOfUnknownUsersDoNotAccumulate() {
+        Supplier<Http2RestClient.Call> rejected =
+                () ->
+                        client.start(
+                                "PUT",
+                                "/config",
+                                "user-agent",
+                                "Mozilla/5.0",
+                                ":authority",
+                                "evil");
+        var first = rejected.get();
+        await("the rejection").until(() -> first.transcript().startsWith("403 {"));
+        assertServesBothProtocols();
+        var calls = Stream.generate(rejected).limit(20).toList();
+
+        await("a reset")
+                .until(
+                        () ->
+                                calls.stream()
+                                        .anyMatch(call -> call.transcript().endsWith("NO_ERROR")));
+        assertServesBothProtocols();
+
+        // A timeout would reset the first stream too.
+        assertThat(first.transcript()).startsWith("403 ").doesNotContain("NO_ERROR");
     }
 
     private void assertServesBothProtocols() {
