@@ -36,6 +36,7 @@ import org.apache.kafka.common.utils.Utils;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 import java.io.IOException;
@@ -97,7 +98,9 @@ class SecretsIT {
         }
     }
 
+    /// Keeps two cores busy for a minute, and takes several times as long beside other tests.
     @Test
+    @Timeout(600)
     void secretsAppearInNoLogMetricErrorOrDump() throws Exception {
         startCluster();
         useCommands();
@@ -122,7 +125,7 @@ class SecretsIT {
                                         .contains("login_failed"));
         for (var node : nodes) {
             node.destroy();
-            node.waitFor();
+            assertThat(node.waitFor(CliRunner.TIMEOUT)).as("the node has stopped").isTrue();
         }
         addFiles(root.resolve("logs"));
         addFiles(root.resolve("backup"));
@@ -130,6 +133,7 @@ class SecretsIT {
         assertThat(outputs.get(root.resolve("logs/1.err").toString())).contains("DEBUG");
         assertAbsent(secrets);
         assertAbsent(verifiers());
+        outputs.clear();
         for (int id = 1; id <= NODES; id++) {
             addFiles(cluster("node-" + id + "/data"));
         }
@@ -458,7 +462,10 @@ class SecretsIT {
     }
 
     private int send(HttpClient http, HttpRequest.Builder request) throws Exception {
-        var response = http.send(request.build(), HttpResponse.BodyHandlers.ofString());
+        var response =
+                http.send(
+                        request.timeout(CliRunner.TIMEOUT).build(),
+                        HttpResponse.BodyHandlers.ofString());
         record(response.uri().toString(), response.headers() + response.body());
         return response.statusCode();
     }
@@ -469,8 +476,19 @@ class SecretsIT {
 
     private void addFiles(Path directory) throws IOException {
         try (var files = Files.walk(directory)) {
-            files.filter(Files::isRegularFile).forEach(file -> record(file.toString(), read(file)));
+            files.filter(Files::isRegularFile)
+                    .forEach(file -> record(file.toString(), withoutPadding(read(file))));
         }
+    }
+
+    /// Removes the zeros at the end of a preallocated file, which would dominate the search. A few
+    /// remain, because a binary secret can end with zeros.
+    private static String withoutPadding(String content) {
+        int end = content.length();
+        while (end > 0 && content.charAt(end - 1) == 0) {
+            end--;
+        }
+        return content.substring(0, Math.min(content.length(), end + 32));
     }
 
     private Path cluster(String path) {
