@@ -59,6 +59,17 @@ class BinaryIT {
     }
 
     @Test
+    void bundlesLicensesFromJarsAndForJarsWithoutOne() throws IOException {
+        var unpacked = list(cacheIn(home)).getFirst();
+
+        assertThat(unpacked.resolve("THIRD-PARTY-NOTICES"))
+                .content()
+                .contains("kafka-clients-", "Apache Kafka")
+                .contains("logback-core-", "Eclipse Public License - v 2.0")
+                .contains("zstd-jni-", "For Zstandard software");
+    }
+
+    @Test
     void bundlesSbomIfBuildProducedOne() throws IOException {
         var written = WeirBinary.FILE.resolveSibling("weir.sbom.json");
 
