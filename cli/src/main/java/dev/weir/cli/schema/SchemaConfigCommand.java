@@ -79,7 +79,7 @@ final class SchemaConfigCommand extends ClientCommand {
             paramLabel = "TARGET",
             description =
                     "Make the subject another name for this one. An empty value removes the"
-                        + " setting.")
+                            + " setting.")
     private @Nullable String alias;
 
     @Option(
@@ -87,7 +87,7 @@ final class SchemaConfigCommand extends ClientCommand {
             paramLabel = "PROPERTY",
             description =
                     "The metadata property whose value selects the versions that a schema is"
-                        + " compared with. An empty value removes the setting.")
+                            + " compared with. An empty value removes the setting.")
     private @Nullable String compatibilityGroup;
 
     @Option(
@@ -95,7 +95,7 @@ final class SchemaConfigCommand extends ClientCommand {
             paramLabel = "JSON",
             description =
                     "The metadata that a new version gets unless it has its own values. An empty"
-                        + " value removes the setting.")
+                            + " value removes the setting.")
     private @Nullable String defaultMetadata;
 
     @Option(
@@ -103,7 +103,7 @@ final class SchemaConfigCommand extends ClientCommand {
             paramLabel = "JSON",
             description =
                     "The metadata that replaces a new version's own values. An empty value removes"
-                        + " the setting.")
+                            + " the setting.")
     private @Nullable String overrideMetadata;
 
     @Option(
@@ -111,7 +111,7 @@ final class SchemaConfigCommand extends ClientCommand {
             paramLabel = "JSON",
             description =
                     "The rules that a new version gets unless it has its own with the same names."
-                        + " An empty value removes the setting.")
+                            + " An empty value removes the setting.")
     private @Nullable String defaultRuleSet;
 
     @Option(
@@ -119,7 +119,7 @@ final class SchemaConfigCommand extends ClientCommand {
             paramLabel = "JSON",
             description =
                     "The rules that replace a new version's own with the same names. An empty value"
-                        + " removes the setting.")
+                            + " removes the setting.")
     private @Nullable String overrideRuleSet;
 
     @Option(

@@ -59,7 +59,7 @@ final class SchemaDescribeCommand extends ClientCommand {
         SchemaText.print(out(), settings);
         out().println("subjects: " + registry.getSubjectCount());
         out().println("schemas: " + registry.getSchemaCount());
-        out().println("highest assigned or reserved id: " + registry.getHighestId());
+        out().println("upper bound of the assigned ids: " + registry.getHighestId());
         out().printf(
                         "size: %s of %s%n",
                         ConfigUnit.BYTES.format(registry.getUsedBytes()),

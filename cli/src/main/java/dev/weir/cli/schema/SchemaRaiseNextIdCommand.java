@@ -3,8 +3,10 @@ package dev.weir.cli.schema;
 
 import dev.weir.api.v1.RaiseNextSchemaIdRequest;
 import dev.weir.cli.command.ClientCommand;
+import dev.weir.cli.command.CommandFailedException;
 import dev.weir.cli.output.JsonBuilder;
 import dev.weir.client.WeirClient;
+import dev.weir.common.config.SchemaConfigKeys;
 
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
@@ -25,6 +27,10 @@ final class SchemaRaiseNextIdCommand extends ClientCommand {
 
     @Override
     protected void run(WeirClient client) {
+        if (nextId > SchemaConfigKeys.MAX_EXPLICIT_ID) {
+            throw new CommandFailedException(
+                    "ID must be at most " + SchemaConfigKeys.MAX_EXPLICIT_ID + ", not " + nextId);
+        }
         var request = RaiseNextSchemaIdRequest.newBuilder().setNextId(nextId).build();
         var _ = client.schemas().raiseNextSchemaId(request);
         if (isJsonOutput()) {

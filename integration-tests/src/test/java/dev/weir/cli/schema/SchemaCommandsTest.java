@@ -313,6 +313,28 @@ class SchemaCommandsTest {
     }
 
     @Test
+    void idsAboveTheLimitOfAnImportCanBeRestored() throws IOException {
+        var backup = directory.resolve("backup");
+        try (var full = TestCluster.singleNode(directory.resolve("full"));
+                var target = TestCluster.singleNode(directory.resolve("target"))) {
+            assertFails(run(full, "schema raise-next-id 2000000001"), "at most 2000000000");
+            run(full, "schema raise-next-id 2000000000").succeeded();
+            run(full, "topic create orders --partitions 1").succeeded();
+            register(full, "a", "'int'");
+            int id = register(full, "b", "'long'");
+            run(full, "backup create " + backup).succeeded();
+            assertFails(
+                    run(target, "schema import --from http://" + full.address()),
+                    "exceeds the limit");
+
+            run(target, "backup restore " + backup).succeeded();
+
+            assertThat(export(target).versions()).isEqualTo(export(full).versions());
+            assertThat(register(target, "c", "'float'")).isGreaterThan(id + 1_000_000);
+        }
+    }
+
+    @Test
     void restoreOfOneTopicKeepsTheLatestVersionsOfOtherSubjects() throws IOException {
         var backup = directory.resolve("backup");
         createTopic("single", AVRO);

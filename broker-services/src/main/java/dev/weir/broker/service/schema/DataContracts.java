@@ -103,7 +103,7 @@ final class DataContracts {
         if (!isValid(json)) {
             throw SchemaError.INVALID_SCHEMA.toException(
                     "Invalid schema: with the subject's defaults and overrides, each of metadata"
-                        + " and ruleSet "
+                            + " and ruleSet "
                             + REQUIREMENT);
         }
         return json;

@@ -81,7 +81,12 @@ final class RoutingSchemaService implements SchemaService {
             RequestContext caller, String subject, SchemaRegistration.Origin origin) {
         node.access().requireCluster(caller, Operation.ALTER_CONFIGS);
         SubjectAccess.requireValid(subject);
-        requireId("id", origin.id());
+        requireId(
+                "id",
+                origin.id(),
+                origin.ignoresMode()
+                        ? SchemaConfigKeys.MAX_RESTORED_ID
+                        : SchemaConfigKeys.MAX_EXPLICIT_ID);
         if (origin.version() < 0) {
             throw invalidVersion(origin.version());
         }
@@ -325,7 +330,7 @@ final class RoutingSchemaService implements SchemaService {
                 caller,
                 () -> {
                     node.access().requireCluster(caller, Operation.ALTER_CONFIGS);
-                    requireId("next_id", nextId);
+                    requireId("next_id", nextId, SchemaConfigKeys.MAX_RESTORED_ID);
                     return router.call(
                             caller, (target, context) -> target.raiseNextId(context, nextId));
                 });
@@ -356,15 +361,10 @@ final class RoutingSchemaService implements SchemaService {
         Stream.of(subjects).filter(each -> !each.isEmpty()).forEach(SubjectAccess::requireValid);
     }
 
-    private static void requireId(String field, int id) {
-        if (id < 1 || id > SchemaConfigKeys.MAX_EXPLICIT_ID) {
+    private static void requireId(String field, int id, int maxId) {
+        if (id < 1 || id > maxId) {
             throw new ApiException(
-                    ApiError.badField(
-                            field,
-                            "must be from 1 to "
-                                    + SchemaConfigKeys.MAX_EXPLICIT_ID
-                                    + ", not "
-                                    + id));
+                    ApiError.badField(field, "must be from 1 to " + maxId + ", not " + id));
         }
     }
 

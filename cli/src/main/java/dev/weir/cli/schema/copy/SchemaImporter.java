@@ -97,10 +97,15 @@ public final class SchemaImporter {
         int nextId =
                 keepsNextId
                         ? 0
-                        : Math.min(source.highestId(), SchemaConfigKeys.MAX_EXPLICIT_ID - ID_MARGIN)
-                                + ID_MARGIN;
+                        : Math.min(source.highestId(), maxId(purpose) - ID_MARGIN) + ID_MARGIN;
         var settings = planSettings(source, target, isInUse, warnings);
         return new SchemaImportPlan(purpose, source, nextId, versions, settings, warnings);
+    }
+
+    private static int maxId(Purpose purpose) {
+        return purpose == Purpose.IMPORT
+                ? SchemaConfigKeys.MAX_EXPLICIT_ID
+                : SchemaConfigKeys.MAX_RESTORED_ID;
     }
 
     /// Returns false for a new registry, and for a new cluster whose first restore was interrupted.
@@ -262,6 +267,9 @@ public final class SchemaImporter {
     /// Returns the cause if the version is rejected.
     private Optional<String> register(
             SchemaVersion version, Purpose purpose, Set<VersionKey> rejected) {
+        if (version.getId() > maxId(purpose)) {
+            return Optional.of("its id exceeds the limit of " + maxId(purpose));
+        }
         if (version.getDefinition().getReferencesList().stream()
                 .map(VersionKey::of)
                 .anyMatch(rejected::contains)) {
