@@ -24,11 +24,10 @@ public final class ErrorReasons {
     public static final String GROUP_FILTER_MISMATCH = "GROUP_FILTER_MISMATCH";
     public static final String GROUP_FULL = "GROUP_FULL";
     public static final String GROUP_NOT_EMPTY = "GROUP_NOT_EMPTY";
+    public static final String INCOMPATIBLE_SCHEMA = "INCOMPATIBLE_SCHEMA";
 
     /// The sender of an acknowledgement does not hold the lock of the record. The lock has expired,
     /// or the delivery was already acknowledged. Nothing was changed.
-    public static final String INCOMPATIBLE_SCHEMA = "INCOMPATIBLE_SCHEMA";
-
     public static final String INVALID_RECORD_STATE = "INVALID_RECORD_STATE";
 
     /// The request is for a share group but the ID belongs to a consumer group, or the reverse.

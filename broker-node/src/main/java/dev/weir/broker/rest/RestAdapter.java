@@ -62,8 +62,15 @@ public final class RestAdapter implements HttpApplication<HttpTransport> {
             return PATHS.matcher(request.uri()).lookingAt();
         }
         // Tools request the root to test the connection, but a browser is looking for the console.
-        return !(hasConsole && transport instanceof HttpConnection && transport.session() != null)
-                && !request.headers().get(HttpHeaderNames.USER_AGENT, "").startsWith("Mozilla/");
+        var userAgent = request.headers().get(HttpHeaderNames.USER_AGENT, "");
+        if (userAgent.startsWith("Mozilla/")) {
+            return false;
+        }
+        if (transport instanceof HttpConnection) {
+            return !hasConsole || transport.session() == null;
+        }
+        // HAProxy's health check has no user agent, and expects gRPC's rejection.
+        return !userAgent.isEmpty();
     }
 
     @Override

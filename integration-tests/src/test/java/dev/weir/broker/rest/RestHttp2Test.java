@@ -64,6 +64,12 @@ class RestHttp2Test {
         assertThat(call.result()).startsWith("100 200 ").contains("NONE");
     }
 
+    /// The guide's configuration of HAProxy marks a node as down unless the status is 400 to 499.
+    @Test
+    void healthCheckOfAProxyIsRejected() {
+        assertThat(client.call("GET", "/", "")).contains("Content-Type is missing");
+    }
+
     @Test
     void invalidRequestsKeepTheirConnection() {
         assertThat(client.call("PUT", "/config/h2", " ".repeat(3 << 20))).startsWith("413 {");
@@ -120,6 +126,6 @@ class RestHttp2Test {
 
     private void assertServesBothProtocols() {
         assertThat(client.checkHealth()).endsWith("grpc 0");
-        assertThat(client.call("GET", "/", "")).isEqualTo("200 {}");
+        assertThat(client.call("GET", "/", "", "user-agent", "curl")).isEqualTo("200 {}");
     }
 }
