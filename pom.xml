@@ -27,6 +27,7 @@
     <module>replica-engine</module>
     <module>metadata-quorum</module>
     <module>schema-formats</module>
+    <module>remote-storage</module>
     <module>client</module>
     <module>cli</module>
     <module>broker-services</module>
@@ -69,6 +70,7 @@
     <kafka.version>4.3.1</kafka.version>
     <!-- Its generated code needs protobuf-java 4.36.2 or newer. -->
     <cel.version>0.15.0</cel.version>
+    <aws-sdk.version>2.59.7</aws-sdk.version>
     <jmh.version>1.37</jmh.version>
 
     <weir.lint>-Xlint:all,-processing,-serial,-classfile,-requires-automatic</weir.lint>
@@ -91,7 +93,7 @@
     <!-- Modules of generated code, examples or benchmarks set this to true. -->
     <weir.errorprone.skip>false</weir.errorprone.skip>
     <!-- JUnit tags select a test's tier; see "Test tiers" in CONTRIBUTING.md. .ci/run and TestTierTest read this list. -->
-    <weir.shards>chaos,disk-faults,failure-detection,bank-grpc,bank-kafka,bank-streams,transactions,clients,console,console-cluster,artifacts,upgrade,isolation,hostile-clients,full-disks,simulation,build,mutations,tools,client-matrix,help-examples,proxies,chart,schemas,operations</weir.shards>
+    <weir.shards>chaos,disk-faults,failure-detection,bank-grpc,bank-kafka,bank-streams,transactions,clients,console,console-cluster,artifacts,upgrade,isolation,hostile-clients,full-disks,simulation,build,mutations,tools,client-matrix,help-examples,proxies,chart,schemas,operations,tiered-storage</weir.shards>
     <weir.test.groups/>
     <weir.test.excludedGroups>long,${weir.shards}</weir.test.excludedGroups>
     <!-- The profiles "checks" and "format" set the phase in which the sources are checked or formatted. -->
@@ -206,6 +208,17 @@
         <groupId>dev.weir</groupId>
         <artifactId>schema-formats</artifactId>
         <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.weir</groupId>
+        <artifactId>remote-storage</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.weir</groupId>
+        <artifactId>remote-storage</artifactId>
+        <version>${project.version}</version>
+        <type>test-jar</type>
       </dependency>
       <dependency>
         <groupId>dev.weir</groupId>
@@ -485,6 +498,51 @@
             <artifactId>jackson-dataformat-yaml</artifactId>
           </exclusion>
         </exclusions>
+      </dependency>
+      <dependency>
+        <groupId>software.amazon.awssdk</groupId>
+        <artifactId>s3</artifactId>
+        <version>${aws-sdk.version}</version>
+        <exclusions>
+          <!-- Requests use url-connection-client. -->
+          <exclusion>
+            <groupId>software.amazon.awssdk</groupId>
+            <artifactId>netty-nio-client</artifactId>
+          </exclusion>
+          <exclusion>
+            <groupId>software.amazon.awssdk</groupId>
+            <artifactId>apache-client</artifactId>
+          </exclusion>
+          <exclusion>
+            <groupId>software.amazon.awssdk</groupId>
+            <artifactId>apache5-client</artifactId>
+          </exclusion>
+        </exclusions>
+      </dependency>
+      <dependency>
+        <groupId>software.amazon.awssdk</groupId>
+        <artifactId>sts</artifactId>
+        <version>${aws-sdk.version}</version>
+        <exclusions>
+          <!-- Requests use url-connection-client. -->
+          <exclusion>
+            <groupId>software.amazon.awssdk</groupId>
+            <artifactId>netty-nio-client</artifactId>
+          </exclusion>
+          <exclusion>
+            <groupId>software.amazon.awssdk</groupId>
+            <artifactId>apache-client</artifactId>
+          </exclusion>
+          <exclusion>
+            <groupId>software.amazon.awssdk</groupId>
+            <artifactId>apache5-client</artifactId>
+          </exclusion>
+        </exclusions>
+      </dependency>
+      <dependency>
+        <groupId>software.amazon.awssdk</groupId>
+        <artifactId>url-connection-client</artifactId>
+        <version>${aws-sdk.version}</version>
       </dependency>
       <dependency>
         <!-- The console's templates. It bundles Preact. -->
