@@ -7,6 +7,7 @@ import dev.weir.broker.foundation.config.BrokerConfig;
 import dev.weir.broker.foundation.config.BrokerConfigKey;
 import dev.weir.broker.foundation.limits.ResourceUsageRegistry;
 import dev.weir.broker.foundation.limits.memory.FetchMemoryLimiter;
+import dev.weir.broker.foundation.limits.memory.HeapReservation;
 import dev.weir.broker.foundation.limits.memory.ListenerMemoryBudgets;
 import dev.weir.broker.foundation.limits.memory.MemoryBudget;
 import dev.weir.broker.foundation.limits.memory.ParentMemoryBudget;
@@ -84,7 +85,7 @@ public record MemoryLimits(long heapBytes, long unitBytes) {
         EXCESS,
         /// The one request that may overdraw the parent.
         LARGEST_REQUEST,
-        /// The parent budget. On the heap, the partition replicas take their memory from it.
+        /// The parent budget. On the heap, each [HeapReservation] takes its memory from it.
         PARENT
     }
 
@@ -282,6 +283,7 @@ public record MemoryLimits(long heapBytes, long unitBytes) {
         // A response never waits for memory, so the listeners cannot deadlock by sharing it.
         var responses =
                 new ResponseMemoryLimiter(heap.add("responses", responseBytes()), Clock.SYSTEM);
+        var replicaMemory = new HeapReservation(heap.parent);
         return new NodeBudgets(
                 new ListenerMemoryBudgets(
                         heap.add("produce-requests", unitBytes),
@@ -308,7 +310,8 @@ public record MemoryLimits(long heapBytes, long unitBytes) {
                                 "grpc-messages",
                                 Math.max(heapBytes / GRPC_BUFFERS_DIVISOR, 2L * maxMessageBytes)),
                         heap.addLowPriority("connections", parentBytes(heapShares()))),
-                replicas -> heap.parent.reserve(replicaBytes(replicas)));
+                heap.parent,
+                replicas -> replicaMemory.resize(replicaBytes(replicas)));
     }
 
     /// Creates a parent budget and its children, and registers each under its name.

@@ -4,6 +4,7 @@ package dev.weir.broker.memory;
 import dev.weir.broker.foundation.limits.memory.FetchMemoryLimiter;
 import dev.weir.broker.foundation.limits.memory.ListenerMemoryBudgets;
 import dev.weir.broker.foundation.limits.memory.MemoryBudget;
+import dev.weir.broker.foundation.limits.memory.ParentMemoryBudget;
 import dev.weir.broker.grpc.GrpcReceiveBudgets;
 import dev.weir.broker.grpc.GrpcServer;
 
@@ -28,6 +29,7 @@ import java.util.stream.Stream;
 /// @param fetchSessions the budget for Kafka's fetch sessions
 /// @param slowRequests the budget for Kafka Produce requests that arrive slowly
 /// @param received the budgets for connections and their received but unprocessed bytes
+/// @param heap the parent of the budgets on the heap, from which features take a `HeapReservation`
 /// @param onReplicaCount called with the node's number of partition replicas; reduces the budgets
 ///   by the memory that those replicas need
 public record NodeBudgets(
@@ -39,6 +41,7 @@ public record NodeBudgets(
         MemoryBudget fetchSessions,
         MemoryBudget slowRequests,
         GrpcReceiveBudgets received,
+        ParentMemoryBudget heap,
         IntConsumer onReplicaCount) {
 
     /// Returns the sum of `value` over all limiters of fetched records.

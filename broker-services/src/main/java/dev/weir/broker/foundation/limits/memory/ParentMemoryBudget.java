@@ -39,7 +39,14 @@ public final class ParentMemoryBudget {
     /// A reservation leaves this fraction of the remaining limit free, as a single owner does.
     private static final int FREE_DIVISOR = 5;
 
+    /// This fraction of the limit is never reserved.
+    private static final int UNRESERVED_DIVISOR = 8;
+
     private final long limitBytes;
+
+    /// The sum of all [HeapReservation]s.
+    @GuardedBy("this")
+    private long requestedBytes;
 
     @GuardedBy("this")
     private final MemoryLedger ledger;
@@ -67,14 +74,36 @@ public final class ParentMemoryBudget {
         this.ledger = new MemoryLedger(limitBytes);
     }
 
-    /// Withholds a part of the limit for another use, in place of the part withheld before. What
-    /// the owners hold of that part is withheld as they release it. They cannot grow until then,
-    /// but smaller owners can.
-    ///
-    /// @param bytes less than the limit
-    public synchronized void reserve(long bytes) {
-        wantedBytes = bytes;
+    /// Changes the part of the limit that is withheld for [HeapReservation]s.
+    synchronized void reserve(long changeBytes) {
+        requestedBytes += changeBytes;
+        wantedBytes = requestedBytes + Math.min(0, reservableBytes());
         adjustReservation();
+    }
+
+    synchronized boolean tryReserve(long changeBytes) {
+        boolean fits = changeBytes <= Math.max(0, reservableNowBytes());
+        if (fits) {
+            reserve(changeBytes);
+        }
+        return fits;
+    }
+
+    /// Returns by how much the reservations may grow if clients hold nothing. It is negative while
+    /// they exceed their limit.
+    public synchronized long reservableBytes() {
+        return limitBytes - limitBytes / UNRESERVED_DIVISOR - requestedBytes;
+    }
+
+    /// Like [#reservableBytes], but excludes the memory that clients hold.
+    synchronized long reservableNowBytes() {
+        long freeBytes = unreservedBytes() - (ledger.sharedBytes() - reservedBytes);
+        return Math.min(reservableBytes(), Math.max(0, freeBytes));
+    }
+
+    /// Returns the part of the limit that the reservations leave for the child budgets.
+    public synchronized long unreservedBytes() {
+        return limitBytes - wantedBytes;
     }
 
     @GuardedBy("this")
@@ -147,7 +176,7 @@ public final class ParentMemoryBudget {
         }
     }
 
-    /// Returns who holds the memory that is not [reserved][#reserve], under the name `resource`.
+    /// Returns who holds the memory that is not reserved, under the name `resource`.
     public synchronized ResourceUsage usage(String resource) {
         var totals = ledger.totals();
         totals.add(ResourceOwner.SYSTEM, -reservedBytes);

@@ -249,13 +249,35 @@ class MemoryBudgetOwnersTest {
         var child = new MemoryBudget(10_000, parent);
         assertThat(child.forOwner(LARGE).tryAcquireWithinShare(600)).isTrue();
 
-        parent.reserve(500);
+        new HeapReservation(parent).resize(500);
 
         assertThat(child.forOwner(LARGE).hasSpace(1)).isFalse();
         assertThat(child.forOwner(SMALL).hasSpace(80)).isTrue();
         child.forOwner(LARGE).release(600);
         assertThat(child.forOwner(LARGE).hasSpace(400)).isTrue();
         assertThat(child.forOwner(LARGE).hasSpace(401)).isFalse();
+    }
+
+    @Test
+    void reservationsAddUpAndGrowOnlyIntoFreeMemory() {
+        var parent = new ParentMemoryBudget(800);
+        var client = new MemoryBudget(10_000, parent).forOwner(LARGE);
+        var replicas = new HeapReservation(parent);
+        var cache = new HeapReservation(parent);
+        replicas.resize(200);
+        assertThat(client.tryAcquireWithinShare(400)).isTrue();
+        assertThat(cache.tryResize(201)).isFalse();
+        client.release(400);
+        assertThat(cache.tryResize(501)).isFalse();
+        assertThat(cache.tryResize(500)).isTrue();
+
+        replicas.resize(600);
+
+        assertThat(cache.maxBytes()).isEqualTo(100);
+        assertThat(client.hasSpace(80)).isTrue();
+        assertThat(client.hasSpace(81)).isFalse();
+        assertThat(cache.tryResize(0)).isTrue();
+        assertThat(client.hasSpace(160)).isTrue();
     }
 
     @Test
