@@ -5,6 +5,7 @@ import com.google.protobuf.ByteString;
 
 import dev.weir.common.DeletionBoundary;
 import dev.weir.common.Endpoint;
+import dev.weir.common.RemoteLogState;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.common.config.ConfigScope;
 import dev.weir.metadata.MalformedMetadataException;
@@ -151,6 +152,9 @@ public final class MetadataProtoConverter {
         if (!state.deleted().equals(DeletionBoundary.NONE)) {
             proto.setDeleted(proto(state.deleted()));
         }
+        if (!state.remoteLog().equals(RemoteLogState.NONE)) {
+            proto.setRemoteLog(RemoteLogProtoConverter.proto(state.remoteLog()));
+        }
         return proto.build();
     }
 
@@ -237,6 +241,10 @@ public final class MetadataProtoConverter {
                                                 .toList())
                         .apply(change)
                         .deleted(record(created.getDeleted()))
+                        .remoteLog(
+                                created.hasRemoteLog()
+                                        ? RemoteLogProtoConverter.state(created.getRemoteLog())
+                                        : RemoteLogState.NONE)
                         .acknowledgedUncleanEpoch(created.getAcknowledgedUncleanEpoch())
                         .build());
     }

@@ -26,6 +26,10 @@ import dev.weir.metadata.record.PartitionChanged;
 import dev.weir.metadata.record.PartitionCreated;
 import dev.weir.metadata.record.ProducerIdsAllocated;
 import dev.weir.metadata.record.RecordsDeleted;
+import dev.weir.metadata.record.RemoteLogChanged;
+import dev.weir.metadata.record.RemoteLogRecord;
+import dev.weir.metadata.record.RemoteLogTombstone;
+import dev.weir.metadata.record.RemoteLogTombstoneRemoved;
 import dev.weir.metadata.record.ReplicaDirectoryChanged;
 import dev.weir.metadata.record.ReplicaLimitReported;
 import dev.weir.metadata.record.ReplicasChanged;
@@ -176,7 +180,27 @@ public final class MetadataRecordCodec {
                                     .setDirectoryId(bytes(directoryId))
                                     .setMembership(membership.name())
                                     .build());
+            case RemoteLogRecord change -> encodeRemoteLog(change);
             case SecurityRecord change -> encodeSecurity(change);
+        };
+    }
+
+    private static Envelope encodeRemoteLog(RemoteLogRecord record) {
+        return switch (record) {
+            case RemoteLogChanged change ->
+                    envelope(
+                            MetadataRecordType.REMOTE_LOG_CHANGED,
+                            RemoteLogProtoConverter.proto(change));
+            case RemoteLogTombstone tombstone ->
+                    envelope(
+                            MetadataRecordType.REMOTE_LOG_TOMBSTONE,
+                            RemoteLogProtoConverter.proto(tombstone));
+            case RemoteLogTombstoneRemoved(var topicId) ->
+                    envelope(
+                            MetadataRecordType.REMOTE_LOG_TOMBSTONE_REMOVED,
+                            dev.weir.metadata.v1.RemoteLogTombstoneRemoved.newBuilder()
+                                    .setTopicId(bytes(topicId))
+                                    .build());
         };
     }
 

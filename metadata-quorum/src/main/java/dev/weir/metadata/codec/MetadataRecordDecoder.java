@@ -29,6 +29,7 @@ import dev.weir.metadata.record.DirectoryRestored;
 import dev.weir.metadata.record.FeatureLevelSet;
 import dev.weir.metadata.record.MetadataRecord;
 import dev.weir.metadata.record.ProducerIdsAllocated;
+import dev.weir.metadata.record.RemoteLogTombstoneRemoved;
 import dev.weir.metadata.record.ReplicaDirectoryChanged;
 import dev.weir.metadata.record.ReplicaLimitReported;
 import dev.weir.metadata.record.ReplicasChanged;
@@ -136,6 +137,13 @@ final class MetadataRecordDecoder {
                             id(proto.getDirectoryId()),
                             BrokerMembership.valueOf(proto.getMembership()));
                 }
+                case REMOTE_LOG_CHANGED ->
+                        RemoteLogProtoConverter.change(
+                                parse(dev.weir.metadata.v1.RemoteLogChanged.parser(), body));
+                case REMOTE_LOG_TOMBSTONE ->
+                        RemoteLogProtoConverter.tombstone(
+                                parse(dev.weir.metadata.v1.RemoteLogTombstone.parser(), body));
+                case REMOTE_LOG_TOMBSTONE_REMOVED -> tombstoneRemoved(body);
                 case CREDENTIAL_SET -> credentialSet(body);
                 case CREDENTIAL_REMOVED -> credentialRemoved(body);
                 case ACL_CREATED -> new SecurityRecord.AclCreated(acl(body));
@@ -167,6 +175,11 @@ final class MetadataRecordDecoder {
                 proto.getPartition(),
                 proto.getNodeId(),
                 id(proto.getDirectoryId()));
+    }
+
+    private static MetadataRecord tombstoneRemoved(ByteString body) {
+        var proto = parse(dev.weir.metadata.v1.RemoteLogTombstoneRemoved.parser(), body);
+        return new RemoteLogTombstoneRemoved(id(proto.getTopicId()));
     }
 
     private static MetadataRecord credentialSet(ByteString body) {
@@ -223,6 +236,9 @@ final class MetadataRecordDecoder {
                     PRODUCER_IDS_ALLOCATED,
                     RECORDS_DELETED,
                     LOSS_ACKNOWLEDGED,
+                    REMOTE_LOG_CHANGED,
+                    REMOTE_LOG_TOMBSTONE,
+                    REMOTE_LOG_TOMBSTONE_REMOVED,
                     REPLICAS_CHANGED,
                     BROKER_MEMBERSHIP_CHANGED,
                     CREDENTIAL_SET,

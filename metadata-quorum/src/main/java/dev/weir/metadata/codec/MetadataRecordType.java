@@ -37,7 +37,10 @@ public enum MetadataRecordType {
     USER_BLOCKED(27),
     USER_UNBLOCKED(28),
     LOSS_ACKNOWLEDGED(29),
-    REPLICA_LIMIT_REPORTED(30);
+    REPLICA_LIMIT_REPORTED(30),
+    REMOTE_LOG_CHANGED(31),
+    REMOTE_LOG_TOMBSTONE(32),
+    REMOTE_LOG_TOMBSTONE_REMOVED(33);
 
     /// The version of every record type so far.
     static final int VERSION = 0;

@@ -81,13 +81,24 @@ public record ConfigResolver(ClusterImage image, int nodeId, Map<String, String>
                                         ignoresInherited(key, topicId)
                                                 ? new ResolvedValue(
                                                         key.defaultText(), Source.DEFAULT)
-                                                : inherited(key));
+                                                : inheritedBy(topicId, key));
         return key.isDefaultDerived() && resolved.source() == Source.DEFAULT
                 ? new ResolvedValue(
                         Integer.toString(
                                 TopicReplicationConfig.defaultMinInsync(replicationFactor)),
                         Source.DEFAULT)
                 : resolved;
+    }
+
+    /// A tiered topic does not inherit compaction, which cannot reach its uploaded records.
+    private ResolvedValue inheritedBy(UUID topicId, ConfigKey key) {
+        var inherited = inherited(key);
+        return key.equals(ConfigKeys.CLEANUP_POLICY)
+                        && TopicTieringConfig.isEnabled(configs(), topicId)
+                ? new ResolvedValue(
+                        TopicDefaults.safer(key, inherited.value(), ConfigKeys.DELETE),
+                        inherited.source())
+                : inherited;
     }
 
     /// The topics of the audit log and of the schema registry ignore the defaults for logs and

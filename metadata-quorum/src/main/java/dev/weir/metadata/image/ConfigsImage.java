@@ -7,6 +7,7 @@ import org.pcollections.PSortedMap;
 import org.pcollections.TreePMap;
 
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 
@@ -35,6 +36,20 @@ public record ConfigsImage(PSortedMap<ConfigScope, PSortedMap<String, String>> b
     /// Returns the value that is set for `key` at exactly `scope`, if any.
     public Optional<String> explicitValue(ConfigScope scope, String key) {
         return Optional.ofNullable(of(scope).get(key));
+    }
+
+    /// Returns the values as they would be after a change. An empty value removes its key.
+    public ConfigsImage with(ConfigScope scope, Map<String, Optional<String>> changes) {
+        var values = of(scope);
+        for (var change : changes.entrySet()) {
+            var value = change.getValue();
+            values =
+                    value.isPresent()
+                            ? values.plus(change.getKey(), value.get())
+                            : values.minus(change.getKey());
+        }
+        return new ConfigsImage(
+                values.isEmpty() ? byScope.minus(scope) : byScope.plus(scope, values));
     }
 
     /// Returns the sorted names of the consumer groups that have group-level values.

@@ -24,6 +24,9 @@ import dev.weir.metadata.record.PartitionCreated;
 import dev.weir.metadata.record.PartitionState;
 import dev.weir.metadata.record.ProducerIdsAllocated;
 import dev.weir.metadata.record.RecordsDeleted;
+import dev.weir.metadata.record.RemoteLogChanged;
+import dev.weir.metadata.record.RemoteLogTombstone;
+import dev.weir.metadata.record.RemoteLogTombstoneRemoved;
 import dev.weir.metadata.record.ReplicaDirectoryChanged;
 import dev.weir.metadata.record.ReplicaLimitReported;
 import dev.weir.metadata.record.ReplicasChanged;
@@ -111,6 +114,10 @@ final class ImageBuilder {
                     changeDirectories(nodeId, directoryId, false);
             case ProducerIdsAllocated allocated -> allocateProducerIds(allocated);
             case RecordsDeleted deleted -> deleteRecords(deleted);
+            case RemoteLogChanged changed -> changeRemoteLog(changed);
+            case RemoteLogTombstone tombstone -> topics.putTombstone(tombstone);
+            case RemoteLogTombstoneRemoved(var topicId) ->
+                    check(topics.removeTombstone(topicId), "unknown tombstone", record);
             case LossAcknowledged loss -> acknowledgeLoss(loss);
             case ReplicasChanged changed -> changeReplicas(changed);
             case BrokerMembershipChanged changed -> changeMembership(changed);
@@ -203,6 +210,10 @@ final class ImageBuilder {
                 changed.state().deleted().equals(state.deleted()),
                 "the deletion boundary changes",
                 changed);
+        check(
+                changed.state().remoteLog().equals(state.remoteLog()),
+                "the remote log changes",
+                changed);
         putPartition(partition, changed.state());
     }
 
@@ -233,6 +244,16 @@ final class ImageBuilder {
                 "the records are already deleted",
                 change);
         putPartition(partition, state.withDeleted(change.deleted()));
+    }
+
+    private void changeRemoteLog(RemoteLogChanged change) {
+        var partition = new TopicIdPartition(change.topicId(), change.partition());
+        var state = partition(partition, change);
+        check(
+                change.state().version() > state.remoteLog().version(),
+                "the version of the remote log does not increase",
+                change);
+        putPartition(partition, state.toBuilder().remoteLog(change.state()).build());
     }
 
     private void acknowledgeLoss(LossAcknowledged loss) {

@@ -22,8 +22,9 @@ import java.util.stream.Stream;
 /// writing snapshots.
 ///
 /// The order is fixed: features, brokers (by registration number, as replay requires), memberships,
-/// topics with their partitions, configuration, users, ACLs and quotas. The offset, activation,
-/// next producer id and last registration number are stored in the snapshot header instead.
+/// tombstones, topics with their partitions, configuration, users, ACLs and quotas. The offset,
+/// activation, next producer id and last registration number are stored in the snapshot header
+/// instead.
 final class ImageRecordGenerator {
 
     private ImageRecordGenerator() {}
@@ -37,6 +38,7 @@ final class ImageRecordGenerator {
                 .sorted(Comparator.comparingLong(b -> b.registration().registrationNumber()))
                 .forEach(broker -> addBroker(broker, records));
         records.addAll(image.brokers().memberships().values());
+        records.addAll(image.topics().tombstones().values());
         var topics = image.topics().all().stream().flatMap(ImageRecordGenerator::topicRecords);
         var configs =
                 image.configs().byScope().entrySet().stream()

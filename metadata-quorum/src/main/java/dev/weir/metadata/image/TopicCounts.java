@@ -3,6 +3,7 @@ package dev.weir.metadata.image;
 
 import dev.weir.common.limits.ResourceOwner;
 import dev.weir.metadata.record.PartitionState;
+import dev.weir.metadata.record.RemoteLogTombstone;
 
 import java.util.Map;
 import java.util.UUID;
@@ -26,7 +27,8 @@ import java.util.UUID;
 /// @param paidReplicas like `replicas`, but for each combination of payer and node
 /// @param clusterReplicas for each payer, the number of replicas that count toward the cluster-wide
 ///   limit ([TopicLimits#replicasOfCluster])
-/// @param configBytes for each payer, the estimated heap used by topic configurations
+/// @param configBytes for each payer, the estimated heap used by topic configurations and
+///   tombstones
 public record TopicCounts(
         Counts<Integer> replicas,
         Counts<Integer> preferredLeaders,
@@ -52,6 +54,9 @@ public record TopicCounts(
 
     /// The heap for one configuration entry, without the characters of its value.
     private static final int CONFIG_ENTRY_BYTES = 160;
+
+    /// The heap for one tombstone, without the characters of its topic's name.
+    private static final int TOMBSTONE_BYTES = 240;
 
     /// The key of [#paidReplicas].
     public record PayerOnNode(ResourceOwner payer, int nodeId) implements Comparable<PayerOnNode> {
@@ -111,6 +116,13 @@ public record TopicCounts(
             for (var value : values.values()) {
                 configBytes.add(topic.payer(), (long) sign * (CONFIG_ENTRY_BYTES + value.length()));
             }
+        }
+
+        /// Enabling tiering needs room for configuration, so this bounds a user's tombstones.
+        void countTombstone(RemoteLogTombstone tombstone, int sign) {
+            configBytes.add(
+                    TopicImage.payerFor(tombstone.owner()),
+                    (long) sign * (TOMBSTONE_BYTES + tombstone.name().length()));
         }
 
         private void countAssignment(TopicImage topic, PartitionState state, int sign) {

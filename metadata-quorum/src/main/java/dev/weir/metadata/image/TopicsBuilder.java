@@ -3,6 +3,7 @@ package dev.weir.metadata.image;
 
 import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.record.PartitionState;
+import dev.weir.metadata.record.RemoteLogTombstone;
 
 import org.jspecify.annotations.Nullable;
 import org.pcollections.PSortedMap;
@@ -22,6 +23,7 @@ final class TopicsBuilder {
     private int partitionCount;
     private PSortedSet<TopicIdPartition> reassigning;
     private PSortedSet<TopicIdPartition> degraded;
+    private PSortedMap<UUID, RemoteLogTombstone> tombstones;
 
     /// The topics that are newer than in [#byId], which is updated once per topic.
     private final Map<UUID, TopicImage> changed = new HashMap<>();
@@ -33,6 +35,7 @@ final class TopicsBuilder {
         partitionCount = before.partitionCount();
         reassigning = before.reassigning();
         degraded = before.degraded();
+        tombstones = before.tombstones();
     }
 
     @Nullable TopicImage find(UUID topicId) {
@@ -84,6 +87,23 @@ final class TopicsBuilder {
         counts.countConfigs(topic, after, 1);
     }
 
+    void putTombstone(RemoteLogTombstone tombstone) {
+        removeTombstone(tombstone.topicId());
+        tombstones = tombstones.plus(tombstone.topicId(), tombstone);
+        counts.countTombstone(tombstone, 1);
+    }
+
+    /// Returns whether the topic had a tombstone.
+    boolean removeTombstone(UUID topicId) {
+        var tombstone = tombstones.get(topicId);
+        if (tombstone == null) {
+            return false;
+        }
+        tombstones = tombstones.minus(topicId);
+        counts.countTombstone(tombstone, -1);
+        return true;
+    }
+
     private void addToIndexes(TopicIdPartition id, PartitionState state) {
         if (state.isReassigning()) {
             reassigning = reassigning.plus(id);
@@ -109,6 +129,7 @@ final class TopicsBuilder {
                 partitionCount,
                 reassigning,
                 degraded,
-                counts.build());
+                counts.build(),
+                tombstones);
     }
 }

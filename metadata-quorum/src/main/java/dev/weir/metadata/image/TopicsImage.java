@@ -3,6 +3,7 @@ package dev.weir.metadata.image;
 
 import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.record.PartitionState;
+import dev.weir.metadata.record.RemoteLogTombstone;
 
 import org.pcollections.PSortedMap;
 import org.pcollections.PSortedSet;
@@ -23,13 +24,15 @@ import java.util.function.Predicate;
 /// @param partitionCount the total number of partitions in all topics
 /// @param reassigning the partitions that have target replicas
 /// @param degraded the partitions for which [PartitionState#isDegraded] holds
+/// @param tombstones the objects of tiered storage that await deletion, by topic id
 public record TopicsImage(
         PSortedMap<UUID, TopicImage> byId,
         PSortedMap<String, UUID> idByName,
         int partitionCount,
         PSortedSet<TopicIdPartition> reassigning,
         PSortedSet<TopicIdPartition> degraded,
-        TopicCounts counts) {
+        TopicCounts counts,
+        PSortedMap<UUID, RemoteLogTombstone> tombstones) {
 
     /// The image without topics.
     public static final TopicsImage EMPTY =
@@ -39,7 +42,8 @@ public record TopicsImage(
                     0,
                     TreePSet.empty(),
                     TreePSet.empty(),
-                    TopicCounts.EMPTY);
+                    TopicCounts.EMPTY,
+                    TreePMap.empty());
 
     /// Returns the topic with this id, if it exists.
     public Optional<TopicImage> topic(UUID topicId) {

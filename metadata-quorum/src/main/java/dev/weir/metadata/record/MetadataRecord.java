@@ -29,4 +29,5 @@ public sealed interface MetadataRecord
                 LossAcknowledged,
                 ReplicasChanged,
                 BrokerMembershipChanged,
+                RemoteLogRecord,
                 SecurityRecord {}

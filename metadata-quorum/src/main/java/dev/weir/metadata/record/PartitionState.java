@@ -2,6 +2,7 @@
 package dev.weir.metadata.record;
 
 import dev.weir.common.DeletionBoundary;
+import dev.weir.common.RemoteLogState;
 import dev.weir.common.validation.ArgumentChecks;
 
 import java.util.ArrayList;
@@ -38,6 +39,7 @@ import java.util.UUID;
 ///   epoch
 /// @param acknowledgedUncleanEpoch the last `uncleanEpoch` that an operator has acknowledged, or 0;
 ///   changing it does not raise the partition epoch
+/// @param remoteLog the records in the object store; changing it does not raise the partition epoch
 public record PartitionState(
         List<Integer> replicas,
         List<UUID> directories,
@@ -54,7 +56,8 @@ public record PartitionState(
         int uncleanEpoch,
         int reopenedEpoch,
         DeletionBoundary deleted,
-        int acknowledgedUncleanEpoch) {
+        int acknowledgedUncleanEpoch,
+        RemoteLogState remoteLog) {
 
     /// Copies the lists and rejects invalid values. A torn tail is forgotten when its replica
     /// leaves the ELR.
@@ -135,6 +138,7 @@ public record PartitionState(
                 .uncleanEpoch(uncleanEpoch)
                 .reopenedEpoch(reopenedEpoch)
                 .deleted(deleted)
+                .remoteLog(remoteLog)
                 .acknowledgedUncleanEpoch(acknowledgedUncleanEpoch);
     }
 
@@ -254,6 +258,7 @@ public record PartitionState(
         private int reopenedEpoch;
         private DeletionBoundary deleted = DeletionBoundary.NONE;
         private int acknowledgedUncleanEpoch;
+        private RemoteLogState remoteLog = RemoteLogState.NONE;
 
         private Builder(List<Integer> replicas, List<UUID> directories) {
             this.replicas = replicas;
@@ -340,6 +345,11 @@ public record PartitionState(
             return this;
         }
 
+        public Builder remoteLog(RemoteLogState remoteLog) {
+            this.remoteLog = remoteLog;
+            return this;
+        }
+
         /// Sets the leader, the epochs and the member lists to those of `change`.
         public Builder apply(PartitionChanged change) {
             return isr(change.isr())
@@ -372,7 +382,8 @@ public record PartitionState(
                     uncleanEpoch,
                     reopenedEpoch,
                     deleted,
-                    acknowledgedUncleanEpoch);
+                    acknowledgedUncleanEpoch,
+                    remoteLog);
         }
     }
 }

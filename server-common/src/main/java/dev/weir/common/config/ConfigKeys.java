@@ -437,6 +437,9 @@ public final class ConfigKeys {
                         LEADER_IMBALANCE_PER_BROKER_PERCENTAGE)) {
             BY_NAME.put(key.name(), key);
         }
+        for (var key : TieringConfigKeys.ALL) {
+            BY_NAME.put(key.name(), key);
+        }
         for (var key : SchemaConfigKeys.ALL) {
             BY_NAME.put(key.name(), key);
         }
@@ -550,8 +553,9 @@ public final class ConfigKeys {
         if (!known.levels().contains(level)) {
             return Optional.of(key + " cannot be set for a " + levelName(level));
         }
-        return known.validate(value)
-                .map(error -> key + " cannot be '" + sanitize(value) + "': " + error);
+        // An invalid URL may contain credentials.
+        var shown = TieringConfigKeys.isLocation(key) ? "this value" : "'" + sanitize(value) + "'";
+        return known.validate(value).map(error -> key + " cannot be " + shown + ": " + error);
     }
 
     private static String levelName(ConfigKey.Level level) {

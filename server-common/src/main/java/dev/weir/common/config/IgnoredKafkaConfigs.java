@@ -86,25 +86,6 @@ final class IgnoredKafkaConfigs {
                 number(0, UNLIMITED),
                 "60000",
                 "A segment's files are deleted after the last read of them has finished.");
-        addTopicKey(
-                "remote.storage.enable",
-                choice("false"),
-                "false",
-                "Weir has no tiered storage; all records are on the nodes' disks.");
-        for (var name : List.of("remote.log.copy.disable", "remote.log.delete.on.disable")) {
-            addTopicKey(
-                    name,
-                    new ConfigKey.Type.Choice(BOOLEANS),
-                    "false",
-                    "See `remote.storage.enable`.");
-        }
-        addTopicKey(
-                "local.retention.ms", number(-2, UNLIMITED), "-2", "See `remote.storage.enable`.");
-        addTopicKey(
-                "local.retention.bytes",
-                number(-2, UNLIMITED),
-                "-2",
-                "See `remote.storage.enable`.");
         for (var side : List.of("leader", "follower")) {
             addTopicKey(
                     side + ".replication.throttled.replicas",

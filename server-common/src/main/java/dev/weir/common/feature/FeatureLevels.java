@@ -54,8 +54,12 @@ public final class FeatureLevels {
     /// against schemas. It adds no type of metadata record.
     public static final int SCHEMA_REGISTRY_LEVEL = 12;
 
+    /// The level from which topics may use tiered storage, and the metadata may contain a
+    /// `RemoteLogRecord`.
+    public static final int TIERED_STORAGE_LEVEL = 13;
+
     /// The highest level that this build supports, and the level of a new cluster.
-    public static final int MAX_WEIR_VERSION_LEVEL = SCHEMA_REGISTRY_LEVEL;
+    public static final int MAX_WEIR_VERSION_LEVEL = TIERED_STORAGE_LEVEL;
 
     private FeatureLevels() {}
 }

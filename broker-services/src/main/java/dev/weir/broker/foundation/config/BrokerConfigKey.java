@@ -264,6 +264,15 @@ public record BrokerConfigKey<T>(
                         + " the built-in one for validating, encoding and decoding records. Set it"
                         + " on all nodes. The URL may contain a password, so it is never returned"
                         + " or logged.");
+    public static final BrokerConfigKey<Boolean> REMOTE_STORAGE_FILE_ENABLE =
+            optional(
+                    "remote.storage.file.enable",
+                    ConfigValueType.bool(),
+                    "",
+                    "false",
+                    "Whether `remote.storage.url` may be a `file:` URL, which lets a super user"
+                            + " write to this node's file system. All nodes must see the same"
+                            + " directory. `weir dev` sets it to `true`.");
     public static final BrokerConfigKey<Boolean> KAFKA_PROTOCOL_ENABLE =
             optional(
                     "kafka.protocol.enable",

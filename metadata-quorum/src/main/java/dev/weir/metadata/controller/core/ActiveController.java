@@ -39,6 +39,7 @@ import dev.weir.metadata.record.PartitionChanged;
 import dev.weir.metadata.record.PartitionCreated;
 import dev.weir.metadata.record.ProducerIdsAllocated;
 import dev.weir.metadata.record.RecordsDeleted;
+import dev.weir.metadata.record.RemoteLogRecord;
 import dev.weir.metadata.record.ReplicasChanged;
 import dev.weir.metadata.record.SecurityRecord;
 import dev.weir.metadata.record.TopicCreated;
@@ -655,7 +656,10 @@ public final class ActiveController {
                         isMaintenanceDue |= mayAffectPartitions(scope, key);
                 case ConfigRemoved(var scope, var key) ->
                         isMaintenanceDue |= mayAffectPartitions(scope, key);
-                case SecurityRecord _, ProducerIdsAllocated _, RecordsDeleted _ -> {
+                case SecurityRecord _,
+                        ProducerIdsAllocated _,
+                        RecordsDeleted _,
+                        RemoteLogRecord _ -> {
                     // These affect no leader or ISR.
                 }
                 default -> isMaintenanceDue = true;

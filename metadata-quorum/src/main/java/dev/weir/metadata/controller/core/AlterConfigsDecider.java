@@ -127,6 +127,7 @@ final class AlterConfigsDecider {
                 .flatMap(change -> validate(scope, change, context).stream())
                 .findFirst()
                 .or(() -> SchemaRegistryConfig.validate(changes, context.image()))
+                .or(() -> TieringConfigValidator.validate(scope, changes, context.image()))
                 .or(
                         () ->
                                 CompactionLagValidator.validate(
@@ -185,6 +186,7 @@ final class AlterConfigsDecider {
             var after = context.image().with(records);
             affectedTopics(scope, context.image())
                     .forEach(topic -> addPartitionChanges(topic, context.image(), after, records));
+            records.addAll(RemoteLogRemoval.onConfigChanged(scope, context.image(), after));
         }
         return records;
     }

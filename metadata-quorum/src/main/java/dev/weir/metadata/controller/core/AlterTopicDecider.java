@@ -78,6 +78,12 @@ final class AlterTopicDecider {
         var records =
                 new ArrayList<MetadataRecord>(
                         AlterConfigsDecider.records(scope, command.changes(), context));
+        var altered = context.image().with(records).topics().topic(topic.topicId()).orElseThrow();
+        var remoteLog = RemoteLogRemoval.initialState(altered);
+        added =
+                added.stream()
+                        .map(state -> state.toBuilder().remoteLog(remoteLog).build())
+                        .toList();
         records.addAll(CreateTopicDecider.partitionRecords(topic.topicId(), count, added));
         return ControllerDecision.accept(
                 command.validateOnly() ? List.of() : records,

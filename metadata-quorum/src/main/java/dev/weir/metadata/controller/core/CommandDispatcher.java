@@ -66,6 +66,8 @@ final class CommandDispatcher {
             case ControllerCommand.ElectLeaders elect -> RequestedElection.decide(elect, context);
             case ControllerCommand.DeleteRecords delete ->
                     DeleteRecordsDecider.decide(delete, context);
+            case ControllerCommand.RemoteLogCommand change ->
+                    RemoteLogDecider.decide(change, context.image());
             case ControllerCommand.AcknowledgeLoss loss ->
                     AcknowledgeLossDecider.decide(loss, context.image());
             case ControllerCommand.ReportFailedDirectory report ->

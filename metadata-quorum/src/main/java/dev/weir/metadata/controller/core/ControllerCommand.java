@@ -16,6 +16,7 @@ import dev.weir.common.validation.ArgumentChecks;
 import dev.weir.metadata.record.LossAcknowledged;
 import dev.weir.metadata.record.MetadataChangeAuthor;
 import dev.weir.metadata.record.QuorumVoter;
+import dev.weir.metadata.record.RemoteLogTombstone;
 
 import java.util.Comparator;
 import java.util.List;
@@ -24,6 +25,7 @@ import java.util.OptionalInt;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.UUID;
+import java.util.function.Function;
 
 /// A request to the active controller, such as creating a topic or changing an ISR. The caller
 /// supplies any random ids, so the controller's decision is deterministic.
@@ -48,6 +50,7 @@ public sealed interface ControllerCommand {
                     ReportFaultyReplicas _,
                     ReportVerifiedReplicas _,
                     DeleteRecords _,
+                    RemoteLogCommand _,
                     AcknowledgeLoss _,
                     AlterReassignments _,
                     ChangeMembership _,
@@ -137,6 +140,7 @@ public sealed interface ControllerCommand {
             case AlterPartition command -> Optional.of(command.leaderId());
             case ConfirmFsync command -> Optional.of(command.leaderId());
             case ReportIncompleteLeader command -> Optional.of(command.nodeId());
+            case RemoteLogCommand.CommitRemoteLog command -> Optional.of(command.nodeId());
             case ReportLogEnds command -> Optional.of(command.nodeId());
             case ReportFaultyReplicas command -> Optional.of(command.nodeId());
             case ReportVerifiedReplicas command -> Optional.of(command.nodeId());
@@ -155,6 +159,7 @@ public sealed interface ControllerCommand {
                     AlterReassignments _,
                     ChangeMembership _,
                     FinalizeUpgrade _,
+                    RemoteLogCommand _,
                     SecurityCommand _,
                     VoterCommand _ ->
                     Optional.empty();
@@ -543,6 +548,69 @@ public sealed interface ControllerCommand {
     ///   confirmed that the range is committed
     record DeleteRecords(SortedMap<TopicIdPartition, DeletionBoundary> partitions)
             implements ControllerCommand {}
+
+    /// A change to the metadata of tiered storage. Each is conditional on the state that its sender
+    /// has seen, so it can be repeated.
+    sealed interface RemoteLogCommand extends ControllerCommand {
+
+        /// The maximum number of items in one command, which must fit in one metadata batch.
+        int MAX_ITEMS = 500;
+
+        /// Replaces the remote logs of partitions that `nodeId` leads, after an upload, retention
+        /// or the adoption of a newer manifest. The result is [CommandResult.ItemResults].
+        ///
+        /// @param commits at most [#MAX_ITEMS], of different partitions
+        record CommitRemoteLog(int nodeId, List<RemoteLogCommit> commits)
+                implements RemoteLogCommand {
+
+            public CommitRemoteLog {
+                commits = distinctItems(commits, RemoteLogCommit::partition);
+            }
+        }
+
+        /// Gives a restored remote log to a tiered partition that has none, and starts a leader
+        /// epoch above all epochs in it. The result is [CommandResult.Done].
+        ///
+        /// @param commit has the leader epoch in which the caller found the partition empty
+        /// @param maxProducerId the highest producer id in the restored records, or -1. Blocks of
+        ///   ids that are allocated afterwards are above it.
+        record AttachRemoteLog(RemoteLogCommit commit, long maxProducerId)
+                implements RemoteLogCommand {}
+
+        /// Begins the deletion delay of tombstones at the Unix time `timeMs`. A tombstone that
+        /// differs from the current one is ignored. The result is [CommandResult.Done].
+        ///
+        /// @param tombstones at most [#MAX_ITEMS], of different topics
+        record StartDeleteDelay(List<RemoteLogTombstone> tombstones, long timeMs)
+                implements RemoteLogCommand {
+
+            public StartDeleteDelay {
+                tombstones = distinctItems(tombstones, RemoteLogTombstone::topicId);
+                ArgumentChecks.atLeast(0, timeMs, "timeMs");
+            }
+        }
+
+        /// Removes tombstones whose objects are gone. A tombstone that differs from the current one
+        /// is ignored, because that may cover more objects. The result is [CommandResult.Done].
+        ///
+        /// @param tombstones at most [#MAX_ITEMS], of different topics
+        record RemoveTombstones(List<RemoteLogTombstone> tombstones) implements RemoteLogCommand {
+
+            public RemoveTombstones {
+                tombstones = distinctItems(tombstones, RemoteLogTombstone::topicId);
+            }
+        }
+
+        private static <T> List<T> distinctItems(List<T> items, Function<T, Object> key) {
+            if (items.size() > MAX_ITEMS
+                    || items.stream().map(key).distinct().count() < items.size()) {
+                throw new IllegalArgumentException(
+                        "the command's %d items must be distinct, and at most %d"
+                                .formatted(items.size(), MAX_ITEMS));
+            }
+            return List.copyOf(items);
+        }
+    }
 
     /// Reports the topic defaults in a node's configuration file. The result is
     /// [CommandResult.Done].

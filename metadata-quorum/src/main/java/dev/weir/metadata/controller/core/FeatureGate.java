@@ -4,6 +4,7 @@ package dev.weir.metadata.controller.core;
 import dev.weir.common.config.ConfigKeys;
 import dev.weir.common.config.GroupConfigKeys;
 import dev.weir.common.config.SchemaConfigKeys;
+import dev.weir.common.config.TieringConfigKeys;
 import dev.weir.common.feature.FeatureLevels;
 import dev.weir.common.security.AclOperation;
 import dev.weir.common.security.QuotaChange;
@@ -72,6 +73,9 @@ public final class FeatureGate {
         }
         if (SchemaConfigKeys.contains(key)) {
             return require(image, FeatureLevels.SCHEMA_REGISTRY_LEVEL, "the setting " + key);
+        }
+        if (TieringConfigKeys.requiresTiering(key, value)) {
+            return require(image, FeatureLevels.TIERED_STORAGE_LEVEL, "the setting " + key);
         }
         return ConfigKeys.isClamped(key, value)
                 ? require(image, FeatureLevels.KAFKA_COMPATIBILITY_LEVEL, key + "=" + value)

@@ -158,6 +158,7 @@ public final class CommandCodec {
                             FinalizeUpgrade.newBuilder()
                                     .setLevel(level)
                                     .setValidateOnly(validateOnly));
+            case ControllerCommand.RemoteLogCommand c -> RemoteLogCommandCodec.message(c);
             case ControllerCommand.SecurityCommand c -> SecurityCommandCodec.message(c);
             case ControllerCommand.AddVoter(var voter) -> message.setAddVoter(proto(voter));
             case ControllerCommand.ReplaceVoters change -> message.setReplaceVoters(voters(change));
@@ -240,6 +241,10 @@ public final class CommandCodec {
             case ALTER_QUOTAS -> SecurityCommandCodec.alterQuotas(message.getAlterQuotas());
             case ALTER_BLOCKED_USERS ->
                     SecurityCommandCodec.alterBlockedUsers(message.getAlterBlockedUsers());
+            case COMMIT_REMOTE_LOG -> RemoteLogCommandCodec.command(message.getCommitRemoteLog());
+            case ATTACH_REMOTE_LOG -> RemoteLogCommandCodec.command(message.getAttachRemoteLog());
+            case START_DELETE_DELAY -> RemoteLogCommandCodec.command(message.getStartDeleteDelay());
+            case REMOVE_TOMBSTONES -> RemoteLogCommandCodec.command(message.getRemoveTombstones());
             case COMMAND_NOT_SET -> throw new IllegalArgumentException("the command is empty");
         };
     }

@@ -47,7 +47,8 @@ class PreferredLeaderBalancerTest {
                         1,
                         topics.reassigning(),
                         topics.degraded(),
-                        topics.counts());
+                        topics.counts(),
+                        topics.tombstones());
 
         assertThat(
                         new PreferredLeaderBalancer()

@@ -31,6 +31,7 @@ import dev.weir.metadata.record.PartitionChanged;
 import dev.weir.metadata.record.PartitionCreated;
 import dev.weir.metadata.record.ProducerIdsAllocated;
 import dev.weir.metadata.record.RecordsDeleted;
+import dev.weir.metadata.record.RemoteLogRecord;
 import dev.weir.metadata.record.ReplicaDirectoryChanged;
 import dev.weir.metadata.record.ReplicaLimitReported;
 import dev.weir.metadata.record.ReplicasChanged;
@@ -89,6 +90,7 @@ public record ChangeDescription(
                     case PartitionChanged each -> new ConfigScope.Topic(each.topicId());
                     case ReplicasChanged each -> new ConfigScope.Topic(each.topicId());
                     case RecordsDeleted each -> new ConfigScope.Topic(each.topicId());
+                    case RemoteLogRecord each -> new ConfigScope.Topic(each.topicId());
                     case LossAcknowledged each -> new ConfigScope.Topic(each.topicId());
                     case ConfigSet each -> each.scope();
                     case ConfigRemoved each -> each.scope();
@@ -158,6 +160,7 @@ public record ChangeDescription(
             case RecordsDeleted deleted ->
                     name(deleted.topicId(), change)
                             .map(name -> topic(actor + " deleted records from " + name, name));
+            case RemoteLogRecord _ -> Optional.empty();
             case PartitionChanged _ -> PartitionChangeSummary.of(records, change);
             case ReplicasChanged _ -> ReassignmentChangeSummary.of(actor, change);
             case BrokerMembershipChanged changed -> membership(actor, changed, change.before());

@@ -1,0 +1,12 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.metadata.record;
+
+import java.util.UUID;
+
+/// A metadata record about objects of tiered storage. Needs feature level 13.
+public sealed interface RemoteLogRecord extends MetadataRecord
+        permits RemoteLogChanged, RemoteLogTombstone, RemoteLogTombstoneRemoved {
+
+    /// Returns the id of the topic to which the objects belong, which may have been deleted.
+    UUID topicId();
+}
