@@ -182,6 +182,7 @@ public final class DevClusterDirectory {
         settings.put("metrics.address", new HostPort(LOOPBACK, ports.metrics()));
         settings.put("console.address", new HostPort(LOOPBACK, ports.console()));
         settings.put("auto.create.topics.enable", true);
+        settings.put("remote.storage.file.enable", true);
         if (!options.settings().containsKey("worker.threads")) {
             settings.putAll(threadSettings(Runtime.getRuntime().availableProcessors(), nodes));
         }

@@ -173,6 +173,14 @@ public final class MetadataImageMessages {
                         .addAllTargetReplicas(state.targetReplicas())
                         .addAllAddedReplicas(state.addedReplicas());
         state.leader().ifPresent(message::setLeader);
+        var remote = state.remoteLog();
+        if (remote.version() > 0) {
+            message.getRemoteLogBuilder()
+                    .setStartOffset(remote.startOffset())
+                    .setEndOffset(remote.endOffset())
+                    .setSizeBytes(remote.sizeBytes())
+                    .setVersion(remote.version());
+        }
         return message;
     }
 

@@ -22,4 +22,13 @@ public record RemoteLogCommit(
                     "version " + next.version() + " does not follow " + expectedVersion);
         }
     }
+
+    /// Returns whether the manifest is not one that the current leader wrote for the next version.
+    /// The controller then also starts a new leader epoch.
+    boolean isAdoption() {
+        return !next.isEmpty()
+                && (next.version() > expectedVersion + 1
+                        || next.manifestEpoch() != leaderEpoch
+                        || next.lastLeaderEpoch() > leaderEpoch);
+    }
 }

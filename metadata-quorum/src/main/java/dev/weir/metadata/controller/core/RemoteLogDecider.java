@@ -65,8 +65,7 @@ final class RemoteLogDecider {
             results.add(rejection);
             if (rejection.isEmpty()) {
                 records.add(record(commit));
-                // Only a manifest that was adopted from lost metadata can have a later epoch.
-                if (commit.next().lastLeaderEpoch() > commit.leaderEpoch()) {
+                if (commit.isAdoption()) {
                     records.add(nextLeaderEpoch(commit, image));
                 }
             }
@@ -153,7 +152,9 @@ final class RemoteLogDecider {
                 : reject(Code.FENCED_LEADER_EPOCH, "node " + nodeId + " is not the leader");
     }
 
-    /// Kafka's consumers discard metadata whose leader epoch is below that of a record they read.
+    /// A new epoch makes the leader compare its log with the remote one. It exceeds the remote
+    /// epochs, because Kafka's consumers discard metadata whose leader epoch is below that of a
+    /// record they read.
     private static PartitionChanged nextLeaderEpoch(RemoteLogCommit commit, ClusterImage image) {
         var state = state(commit, image);
         int lastEpoch = Math.max(state.leaderEpoch(), commit.next().lastLeaderEpoch());
