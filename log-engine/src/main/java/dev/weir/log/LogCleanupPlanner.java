@@ -8,6 +8,8 @@ import dev.weir.log.compaction.UncertainAborts;
 import dev.weir.log.disk.WritePriority;
 import dev.weir.log.error.LogException;
 import dev.weir.log.repair.LogScrubber;
+import dev.weir.log.retention.RetentionPolicy;
+import dev.weir.log.retention.RetentionScope;
 import dev.weir.log.segment.LogSegment;
 import dev.weir.log.segment.PartitionFiles;
 
@@ -96,7 +98,7 @@ final class LogCleanupPlanner {
 
     /// Returns the earliest wall-clock time at which a segment can expire or be deleted, or
     /// [Long#MAX_VALUE]. Thread-safe.
-    long nextDeletionMs(long nowMs) {
+    long nextDeletionMs(RetentionScope scope, long nowMs) {
         var first =
                 log.segments().all().stream()
                         .filter(segment -> segment.baseOffset() < segment.endOffset())
@@ -106,12 +108,19 @@ final class LogCleanupPlanner {
                 || (first != null && first.endOffset() <= start.offset())) {
             return nowMs;
         }
-        long ageMs = log.config().retention().ageMs();
-        if (first == null || ageMs < 0) {
+        long ageMs = policy(scope).ageMs();
+        if (first == null || ageMs < 0 || first.endOffset() > scope.limitOffset()) {
             return Long.MAX_VALUE;
         }
         // The age of a segment without timestamps depends on the times of the checks.
-        return first.maxTimestampMs() < 0 ? nowMs : saturatedSum(first.maxTimestampMs(), ageMs);
+        return scope.usesTimestamp(first.maxTimestampMs(), nowMs)
+                ? saturatedSum(first.maxTimestampMs(), ageMs)
+                : nowMs;
+    }
+
+    /// Returns the retention that applies to the local log. Thread-safe.
+    RetentionPolicy policy(RetentionScope scope) {
+        return scope.isTiered() ? log.config().localRetention() : log.config().retention();
     }
 
     /// Returns the earliest wall-clock time at which a compaction, or the sealing of a segment for
@@ -156,8 +165,8 @@ final class LogCleanupPlanner {
     /// Kafka uses the file's modification time for such segments. That time is not stored here, so
     /// an upper bound is used: when a later segment was created, or else when the log was last
     /// appended to or opened.
-    long expiredEndWithoutTimestamps(long nowMs) {
-        long retentionMs = log.config().retention().ageMs();
+    long expiredEndWithoutTimestamps(RetentionScope scope, long nowMs) {
+        long retentionMs = policy(scope).ageMs();
         long endWithoutTimestamps = 0;
         long expiredEnd = 0;
         if (firstRetentionCheckMs == 0) {
@@ -171,7 +180,7 @@ final class LogCleanupPlanner {
             if (segment.createdMs() > 0 && nowMs - segment.createdMs() > retentionMs) {
                 expiredEnd = endWithoutTimestamps;
             }
-            if (segment.maxTimestampMs() >= 0) {
+            if (scope.usesTimestamp(segment.maxTimestampMs(), nowMs)) {
                 break;
             }
             endWithoutTimestamps = segment.endOffset();

@@ -19,6 +19,7 @@ import java.util.concurrent.TimeUnit;
 /// @param retention when old segments are deleted
 /// @param compaction whether and when the log is compacted
 /// @param priority that of its appends on a full disk; above normal only for a coordinator's log
+/// @param localRetention replaces `retention` while the partition has records in remote storage
 public record LogConfig(
         int segmentBytes,
         long segmentMs,
@@ -26,7 +27,8 @@ public record LogConfig(
         boolean syncPreallocation,
         RetentionPolicy retention,
         CompactionConfig compaction,
-        WritePriority priority) {
+        WritePriority priority,
+        RetentionPolicy localRetention) {
 
     /// Segments of 256 MiB or 7 days, an index entry every 4 KiB, unlimited retention and no
     /// compaction.
@@ -60,6 +62,39 @@ public record LogConfig(
                 retention,
                 compaction,
                 WritePriority.NORMAL);
+    }
+
+    /// Creates a configuration whose local retention equals its total retention.
+    public LogConfig(
+            int segmentBytes,
+            long segmentMs,
+            int indexIntervalBytes,
+            boolean syncPreallocation,
+            RetentionPolicy retention,
+            CompactionConfig compaction,
+            WritePriority priority) {
+        this(
+                segmentBytes,
+                segmentMs,
+                indexIntervalBytes,
+                syncPreallocation,
+                retention,
+                compaction,
+                priority,
+                retention);
+    }
+
+    /// Returns a copy with another local retention.
+    public LogConfig withLocalRetention(RetentionPolicy policy) {
+        return new LogConfig(
+                segmentBytes,
+                segmentMs,
+                indexIntervalBytes,
+                syncPreallocation,
+                retention,
+                compaction,
+                priority,
+                policy);
     }
 
     /// Rejects non-positive sizes and times with an [IllegalArgumentException].

@@ -20,6 +20,7 @@ import dev.weir.log.recovery.LogRecovery;
 import dev.weir.log.recovery.RecoveryMode;
 import dev.weir.log.recovery.RecoveryReport;
 import dev.weir.log.repair.LogScrubber;
+import dev.weir.log.retention.RetentionScope;
 import dev.weir.log.segment.LogSegment;
 import dev.weir.log.segment.SegmentInfo;
 import dev.weir.log.segment.SegmentReader;
@@ -444,25 +445,28 @@ public final class PartitionLog implements AutoCloseable {
     /// @param nowMs the wall-clock time
     /// @return an offset at or above the log start offset
     public long retentionStartOffset(long deletedEndOffset, long limitOffset, long nowMs) {
-        return retentionStartOffset(deletedEndOffset, limitOffset, true, nowMs);
+        return retentionStartOffset(
+                RetentionScope.untiered(deletedEndOffset), limitOffset, true, nowMs);
     }
 
     /// Like [#retentionStartOffset(long, long, long)].
     ///
     /// @param keepsOpenTransactions `false` to let the records of open transactions expire too
     public long retentionStartOffset(
-            long deletedEndOffset, long limitOffset, boolean keepsOpenTransactions, long nowMs) {
-        long expiredEnd = Math.max(deletedEndOffset, cleaner.expiredEndWithoutTimestamps(nowMs));
+            RetentionScope scope, long limitOffset, boolean keepsOpenTransactions, long nowMs) {
+        long expiredEnd =
+                Math.max(
+                        scope.deletedEndOffset(),
+                        cleaner.expiredEndWithoutTimestamps(scope, nowMs));
+        long stableOffset =
+                keepsOpenTransactions ? log.producers().stableOffset(limitOffset) : limitOffset;
         return Math.max(
                 startState.offset(),
-                log.config()
-                        .retention()
+                cleaner.policy(scope)
                         .startOffset(
                                 segments(),
                                 expiredEnd,
-                                keepsOpenTransactions
-                                        ? log.producers().stableOffset(limitOffset)
-                                        : limitOffset,
+                                Math.min(stableOffset, scope.limitOffset()),
                                 nowMs));
     }
 
@@ -470,17 +474,16 @@ public final class PartitionLog implements AutoCloseable {
     /// have work in this log, unless the log or its configuration changes. Thread-safe; does not
     /// block.
     ///
-    /// @param deletedEndOffset as for [#retentionStartOffset(long, long, long)]
     /// @return at most `nowMs` if there is work now, even if something blocks it; [Long#MAX_VALUE]
     ///   if there will be none
-    public long nextCleanupMs(long deletedEndOffset, long nowMs) {
+    public long nextCleanupMs(RetentionScope scope, long nowMs) {
         long expiredEnd =
-                log.config()
-                        .retention()
-                        .startOffset(segments(), deletedEndOffset, Long.MAX_VALUE, nowMs);
+                cleaner.policy(scope)
+                        .startOffset(
+                                segments(), scope.deletedEndOffset(), scope.limitOffset(), nowMs);
         return expiredEnd > startState.offset() || log.producers().hasDropped()
                 ? nowMs
-                : Math.min(cleaner.nextDeletionMs(nowMs), cleaner.nextCompactionMs(nowMs));
+                : Math.min(cleaner.nextDeletionMs(scope, nowMs), cleaner.nextCompactionMs(nowMs));
     }
 
     /// Advances the log start offset in memory, which hides the records below it from readers. Use

@@ -92,6 +92,12 @@ public interface Partition {
         return CompletableFuture.completedFuture(Optional.empty());
     }
 
+    /// Returns the state from which uploads are planned, or empty unless this replica leads and its
+    /// log is open.
+    default Optional<TierStatus> tierStatus() {
+        return Optional.empty();
+    }
+
     /// Returns the size of the log in bytes, or 0 while it is not open. Unlike [#usage], this never
     /// opens it.
     default long openLogBytes() {

@@ -12,6 +12,7 @@ import java.util.Optional;
 /// @param leaderId the leader's node id, or [dev.weir.replica.core.PartitionAssignment#NO_LEADER]
 /// @param leading whether this node is the leader and accepts produce requests
 /// @param logStartOffset the first readable offset, inclusive
+/// @param localStartOffset the first offset that can be read without remote storage
 /// @param highWatermark the end of the replicated records, exclusive
 /// @param lastStableOffset the end of the records that `READ_COMMITTED` may return, exclusive
 /// @param durableEndOffset the end of the records on this node's stable storage, exclusive
@@ -30,6 +31,7 @@ public record PartitionStatus(
         List<Integer> isr,
         boolean leading,
         long logStartOffset,
+        long localStartOffset,
         long highWatermark,
         long lastStableOffset,
         long durableEndOffset,

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.sim;
 
+import dev.weir.common.RemoteLogState;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.log.LogConfig;
 import dev.weir.log.LogDirectory;
@@ -194,7 +195,8 @@ final class SimTransactionStorage {
                 false,
                 0,
                 state.reopenedEpoch(),
-                state.deleted());
+                state.deleted(),
+                RemoteLogState.NONE);
     }
 
     private void applyAssignment(TopicIdPartition id) {

@@ -2,6 +2,7 @@
 package dev.weir.replica.core;
 
 import dev.weir.common.DeletionBoundary;
+import dev.weir.common.RemoteLogState;
 import dev.weir.log.epoch.LeaderEpochHistory;
 
 import java.util.List;
@@ -27,6 +28,7 @@ final class CommittedPartitionState {
     private int uncleanEpoch;
     private int reopenedEpoch;
     private DeletionBoundary deletion = DeletionBoundary.NONE;
+    private RemoteLogState remote = RemoteLogState.NONE;
 
     /// The number of metadata images that changed the replicas or their registrations.
     private int replicaChanges;
@@ -88,6 +90,10 @@ final class CommittedPartitionState {
 
     DeletionBoundary deletion() {
         return deletion;
+    }
+
+    RemoteLogState remote() {
+        return remote;
     }
 
     /// Returns the offset, exclusive, up to which a boundary deletes the records of a log. After an
@@ -153,6 +159,7 @@ final class CommittedPartitionState {
         uncleanEpoch = assignment.uncleanEpoch();
         reopenedEpoch = assignment.reopenedEpoch();
         deletion = assignment.deletion();
+        remote = assignment.remote();
         if (assignment.partitionEpoch() < partitionEpoch) {
             return false;
         }

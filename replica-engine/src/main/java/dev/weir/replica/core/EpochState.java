@@ -4,7 +4,7 @@ package dev.weir.replica.core;
 /// The role-specific replication state of a replica during one leader epoch: leader, follower or
 /// inactive. A new instance is created for each epoch, so no state carries over from an earlier
 /// one.
-sealed interface EpochState permits LeaderState, FollowerState, InactiveState {
+sealed interface EpochState permits LeaderState, FollowerState, InactiveState, RemoteResetState {
 
     /// Handles a metadata change within the epoch: to the ISR, the node registrations or the topic
     /// configuration.

@@ -2,6 +2,7 @@
 package dev.weir.replica.core;
 
 import dev.weir.common.DeletionBoundary;
+import dev.weir.common.RemoteLogState;
 
 import java.util.List;
 import java.util.Optional;
@@ -27,6 +28,7 @@ import java.util.Optional;
 ///   was last in sync, or 0 if there was none; that disk may have lost the last records of earlier
 ///   epochs unnoticed
 /// @param deletion the boundary below which records were deleted on request; only increases
+/// @param remote the part of the log that is in remote storage
 public record PartitionAssignment(
         int leaderId,
         int leaderEpoch,
@@ -38,7 +40,8 @@ public record PartitionAssignment(
         boolean fsyncUnconfirmed,
         int uncleanEpoch,
         int reopenedEpoch,
-        DeletionBoundary deletion) {
+        DeletionBoundary deletion,
+        RemoteLogState remote) {
 
     /// The leader id of an offline partition.
     public static final int NO_LEADER = -1;

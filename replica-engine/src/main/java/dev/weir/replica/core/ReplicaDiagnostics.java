@@ -8,6 +8,7 @@ import java.util.Optional;
 /// progress of all replicas.
 ///
 /// @param logStartOffset the first readable offset, inclusive
+/// @param localStartOffset the first offset in the local log, from which a new replica copies
 /// @param highWatermark the end of the replicated records, exclusive
 /// @param lastStableOffset the end of the records that `READ_COMMITTED` may return, exclusive
 /// @param logEndOffset the end of the log, exclusive
@@ -21,6 +22,7 @@ import java.util.Optional;
 public record ReplicaDiagnostics(
         ReplicaRole role,
         long logStartOffset,
+        long localStartOffset,
         long highWatermark,
         long lastStableOffset,
         long logEndOffset,
@@ -34,6 +36,7 @@ public record ReplicaDiagnostics(
         return new ReplicaDiagnostics(
                 role,
                 logStartOffset,
+                localStartOffset,
                 highWatermark,
                 lastStableOffset,
                 logEndOffset,

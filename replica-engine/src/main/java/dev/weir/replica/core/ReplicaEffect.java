@@ -2,6 +2,7 @@
 package dev.weir.replica.core;
 
 import dev.weir.common.IsrMember;
+import dev.weir.common.RemoteLogState;
 
 import java.util.List;
 import java.util.SortedSet;
@@ -105,6 +106,10 @@ public sealed interface ReplicaEffect {
     /// thread. The caller must deliver `ResetDone` once the reset is durable; the replica requests
     /// no other change to the log until then.
     record ResetTo(ReplicaMessage.Reset reset) implements ReplicaEffect {}
+
+    /// Like [ResetTo], for an elected replica whose log does not continue the remote log. The log
+    /// restarts at the remote end, without producer state.
+    record ResetToRemoteEnd(RemoteLogState remote) implements ReplicaEffect {}
 
     /// Reports to operators that this replica truncated records that it knew to be committed. This
     /// is expected after a requested unclean election and must not happen otherwise.

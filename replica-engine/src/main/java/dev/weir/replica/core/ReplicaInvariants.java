@@ -127,7 +127,8 @@ final class ReplicaInvariants {
                     check(isLeading, "a follower acts as the leader in epoch", epoch);
             case ReplicaEffect.AppendReplicated _,
                     ReplicaEffect.TruncateTo _,
-                    ReplicaEffect.ResetTo _ ->
+                    ReplicaEffect.ResetTo _,
+                    ReplicaEffect.ResetToRemoteEnd _ ->
                     check(!isLeading, "the leader acts as a follower in epoch", epoch);
             default -> {
                 // The other effects are valid in any state.

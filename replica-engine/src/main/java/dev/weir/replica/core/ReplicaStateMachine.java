@@ -196,6 +196,8 @@ public final class ReplicaStateMachine {
                 context.highWatermark().offset(),
                 lastStableOffset,
                 deletedEnd(),
+                committed.remote(),
+                divergesFromRemote(),
                 ends.durable(),
                 ends.appended(),
                 followsInSync(),
@@ -212,6 +214,7 @@ public final class ReplicaStateMachine {
         return new ReplicaDiagnostics(
                 role,
                 view().startOffset(context.log().logStartOffset()),
+                context.log().logStartOffset(),
                 context.highWatermark().offset(),
                 lastStableOffset,
                 ends.appended(),
@@ -224,8 +227,23 @@ public final class ReplicaStateMachine {
     }
 
     private long deletedEnd() {
-        return CommittedPartitionState.deletedEndOffset(
-                committed.deletion(), context.log().epochs(), ends.appended());
+        return Math.min(
+                CommittedPartitionState.deletedEndOffset(
+                        committed.deletion(), context.log().epochs(), ends.appended()),
+                RemoteLogPolicy.deletionLimit(committed.remote(), committed.deletion()));
+    }
+
+    private boolean divergesFromRemote() {
+        return RemoteLogPolicy.diverges(committed.remote(), context.log(), ends.appended());
+    }
+
+    private boolean mustResetToRemoteEnd() {
+        return committed.leaderId() == context.nodeId()
+                && RemoteLogPolicy.requiresReset(
+                        committed.remote(),
+                        context.log(),
+                        ends.appended(),
+                        committed.leaderEpoch());
     }
 
     /// Returns whether the log contains the leader epoch of the last deletion, which proves that it
@@ -333,6 +351,8 @@ public final class ReplicaStateMachine {
         appendRejected = false;
         if (role instanceof ReplicaRole.Offline offline) {
             role = offline.withLeader(leaderId, leaderEpoch);
+        } else if (mustResetToRemoteEnd()) {
+            role = new ReplicaRole.Follower(PartitionAssignment.NO_LEADER, leaderEpoch);
         } else if (leaderId == context.nodeId()) {
             role = new ReplicaRole.Leader(leaderId, leaderEpoch, ends.appended());
         } else {
@@ -370,6 +390,9 @@ public final class ReplicaStateMachine {
             leader.onImage(context.config(), false);
             return leader;
         }
+        if (committed.leaderId() == context.nodeId()) {
+            return new RemoteResetState(context);
+        }
         var follows =
                 role.leaderId() != PartitionAssignment.NO_LEADER
                         && committed.replica(context.nodeId()).isPresent();
@@ -401,6 +424,7 @@ public final class ReplicaStateMachine {
     /// A reassignment adds a replica without raising the leader epoch.
     private boolean isEarly(int fromNode, ReplicaMessage.OpenSession open) {
         return open.leaderEpoch() > role.leaderEpoch()
+                || epochState instanceof RemoteResetState
                 || (open.leaderEpoch() == role.leaderEpoch()
                         && committed.replica(fromNode).isEmpty());
     }
@@ -443,8 +467,17 @@ public final class ReplicaStateMachine {
         // The replica may have been closed meanwhile.
         if (epochState instanceof FollowerState follower) {
             follower.onTruncationRejected();
+        } else if (epochState instanceof RemoteResetState reset) {
+            reset.onTruncationRejected();
         }
         resumeAfterTruncation();
+    }
+
+    private void maybeFinishRemoteReset() {
+        if (epochState instanceof RemoteResetState reset && reset.isFinished()) {
+            changeRole();
+            processEarlyOpens();
+        }
     }
 
     private void resumeAfterTruncation() {
@@ -454,6 +487,7 @@ public final class ReplicaStateMachine {
         if (image != null) {
             onImage(image);
         }
+        maybeFinishRemoteReset();
         if (!isOffline()) {
             context.requestFlush(draining);
         }
@@ -621,6 +655,7 @@ public final class ReplicaStateMachine {
         if (isOffline()) {
             return;
         }
+        maybeFinishRemoteReset();
         if (context.nowMs() >= flushAtMs) {
             flushAtMs = context.nowMs() + FLUSH_MS;
             if (needsFlush()) {

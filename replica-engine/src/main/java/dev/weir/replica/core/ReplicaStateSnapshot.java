@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica.core;
 
+import dev.weir.common.RemoteLogState;
+
 import java.util.List;
 import java.util.OptionalInt;
 
@@ -13,6 +15,9 @@ import java.util.OptionalInt;
 ///   most the high watermark
 /// @param deletedEndOffset the end of the records deleted on request, exclusive; they are hidden
 ///   even if the log still contains them
+/// @param remote the part of the log that is in remote storage, according to the applied metadata
+/// @param divergesFromRemote whether the local log ends below the remote log, or has other records
+///   at its offsets
 /// @param durableEndOffset the end of the records on this node's stable storage, exclusive
 /// @param logEndOffset the end of the log, exclusive
 /// @param isInSyncFollower whether this is a follower that is in the ISR and has an accepted
@@ -32,6 +37,8 @@ public record ReplicaStateSnapshot(
         long highWatermark,
         long lastStableOffset,
         long deletedEndOffset,
+        RemoteLogState remote,
+        boolean divergesFromRemote,
         long durableEndOffset,
         long logEndOffset,
         boolean isInSyncFollower,
@@ -40,10 +47,18 @@ public record ReplicaStateSnapshot(
         boolean wantsTicks,
         boolean closed) {
 
-    /// Returns the first readable offset.
+    /// Returns the first readable offset of both tiers.
+    ///
+    /// @param logStartOffset the first offset in the local log
+    public long startOffset(long logStartOffset) {
+        return localStartOffset(
+                remote.isEmpty() ? logStartOffset : Math.min(remote.startOffset(), logStartOffset));
+    }
+
+    /// Returns the first offset that can be read without remote storage.
     ///
     /// @param logStartOffset the first offset in the log
-    public long startOffset(long logStartOffset) {
+    public long localStartOffset(long logStartOffset) {
         return Math.max(logStartOffset, deletedEndOffset);
     }
 
@@ -70,7 +85,7 @@ public record ReplicaStateSnapshot(
             return checkFetch(offset, knownEpoch, logStartOffset, isolation);
         }
         var isServable =
-                startOffset(logStartOffset) <= offset
+                localStartOffset(logStartOffset) <= offset
                         && offset <= logEndOffset
                         && isEpochCurrent(knownEpoch);
         if (!isServable) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica.quarantine;
 
+import dev.weir.common.RemoteLogState;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.log.LogDirectory;
 import dev.weir.log.PartitionLog;
@@ -114,6 +115,20 @@ public final class RecordDisposer {
             }
         }
         log.resetTo(reset.logStart(), history, states, reset.purgeOffset());
+    }
+
+    /// Empties the log of an elected replica, and restarts it at the end of the remote log. The
+    /// records are quarantined, because the remote log may have others at their offsets.
+    public static void resetToRemoteEnd(PartitionLog log, RemoteLogState remote, long nowMs) {
+        if (hasRecordsFrom(log, log.logStartOffset())) {
+            quarantineUnless(Optional.empty(), log, log.logStartOffset(), nowMs);
+        }
+        long endOffset = remote.endOffset();
+        log.resetTo(
+                endOffset,
+                LeaderEpochHistory.empty()
+                        .assign(Math.max(0, remote.lastLeaderEpoch()), endOffset - 1),
+                new ProducerStates(ProducerStates.DEFAULT_MAX_PRODUCERS, endOffset));
     }
 
     /// Returns whether the log is an unfinished copy of offsets that are still kept. Copies that

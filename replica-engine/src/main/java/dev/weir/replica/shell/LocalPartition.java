@@ -25,6 +25,7 @@ import dev.weir.replica.PartitionStatus;
 import dev.weir.replica.PendingFetch;
 import dev.weir.replica.ProduceListener;
 import dev.weir.replica.ProduceParams;
+import dev.weir.replica.TierStatus;
 import dev.weir.replica.core.Acks;
 import dev.weir.replica.core.AlterIsrOutcome;
 import dev.weir.replica.core.BatchSummary;
@@ -421,6 +422,27 @@ public final class LocalPartition implements Partition {
     }
 
     @Override
+    public Optional<TierStatus> tierStatus() {
+        // Read first, so that it is not above the remote end because the view is older.
+        long localStartOffset = log.logStartOffset();
+        var view = processor.view();
+        if (!PartitionReader.isLeading(view)) {
+            return Optional.empty();
+        }
+        return Optional.of(
+                new TierStatus(
+                        view.role().leaderEpoch(),
+                        view.remote(),
+                        view.divergesFromRemote(),
+                        localStartOffset,
+                        view.deletedEndOffset(),
+                        reader.lastStableOffset(view),
+                        view.logEndOffset(),
+                        log.epochs(),
+                        log.segments()));
+    }
+
+    @Override
     public long openLogBytes() {
         return log.sizeBytes();
     }
@@ -458,6 +480,7 @@ public final class LocalPartition implements Partition {
                 view.isr(),
                 PartitionReader.isLeading(view),
                 view.startOffset(log.logStartOffset()),
+                view.localStartOffset(log.logStartOffset()),
                 view.highWatermark(),
                 reader.lastStableOffset(view),
                 view.durableEndOffset(),
@@ -584,7 +607,7 @@ public final class LocalPartition implements Partition {
 
     /// See [PartitionLog#nextCleanupMs]. Thread-safe.
     public long nextCleanupMs(long wallMs) {
-        return log.nextCleanupMs(processor.view().deletedEndOffset(), wallMs);
+        return log.nextCleanupMs(RetentionEnforcer.scopeOf(processor.view()), wallMs);
     }
 
     /// Calls [#clean] if that can have an effect. Must be called periodically.
@@ -748,7 +771,7 @@ public final class LocalPartition implements Partition {
     /// @param throttle called with the number of bytes read; may block
     public LogScrubber.ScanResult scrub(long baseOffset, IntConsumer throttle) {
         var nowMs = services.clocks().wallMs();
-        var startOffset = processor.view().startOffset(log.logStartOffset());
+        var startOffset = processor.view().localStartOffset(log.logStartOffset());
         return log.scrub()
                 .scan(
                         baseOffset,

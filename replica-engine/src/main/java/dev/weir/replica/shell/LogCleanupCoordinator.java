@@ -4,6 +4,7 @@ package dev.weir.replica.shell;
 import dev.weir.log.LogStartCheckpoint;
 import dev.weir.log.PartitionLog;
 import dev.weir.log.error.LogException;
+import dev.weir.log.retention.RetentionScope;
 
 import java.util.OptionalLong;
 import java.util.function.Consumer;
@@ -33,7 +34,6 @@ final class LogCleanupCoordinator {
 
     /// Starts retention and compaction if they are due. Must not be called during a truncation.
     ///
-    /// @param deletedEnd the end of the records deleted on request, exclusive
     /// @param removableEnd the limit for retention, exclusive
     /// @param keepsOpenTransactions whether retention also stops at the last stable offset
     /// @param committedEnd the limit for compaction, exclusive
@@ -44,7 +44,7 @@ final class LogCleanupCoordinator {
     /// @param reopenedEpoch see [dev.weir.log.compaction.UncertainAborts]
     /// @return whether the log start offset advanced
     boolean maybeStart(
-            long deletedEnd,
+            RetentionScope scope,
             long removableEnd,
             boolean keepsOpenTransactions,
             long committedEnd,
@@ -55,7 +55,7 @@ final class LogCleanupCoordinator {
         // At time 0 nothing has expired, but size-based retention still applies.
         var hasAdvanced =
                 retention.advanceLogStart(
-                        deletedEnd, removableEnd, keepsOpenTransactions, expiryMs.orElse(0));
+                        scope, removableEnd, keepsOpenTransactions, expiryMs.orElse(0));
         // Compaction needs a trusted clock, because it removes tombstones by age.
         expiryMs.ifPresent(
                 wallMs ->

@@ -226,6 +226,11 @@ final class PartitionEventProcessor implements MailboxHandler<PartitionMailboxMe
                 credit.setPriority(priority);
                 disks.onImage(image, config);
                 step(image);
+                if (!image.assignment().remote().equals(view.remote())
+                        && replica.removableEnd() > 0) {
+                    // At a high write rate, the disk could fill up before the periodic check.
+                    clean();
+                }
             }
             case PartitionMailboxMessage.Clean _ -> clean();
             case PartitionMailboxMessage.ProcessDeferred _ -> processDeferredEvent();
@@ -466,6 +471,10 @@ final class PartitionEventProcessor implements MailboxHandler<PartitionMailboxMe
                                     : replica.uncleanEpoch();
                     truncation.reset(reset, uncleanEpoch, replica.isElectable(), wallMs());
                 }
+                case ReplicaEffect.ResetToRemoteEnd(var remote) -> {
+                    justAppended = null;
+                    truncation.resetToRemoteEnd(remote, wallMs());
+                }
                 case ReplicaEffect.ReportCommittedTruncation report ->
                         reportCommittedTruncation(report);
                 case ReplicaEffect.ReportAbortAfterUncleanElection report -> reportAbort(report);
@@ -487,6 +496,10 @@ final class PartitionEventProcessor implements MailboxHandler<PartitionMailboxMe
         log.installRebuiltAbortedIndex();
         log.evictProducers(wallMs());
         var state = replica.view();
+        if (!state.remote().equals(view.remote())) {
+            // Readers must find the remote records before the local ones disappear.
+            view = state;
+        }
         var committedEnd = Math.min(state.highWatermark(), state.durableEndOffset());
         var expiryMs =
                 context.clocks().mayExpire().getAsBoolean()
@@ -499,7 +512,7 @@ final class PartitionEventProcessor implements MailboxHandler<PartitionMailboxMe
         // leaves the ISR.
         var allInSync = state.isr().containsAll(state.replicas());
         if (cleanup.maybeStart(
-                state.deletedEndOffset(),
+                RetentionEnforcer.scopeOf(state),
                 replica.removableEnd(),
                 !replica.isBlockedByFullFollowers(),
                 committedEnd,

@@ -4,6 +4,8 @@ package dev.weir.replica.shell;
 import dev.weir.log.LogStartCheckpoint;
 import dev.weir.log.PartitionLog;
 import dev.weir.log.error.LogException;
+import dev.weir.log.retention.RetentionScope;
+import dev.weir.replica.core.ReplicaStateSnapshot;
 
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -38,6 +40,18 @@ final class RetentionEnforcer {
         this.mailbox = mailbox;
     }
 
+    /// Returns what retention may delete from the local log. The records below the remote start
+    /// have expired. If the log diverges from the remote log, none of its records is uploaded.
+    static RetentionScope scopeOf(ReplicaStateSnapshot state) {
+        var remote = state.remote();
+        return remote.isEmpty()
+                ? RetentionScope.untiered(state.deletedEndOffset())
+                : new RetentionScope(
+                        true,
+                        Math.max(state.deletedEndOffset(), remote.startOffset()),
+                        state.divergesFromRemote() ? 0 : remote.endOffset());
+    }
+
     /// Returns whether a checkpoint is being written.
     boolean isRunning() {
         return isWriting;
@@ -50,14 +64,12 @@ final class RetentionEnforcer {
     /// Advances the log start offset according to the topic's retention settings and requested
     /// deletions.
     ///
-    /// @param deletedEnd the end of the records deleted on request, exclusive
     /// @param removableEnd the exclusive limit; records at or above it are always kept
     /// @return whether the log start offset advanced
     boolean advanceLogStart(
-            long deletedEnd, long removableEnd, boolean keepsOpenTransactions, long wallMs) {
+            RetentionScope scope, long removableEnd, boolean keepsOpenTransactions, long wallMs) {
         long before = log.logStartOffset();
-        long start =
-                log.retentionStartOffset(deletedEnd, removableEnd, keepsOpenTransactions, wallMs);
+        long start = log.retentionStartOffset(scope, removableEnd, keepsOpenTransactions, wallMs);
         if (start == before) {
             return false;
         }

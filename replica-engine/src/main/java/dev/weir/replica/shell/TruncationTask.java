@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica.shell;
 
+import dev.weir.common.RemoteLogState;
 import dev.weir.log.PartitionLog;
 import dev.weir.log.epoch.LeaderEpochHistory;
 import dev.weir.log.error.LogException;
@@ -101,6 +102,21 @@ final class TruncationTask {
                             log, reset, history, states, uncleanEpoch, isElectable, nowMs);
                     replacedLogs.reload();
                     return new ReplicaEvent.ResetDone(reset.logStart());
+                });
+    }
+
+    /// Starts resetting an elected replica's log; see [RecordDisposer#resetToRemoteEnd].
+    void resetToRemoteEnd(RemoteLogState remote, long nowMs) {
+        LOG.atInfo()
+                .addKeyValue("partition", log.partition())
+                .log(
+                        "Restarting the log at offset {}, because it lacks the last record in"
+                                + " remote storage",
+                        remote.endOffset());
+        begin(
+                () -> {
+                    RecordDisposer.resetToRemoteEnd(log, remote, nowMs);
+                    return new ReplicaEvent.ResetDone(remote.endOffset());
                 });
     }
 

@@ -103,14 +103,15 @@ final class LazyPartition implements Partition {
 
     @Override
     public boolean isUnopened() {
-        return hasFiles && !delegate.isDone();
+        return (hasFiles || !assigned.assignment().remote().isEmpty()) && !delegate.isDone();
     }
 
     /// Applies new metadata, and opens the partition if the change requires it.
     void update(ReplicaAssignmentChange.Assigned next) {
         var mayOpenLazily =
                 mayOpenLazily(next, nodeId)
-                        && next.assignment().deletion().equals(assigned.assignment().deletion());
+                        && next.assignment().deletion().equals(assigned.assignment().deletion())
+                        && next.assignment().remote().equals(assigned.assignment().remote());
         synchronized (this) {
             if (state == State.UNOPENED) {
                 assigned = next;
@@ -267,6 +268,7 @@ final class LazyPartition implements Partition {
                 assignment.replicaIds(),
                 assignment.isr(),
                 assignment.leaderId() == nodeId,
+                0,
                 0,
                 0,
                 0,

@@ -81,7 +81,7 @@ record OfflinePartition(
                         assignment.leaderId(), assignment.leaderEpoch(), reason, false, false);
         return CompletableFuture.completedFuture(
                 new ReplicaDiagnostics(
-                        role, 0, 0, 0, 0, Durability.FSYNC, false, List.of(), Optional.empty()));
+                        role, 0, 0, 0, 0, 0, Durability.FSYNC, false, List.of(), Optional.empty()));
     }
 
     @Override
@@ -99,6 +99,7 @@ record OfflinePartition(
                 assignment.replicaIds(),
                 assignment.isr(),
                 false,
+                0,
                 0,
                 0,
                 0,

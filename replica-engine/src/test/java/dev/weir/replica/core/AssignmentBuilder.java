@@ -2,6 +2,7 @@
 package dev.weir.replica.core;
 
 import dev.weir.common.DeletionBoundary;
+import dev.weir.common.RemoteLogState;
 
 import java.util.List;
 
@@ -19,6 +20,7 @@ public final class AssignmentBuilder {
     private int uncleanEpoch;
     private int reopenedEpoch;
     private DeletionBoundary deletion = DeletionBoundary.NONE;
+    private RemoteLogState remote = RemoteLogState.NONE;
 
     private AssignmentBuilder(List<AssignedReplica> replicas) {
         this.replicas = replicas;
@@ -46,7 +48,8 @@ public final class AssignmentBuilder {
                 .fsyncUnconfirmed(assignment.fsyncUnconfirmed())
                 .uncleanEpoch(assignment.uncleanEpoch())
                 .reopenedEpoch(assignment.reopenedEpoch())
-                .deletion(assignment.deletion());
+                .deletion(assignment.deletion())
+                .remote(assignment.remote());
     }
 
     public AssignmentBuilder epochs(int leaderEpoch, int partitionEpoch) {
@@ -95,6 +98,11 @@ public final class AssignmentBuilder {
         return this;
     }
 
+    public AssignmentBuilder remote(RemoteLogState remote) {
+        this.remote = remote;
+        return this;
+    }
+
     public PartitionAssignment build() {
         return new PartitionAssignment(
                 leaderId,
@@ -107,6 +115,7 @@ public final class AssignmentBuilder {
                 fsyncUnconfirmed,
                 uncleanEpoch,
                 reopenedEpoch,
-                deletion);
+                deletion,
+                remote);
     }
 }

@@ -6,6 +6,8 @@ import static dev.weir.replica.core.ReplicaHarness.OTHER;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.weir.common.RemoteLogState;
+
 import org.junit.jupiter.api.Test;
 
 import java.util.List;
@@ -36,6 +38,8 @@ class ReplicaStateSnapshotTest {
                 6,
                 stableOffset,
                 0,
+                RemoteLogState.NONE,
+                false,
                 9,
                 9,
                 false,
@@ -47,7 +51,22 @@ class ReplicaStateSnapshotTest {
 
     private static ReplicaStateSnapshot closed(List<Integer> replicas) {
         return new ReplicaStateSnapshot(
-                NODE, FOLLOWER, 1, replicas, replicas, 6, 6, 0, 9, 9, true, false, true, false,
+                NODE,
+                FOLLOWER,
+                1,
+                replicas,
+                replicas,
+                6,
+                6,
+                0,
+                RemoteLogState.NONE,
+                false,
+                9,
+                9,
+                true,
+                false,
+                true,
+                false,
                 true);
     }
 

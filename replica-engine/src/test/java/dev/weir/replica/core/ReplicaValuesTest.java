@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException
 import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 
 import dev.weir.common.DeletionBoundary;
+import dev.weir.common.RemoteLogState;
 import dev.weir.log.epoch.LeaderEpochHistory;
 
 import org.junit.jupiter.api.Test;
@@ -57,7 +58,18 @@ class ReplicaValuesTest {
                 .isThrownBy(
                         () ->
                                 new PartitionAssignment(
-                                        -1, 1, 1, List.of(), 1, none, none, false, 0, 0, deletion))
+                                        -1,
+                                        1,
+                                        1,
+                                        List.of(),
+                                        1,
+                                        none,
+                                        none,
+                                        false,
+                                        0,
+                                        0,
+                                        deletion,
+                                        RemoteLogState.NONE))
                 .withMessageContaining("non-empty replica list");
     }
 

@@ -3,6 +3,7 @@ package dev.weir.replica.shell;
 
 import dev.weir.common.DeletionBoundary;
 import dev.weir.common.IsrMember;
+import dev.weir.common.RemoteLogState;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.log.LogConfig;
 import dev.weir.log.ReadResult;
@@ -65,6 +66,7 @@ public final class InMemoryReplicaCluster {
     /// The maximum size of a client's batch on nodes that are started later.
     int maxBatchBytes = PartitionContext.MAX_BATCH_BYTES;
 
+    long wallMs = TestBatches.WALL_MS;
     int minInsync = 2;
     LogConfig logConfig = InMemoryReplicaNode.LOG_CONFIG;
 
@@ -81,6 +83,7 @@ public final class InMemoryReplicaCluster {
 
     public int partitionEpoch;
     DeletionBoundary deletion = DeletionBoundary.NONE;
+    RemoteLogState remote = RemoteLogState.NONE;
     public List<Integer> isr = new ArrayList<>();
     List<Integer> elr = List.of();
 
@@ -120,7 +123,7 @@ public final class InMemoryReplicaCluster {
                         id,
                         incarnationNumber,
                         disk,
-                        new Clocks(Clock.of(() -> nowNs, () -> TestBatches.WALL_MS)),
+                        new Clocks(Clock.of(() -> nowNs, () -> wallMs)),
                         new PartitionDependencies(
                                 new InMemoryLinks(id),
                                 new FakeController(id),
@@ -180,6 +183,7 @@ public final class InMemoryReplicaCluster {
                         .isr(isr)
                         .elr(elr)
                         .deletion(deletion)
+                        .remote(remote)
                         .build();
         var config =
                 new PartitionConfig(

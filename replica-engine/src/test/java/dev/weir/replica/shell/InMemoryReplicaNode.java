@@ -7,6 +7,7 @@ import dev.weir.log.PartitionLog;
 import dev.weir.log.ReadResult;
 import dev.weir.log.checkpoint.LogDirectoryIdentity;
 import dev.weir.log.error.LogException;
+import dev.weir.log.quarantine.QuarantineReader;
 import dev.weir.log.sim.SimulatedDisk;
 import dev.weir.replica.Clocks;
 import dev.weir.replica.CompactionScheduler;
@@ -25,6 +26,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.UUID;
 
 /// One node of an [InMemoryReplicaCluster]: a real partition and log on a simulated disk. Its tasks
@@ -139,6 +141,19 @@ public final class InMemoryReplicaNode {
             values.addAll(TestBatches.values(read.slice().buffer()));
             next = read.slice().nextOffset();
             read.slice().release();
+        }
+        return values;
+    }
+
+    /// Returns the values of all quarantined records.
+    List<String> quarantined() {
+        var values = new ArrayList<String>();
+        for (var entry : directory.quarantine().list()) {
+            for (var next = Optional.of(QuarantineReader.Cursor.START); next.isPresent(); ) {
+                var page = directory.reader(entry).read(next.get());
+                values.addAll(TestBatches.values(page.batches()));
+                next = page.next();
+            }
         }
         return values;
     }

@@ -4,7 +4,6 @@ package dev.weir.replica.shell;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.log.LogConfig;
-import dev.weir.log.quarantine.QuarantineReader;
 import dev.weir.log.salvage.SalvagePlan;
 import dev.weir.log.sim.CrashPolicy;
 import dev.weir.log.sim.SimulatedDisk;
@@ -13,9 +12,7 @@ import dev.weir.replica.core.Acks;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 
 /// Tests a replica that was offline while its partition was rebuilt from damaged data on node 1 (a
 /// salvage). When the replica (node 3) returns, it must copy the rebuilt log. It must also keep its
@@ -48,14 +45,14 @@ class SalvagedLeaderTest {
         assertThat(cluster.node(3).records())
                 .hasSizeBetween(1, written.size() - 1)
                 .isEqualTo(cluster.leader().records());
-        assertThat(quarantined(cluster.node(3))).isEqualTo(written);
+        assertThat(cluster.node(3).quarantined()).isEqualTo(written);
 
         cluster.elect(2, 1, 2, 3);
         cluster.advanceTime(3_000);
 
         assertThat(cluster.isr).containsExactlyInAnyOrder(1, 2, 3);
-        assertThat(quarantined(cluster.node(2))).isEmpty();
-        assertThat(quarantined(cluster.node(3))).isEqualTo(written);
+        assertThat(cluster.node(2).quarantined()).isEmpty();
+        assertThat(cluster.node(3).quarantined()).isEqualTo(written);
     }
 
     /// Returns the node's disk after the salvage and a power loss.
@@ -79,17 +76,5 @@ class SalvagedLeaderTest {
                         cluster.logConfig);
         node.directory.install(id, staged, 0);
         return node.disk.crashed(CrashPolicy.none());
-    }
-
-    private static List<String> quarantined(InMemoryReplicaNode node) {
-        var values = new ArrayList<String>();
-        for (var entry : node.directory.quarantine().list()) {
-            for (var next = Optional.of(QuarantineReader.Cursor.START); next.isPresent(); ) {
-                var page = node.directory.reader(entry).read(next.get());
-                values.addAll(TestBatches.values(page.batches()));
-                next = page.next();
-            }
-        }
-        return values;
     }
 }

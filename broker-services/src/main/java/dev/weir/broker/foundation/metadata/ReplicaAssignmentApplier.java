@@ -286,7 +286,8 @@ public final class ReplicaAssignmentApplier {
                 state.fsyncUnproven(),
                 state.uncleanEpoch(),
                 state.reopenedEpoch(),
-                state.deleted());
+                state.deleted(),
+                state.remoteLog());
     }
 
     private static AssignedReplica replica(int node, PartitionState state, BrokersImage brokers) {

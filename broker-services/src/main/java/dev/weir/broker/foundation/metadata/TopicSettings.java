@@ -10,6 +10,7 @@ import dev.weir.log.disk.WritePriority;
 import dev.weir.log.retention.RetentionPolicy;
 import dev.weir.metadata.config.ConfigResolver;
 import dev.weir.metadata.config.TopicReplicationConfig;
+import dev.weir.metadata.config.TopicTieringConfig;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.TopicImage;
 import dev.weir.replica.core.Durability;
@@ -57,7 +58,8 @@ public record TopicSettings(PartitionConfig partition, LogConfig log) {
                         durability == Durability.FSYNC,
                         retention(lookup),
                         compaction(lookup),
-                        priority(image, topicId)));
+                        priority(image, topicId),
+                        localRetention(resolver, topicId)));
     }
 
     private static WritePriority priority(ClusterImage image, UUID topicId) {
@@ -74,6 +76,11 @@ public record TopicSettings(PartitionConfig partition, LogConfig log) {
                         lookup.number(ConfigKeys.RETENTION_MS),
                         lookup.number(ConfigKeys.RETENTION_BYTES))
                 : RetentionPolicy.FOREVER;
+    }
+
+    private static RetentionPolicy localRetention(ConfigResolver resolver, UUID topicId) {
+        var tiering = TopicTieringConfig.of(resolver, topicId);
+        return new RetentionPolicy(tiering.localRetentionMs(), tiering.localRetentionBytes());
     }
 
     private static CompactionConfig compaction(ConfigLookup lookup) {

@@ -156,14 +156,14 @@ public final class ReassignmentFindings {
             return "";
         }
         var report = leader.report();
-        long offsets = Math.max(1, report.logEndOffset() - report.logStartOffset());
+        long offsets = Math.max(1, report.logEndOffset() - report.localStartOffset());
         double copies = 0;
         for (var replica : report.replicas()) {
             if (receiving.contains(replica.nodeId())) {
                 if (replica.appendedOffset().isEmpty()) {
                     return "";
                 }
-                long copied = replica.appendedOffset().getAsLong() - report.logStartOffset();
+                long copied = replica.appendedOffset().getAsLong() - report.localStartOffset();
                 copies += Math.clamp((double) copied / offsets, 0, 1);
             }
         }

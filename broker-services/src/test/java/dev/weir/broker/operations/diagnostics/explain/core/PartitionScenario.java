@@ -166,6 +166,7 @@ final class PartitionScenario {
         return new ReplicaDiagnostics(
                 role,
                 LOG_START,
+                LOG_START,
                 highWatermark,
                 Math.min(highWatermark, lastStableOffset),
                 logEnd,
