@@ -11,6 +11,7 @@ import dev.weir.broker.foundation.config.BrokerConfigKey;
 import dev.weir.broker.foundation.config.Listener;
 import dev.weir.broker.foundation.limits.NodeProbes;
 import dev.weir.broker.foundation.limits.NodeReadiness;
+import dev.weir.broker.foundation.limits.connection.UnauthenticatedMemory;
 import dev.weir.broker.foundation.metrics.ConnectionRefusals;
 import dev.weir.broker.foundation.metrics.NodeMetrics;
 import dev.weir.broker.foundation.net.EventLoops;
@@ -110,14 +111,18 @@ record NodeListeners(
             StartupErrors.requireKeyedEntries();
             protocols.add(wiring.createKafkaAdapter(listener, state, loops));
         }
-        var setup = setup(listener, protocols, wiring, console);
+        var unauthenticated = new UnauthenticatedMemory(wiring.budgets().unauthenticated());
+        var setup = setup(listener, protocols, wiring, console, unauthenticated);
         if (listener.peerType() == GrpcServer.PeerType.CLIENTS) {
             setup.serveClients(wiring.quotas(), wiring.connections());
-            setup.chargeMemory(wiring.budgets().received());
+            setup.chargeMemory(wiring.budgets().received(), unauthenticated);
+            setup.trustProxies(config.get(BrokerConfigKey.PROXY_PROTOCOL_TRUSTED_ADDRESSES));
             var rest = restAdapter(wiring, console);
             var memory = wiring.budgets().received().connections();
             setup.extendHttp2(
-                    (http2, logins) -> Http2RequestRouter.install(http2, rest, memory, logins));
+                    (http2, logins) ->
+                            Http2RequestRouter.install(
+                                    http2, rest, memory, unauthenticated, logins));
             setup.resetStalledCalls(config.get(BrokerConfigKey.STREAM_IDLE_MS));
         }
         return GrpcServer.start(listener, loops, services, state, setup);
@@ -127,7 +132,8 @@ record NodeListeners(
             GrpcServer.ListenerConfig listener,
             List<ProtocolDetector.AlternateProtocol> protocols,
             ServiceWiring wiring,
-            @Nullable ConsoleServer console) {
+            @Nullable ConsoleServer console,
+            UnauthenticatedMemory unauthenticated) {
         boolean isClient = listener.peerType() == GrpcServer.PeerType.CLIENTS;
         var name = isClient ? Listener.CLIENT : Listener.INTERNAL;
         var maxPerAddress = isClient ? config.find(BrokerConfigKey.MAX_CONNECTIONS_PER_IP) : null;
@@ -135,7 +141,7 @@ record NodeListeners(
         if (tls == null) {
             var refusals = new ConnectionRefusals(metrics, name.label());
             if (isClient) {
-                all.add(clientHttp(wiring, null, refusals));
+                all.add(clientHttp(wiring, unauthenticated, null, refusals));
             }
             return ListenerSetup.plaintext(
                     listener.newAdmission(refusals, metrics), refusals, maxPerAddress, all);
@@ -148,7 +154,7 @@ record NodeListeners(
                         listener.maxConnections(),
                         console != null);
         if (isClient) {
-            all.add(clientHttp(wiring, console, acceptor.refusals()));
+            all.add(clientHttp(wiring, unauthenticated, console, acceptor.refusals()));
         }
         return ListenerSetup.tls(
                 listener.newAdmission(acceptor.refusals(), metrics), acceptor, maxPerAddress, all);
@@ -156,13 +162,17 @@ record NodeListeners(
 
     /// Returns the client listener's HTTP/1 protocol: the schema registry, and `console` if given.
     private HttpProtocol clientHttp(
-            ServiceWiring wiring, @Nullable ConsoleServer console, ConnectionRefusals refusals) {
+            ServiceWiring wiring,
+            UnauthenticatedMemory unauthenticated,
+            @Nullable ConsoleServer console,
+            ConnectionRefusals refusals) {
         var applications = new ArrayList<HttpApplication<? super HttpConnection>>();
         applications.add(restAdapter(wiring, console));
         if (console != null) {
             applications.add(new ClientPortConsole(console, refusals));
         }
-        return new HttpProtocol(applications, wiring.budgets().received().buffers(), refusals);
+        return new HttpProtocol(
+                applications, wiring.budgets().received().buffers(), unauthenticated, refusals);
     }
 
     private RestAdapter restAdapter(ServiceWiring wiring, @Nullable ConsoleServer console) {

@@ -2,8 +2,10 @@
 package dev.weir.broker.console;
 
 import dev.weir.broker.foundation.limits.connection.ConnectionSlot;
+import dev.weir.broker.foundation.security.ClientAddress;
 import dev.weir.broker.http.HttpConnection;
 import dev.weir.broker.http.HttpTransport;
+import dev.weir.common.limits.ResourceOwner;
 
 import io.netty.handler.codec.http.HttpObject;
 import io.netty.handler.codec.http.HttpRequest;
@@ -70,12 +72,17 @@ final class BrowserConnection {
         return http.session();
     }
 
+    /// Charges the current request to its user. The connection is closed if it does not fit.
+    void chargeTo(ResourceOwner owner) {
+        http.channel().eventLoop().execute(() -> http.tryChargeTo(owner));
+    }
+
     ConnectionSlot slot() {
         return ConnectionSlot.of(http.channel());
     }
 
     InetSocketAddress remoteAddress() {
-        return (InetSocketAddress) http.channel().remoteAddress();
+        return (InetSocketAddress) ClientAddress.of(http.channel());
     }
 
     InetSocketAddress localAddress() {

@@ -7,7 +7,8 @@ import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpHandler;
 import com.sun.net.httpserver.HttpPrincipal;
 
-import dev.weir.broker.foundation.limits.connection.ConnectionSlot;
+import dev.weir.broker.foundation.security.Principal;
+import dev.weir.broker.foundation.security.RequestContext;
 import dev.weir.broker.http.HttpTransport;
 
 import io.netty.buffer.Unpooled;
@@ -93,7 +94,7 @@ final class BrowserExchange extends HttpExchange {
         status = code;
         // A client that has not logged in is told to disconnect, so that a probe's next request
         // cannot coincide with the connection's deadline.
-        isReused = isKeepAlive() && slot().isAdmitted();
+        isReused = isKeepAlive() && connection.slot().isAdmitted();
         remainingBytes = length == 0 ? -1 : Math.max(0, length);
         var response =
                 new DefaultHttpResponse(HttpVersion.HTTP_1_1, HttpResponseStatus.valueOf(code));
@@ -107,8 +108,13 @@ final class BrowserExchange extends HttpExchange {
         connection.send(response);
     }
 
-    ConnectionSlot slot() {
-        return connection.slot();
+    /// See [HttpListener#admit].
+    boolean admit(Principal client) {
+        var caller =
+                RequestContext.ofConnection(
+                        client, "http", remoteAddress, RequestContext.Source.CLIENT);
+        connection.chargeTo(caller.owner());
+        return connection.slot().admit(client);
     }
 
     private boolean isKeepAlive() {

@@ -7,6 +7,7 @@ import dev.weir.broker.foundation.limits.connection.ConnectionSlot;
 import dev.weir.broker.foundation.metrics.ConnectionRefusals;
 import dev.weir.broker.foundation.metrics.RefusalCause;
 import dev.weir.broker.foundation.net.ClientConnectionRegistry;
+import dev.weir.broker.foundation.security.ClientAddress;
 import dev.weir.broker.foundation.security.Principal;
 import dev.weir.broker.http.HttpApplication;
 import dev.weir.broker.http.HttpConnection;
@@ -55,7 +56,7 @@ public final class ClientPortConsole implements HttpApplication<HttpConnection> 
         var channel = connection.channel();
         ClientConnectionRegistry.identifyProtocol(channel, "console");
         if (connection.session() == null) {
-            refusals.record(RefusalCause.PLAINTEXT, channel.remoteAddress());
+            refusals.record(RefusalCause.PLAINTEXT, ClientAddress.of(channel));
             return connection.reject(400, "The console requires TLS: use https://");
         }
         if (!tryCount(channel)) {
@@ -74,7 +75,7 @@ public final class ClientPortConsole implements HttpApplication<HttpConnection> 
         }
         var owner = ResourceOwner.user(name);
         if (!tryAdd(owner, 1)) {
-            refusals.record(RefusalCause.CONNECTION_LIMIT, channel.remoteAddress());
+            refusals.record(RefusalCause.CONNECTION_LIMIT, ClientAddress.of(channel));
             return false;
         }
         channel.closeFuture().addListener(_ -> tryAdd(owner, -1));

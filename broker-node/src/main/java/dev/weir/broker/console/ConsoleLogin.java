@@ -107,7 +107,7 @@ public final class ConsoleLogin {
                 throw new ApiException(ApiError.of(ErrorReason.UNAUTHENTICATED, "sign in first"));
             }
         }
-        var login = await(connection(peer).authenticate(authorization));
+        var login = await(connection(peer).authenticate(authorization, peer::forwardedClient));
         return new ConsoleCaller(
                 context(login.principal(), peer),
                 login.isAnonymous(),
@@ -159,7 +159,7 @@ public final class ConsoleLogin {
     }
 
     private Login check(LoginRequest request, ConsolePeer peer) {
-        var client = clientInfo(peer);
+        var client = clientInfo(peer).forwardedFor(peer.forwardedClient());
         var authenticator = authentication.connect(client);
         return switch (request) {
             case LoginRequest.Password(var user, var password) ->

@@ -115,7 +115,7 @@ public final class HttpListener implements AutoCloseable {
     ///
     /// @return false if the request must be refused, because the listener has too many connections
     public static boolean admit(HttpExchange exchange, Principal client) {
-        return ((BrowserExchange) exchange).slot().admit(client);
+        return ((BrowserExchange) exchange).admit(client);
     }
 
     /// Returns the TLS session of a request, or null if it is plain HTTP.

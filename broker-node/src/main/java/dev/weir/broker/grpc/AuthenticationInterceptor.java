@@ -3,7 +3,9 @@ package dev.weir.broker.grpc;
 
 import dev.weir.broker.foundation.limits.NodeReadiness;
 import dev.weir.broker.foundation.limits.connection.ConnectionSlot;
+import dev.weir.broker.foundation.limits.connection.UnauthenticatedMemory;
 import dev.weir.broker.foundation.net.ProtocolDetector;
+import dev.weir.broker.foundation.security.ClientAddress;
 import dev.weir.broker.foundation.security.authn.AuthenticationService;
 import dev.weir.broker.foundation.security.authn.ClientInfo;
 import dev.weir.broker.foundation.security.authn.ConnectionAuthenticator;
@@ -27,6 +29,9 @@ import io.grpc.ServerTransportFilter;
 import io.grpc.health.v1.HealthGrpc;
 import io.netty.channel.Channel;
 
+import org.jspecify.annotations.Nullable;
+
+import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 
@@ -41,21 +46,33 @@ final class AuthenticationInterceptor implements ServerInterceptor {
 
     private static final Metadata.Key<String> AUTHORIZATION =
             Metadata.Key.of("authorization", Metadata.ASCII_STRING_MARSHALLER);
+    private static final Metadata.Key<String> FORWARDED_FOR =
+            Metadata.Key.of(ClientAddress.FORWARDED_FOR, Metadata.ASCII_STRING_MARSHALLER);
     private static final Attributes.Key<ConnectionAuthenticator> CONNECTION =
             Attributes.Key.create("weir-authenticator");
 
     private final AuthenticationService authentication;
     private final NodeReadiness state;
+    private final @Nullable UnauthenticatedMemory memory;
 
-    private AuthenticationInterceptor(AuthenticationService authentication, NodeReadiness state) {
+    private AuthenticationInterceptor(
+            AuthenticationService authentication,
+            NodeReadiness state,
+            @Nullable UnauthenticatedMemory memory) {
         this.authentication = authentication;
         this.state = state;
+        this.memory = memory;
     }
 
     /// Adds the interceptor to a server. It must be added last, in order to run first.
+    ///
+    /// @param memory is charged for the calls that wait for a login; null if they are not limited
     static void install(
-            ServerBuilder<?> server, AuthenticationService authentication, NodeReadiness state) {
-        server.intercept(new AuthenticationInterceptor(authentication, state));
+            ServerBuilder<?> server,
+            AuthenticationService authentication,
+            NodeReadiness state,
+            @Nullable UnauthenticatedMemory memory) {
+        server.intercept(new AuthenticationInterceptor(authentication, state, memory));
         server.addTransportFilter(
                 new ServerTransportFilter() {
                     @Override
@@ -92,13 +109,22 @@ final class AuthenticationInterceptor implements ServerInterceptor {
         if (result.isDone()) {
             return start(result.join(), call, headers, next);
         }
+        var charge =
+                memory == null
+                        ? null
+                        : memory.newCharge(channel(call), () -> forwardedClient(headers));
+        if (charge != null && !PartialRequestLimiter.tryAwaitLogin(charge)) {
+            return CallerInterceptor.reject(call, LoginFailure.OVERLOADED.error());
+        }
         var deferred = new DeferredCallListener<>(call);
         var eventLoop = Context.current().fixedContextExecutor(channel(call).eventLoop());
         var onFinished = Http2LoginGate.onLoginStarted(channel(call));
         var _ =
                 result.thenAcceptAsync(
                         done -> {
-                            deferred.start(() -> start(done, call, headers, next));
+                            if (PartialRequestLimiter.endLoginWait()) {
+                                deferred.start(() -> start(done, call, headers, next));
+                            }
                             onFinished.run();
                         },
                         eventLoop);
@@ -115,7 +141,12 @@ final class AuthenticationInterceptor implements ServerInterceptor {
         var first = each.next();
         return each.hasNext()
                 ? connection.refuse(Mechanism.NONE, LoginFailure.MALFORMED)
-                : connection.authenticate(first);
+                : connection.authenticate(first, () -> forwardedClient(headers));
+    }
+
+    private static String forwardedClient(Metadata headers) {
+        var last = headers.get(FORWARDED_FOR);
+        return last == null ? "" : ClientAddress.forwardedClient(List.of(last));
     }
 
     private <Q, A> ServerCall.Listener<Q> start(

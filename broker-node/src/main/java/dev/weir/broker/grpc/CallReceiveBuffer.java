@@ -4,9 +4,11 @@ package dev.weir.broker.grpc;
 import dev.weir.broker.foundation.error.ApiError;
 import dev.weir.broker.foundation.error.ErrorReason;
 import dev.weir.broker.foundation.limits.OverloadErrors;
+import dev.weir.broker.foundation.limits.connection.UnauthenticatedMemory;
 import dev.weir.broker.foundation.limits.memory.MemoryBudget;
 import dev.weir.broker.foundation.limits.memory.ReceiveBufferAccount;
 import dev.weir.broker.foundation.limits.request.ArrivalMonitor;
+import dev.weir.broker.foundation.security.ClientAddress;
 import dev.weir.time.Scheduler;
 
 import io.grpc.netty.GrpcHttp2ConnectionHandler;
@@ -61,6 +63,9 @@ final class CallReceiveBuffer {
     /// Null before the caller is known and after the call has ended.
     private @Nullable Charges charges;
 
+    /// Null unless the call waits for its login, which retains even a cancelled call.
+    private @Nullable LoginWait loginWait;
+
     /// The bytes of the messages that the handler has received.
     private long deliveredBytes;
 
@@ -75,6 +80,8 @@ final class CallReceiveBuffer {
     private boolean isEnded;
     private volatile boolean allowsUnreadResponses;
     private Runnable endAction = () -> {};
+
+    private record LoginWait(UnauthenticatedMemory.Charge charge, int callBytes) {}
 
     /// @param rest is charged for what neither the window nor the message covers
     private record Charges(
@@ -108,7 +115,7 @@ final class CallReceiveBuffer {
     void resetUnread() {
         if (!stream.isResetSent() && hasUnsentResponses()) {
             LOG.atWarn()
-                    .addKeyValue("client", channel.remoteAddress())
+                    .addKeyValue("client", ClientAddress.of(channel))
                     .log(
                             "Resetting a gRPC call whose client does not read: others need the"
                                     + " memory");
@@ -122,6 +129,20 @@ final class CallReceiveBuffer {
             action.run();
         } else {
             endAction = action;
+        }
+    }
+
+    /// See [PartialRequestLimiter#tryAwaitLogin].
+    boolean tryAwaitLogin(UnauthenticatedMemory.Charge charge, int callBytes) {
+        boolean fits = charge.trySet(callBytes);
+        loginWait = fits ? new LoginWait(charge, callBytes) : null;
+        return fits;
+    }
+
+    void onLoginEnded() {
+        if (loginWait != null) {
+            loginWait.charge().release();
+            loginWait = null;
         }
     }
 
@@ -230,6 +251,11 @@ final class CallReceiveBuffer {
     ///
     /// @throws Http2Exception if the stream must be reset
     void afterFrame() throws Http2Exception {
+        if (loginWait != null && !loginWait.charge().trySet(loginWait.callBytes() + restBytes())) {
+            isRejected = true;
+            throw Http2Exception.streamError(
+                    stream.id(), Http2Error.REFUSED_STREAM, "too many calls wait for a login");
+        }
         var current = charges;
         if (current == null || chargeRest()) {
             return;

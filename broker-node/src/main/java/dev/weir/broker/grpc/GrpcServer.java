@@ -35,14 +35,6 @@ import java.util.logging.Logger;
 /// Only the owner calls [#start] and [#close].
 public final class GrpcServer implements AutoCloseable {
 
-    /// The maximum number of HTTP/2 stream resets, by either side, on a client connection per
-    /// window (CVE-2023-44487, CVE-2025-8671). A client resets every call that is rejected while it
-    /// is still sending, so the limit is several times the default number of concurrent calls.
-    /// Connections between nodes are exempt: they carry the calls of many clients, and one client's
-    /// cancellations must not end the calls of the others.
-    private static final int MAX_RESETS = 1_000;
-
-    private static final int RESET_WINDOW_S = 30;
     private static final int MAX_HEADER_BYTES = 8 * 1024;
     private static final long NODE_HANDSHAKE_TIMEOUT_MS = 10_000;
 
@@ -189,13 +181,19 @@ public final class GrpcServer implements AutoCloseable {
             builder.addService(StandardServiceLimiter.wrap(reflection, MAX_REFLECTION_STREAMS));
         }
         if (listener.peerType() == PeerType.CLIENTS) {
+            setup.limitResets();
             // Runs before CallerInterceptor.
             builder.intercept(
                     new ClusterIdInterceptor(
                             listener.clusterId(), !listener.authentication().allowsAnonymous()));
         }
+        if (setup.hasTrustedProxies()) {
+            // Runs before the filter of AuthenticationInterceptor.
+            builder.addTransportFilter(new ProxyProtocolAcceptor.AddressFilter());
+        }
         if (listener.authentication().isEnabled()) {
-            AuthenticationInterceptor.install(builder, listener.authentication(), state);
+            AuthenticationInterceptor.install(
+                    builder, listener.authentication(), state, setup.unauthenticatedMemory());
         }
         if (setup.limitsHttp2Abuse()) {
             builder.addStreamTracerFactory(new SlowMessageTracer.Tracers());
@@ -228,13 +226,14 @@ public final class GrpcServer implements AutoCloseable {
                 .keepAliveTime(KEEP_ALIVE_TIME_MS, TimeUnit.MILLISECONDS)
                 .keepAliveTimeout(listener.keepAliveTimeoutMs(), TimeUnit.MILLISECONDS);
         if (listener.peerType() == PeerType.CLIENTS) {
-            applyClientLimits(builder);
+            applyClientLimits(builder, listener.maxCalls());
             builder.addStreamTracerFactory(new PartialRequestLimiter(listener.maxMessageBytes()));
         }
     }
 
-    private static void applyClientLimits(NettyServerBuilder builder) {
-        builder.maxRstFramesPerWindow(MAX_RESETS, RESET_WINDOW_S)
+    private static void applyClientLimits(NettyServerBuilder builder, int maxCalls) {
+        builder.maxRstFramesPerWindow(
+                        Http2ResetLimiter.closeLimit(maxCalls), Http2ResetLimiter.WINDOW_S)
                 .permitKeepAliveTime(5, TimeUnit.SECONDS)
                 .permitKeepAliveWithoutCalls(true)
                 .maxConnectionIdle(5, TimeUnit.MINUTES)

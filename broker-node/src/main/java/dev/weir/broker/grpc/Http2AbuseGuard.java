@@ -3,6 +3,7 @@ package dev.weir.broker.grpc;
 
 import dev.weir.broker.foundation.metrics.ConnectionRefusals;
 import dev.weir.broker.foundation.metrics.RefusalCause;
+import dev.weir.broker.foundation.security.ClientAddress;
 import dev.weir.broker.foundation.security.tls.TrickleDetector;
 
 import io.grpc.netty.GrpcHttp2ConnectionHandler;
@@ -13,6 +14,7 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.handler.codec.http2.Http2ConnectionAdapter;
 import io.netty.handler.codec.http2.Http2Error;
+import io.netty.handler.codec.http2.Http2Exception;
 
 import java.nio.charset.StandardCharsets;
 import java.util.Locale;
@@ -122,8 +124,34 @@ final class Http2AbuseGuard extends ChannelInboundHandlerAdapter {
         }
     }
 
+    /// Returns the id of the client's newest stream.
+    int lastStreamId() {
+        return http2.connection().remote().lastStreamCreated();
+    }
+
+    /// Ends a stream whose message arrives too slowly. The connection's other streams may finish,
+    /// because behind a proxy they can belong to other clients.
+    void refuseSlowStream(int streamId) {
+        var ctx = channel.pipeline().context(http2);
+        if (ctx == null || http2.connection().numActiveStreams() <= 1) {
+            refuse(RefusalCause.SLOW_REQUEST);
+            return;
+        }
+        refusals.record(RefusalCause.SLOW_REQUEST, ClientAddress.of(channel));
+        var error =
+                Http2Exception.streamError(
+                        streamId, Http2Error.CANCEL, "the message arrives too slowly");
+        // gRPC is in the middle of reading this stream. It turns the close into a graceful GOAWAY.
+        channel.eventLoop()
+                .execute(
+                        () -> {
+                            http2.onError(ctx, false, error);
+                            var _ = channel.close();
+                        });
+    }
+
     /// Sends a GOAWAY that names the cause, and closes the connection.
-    void refuse(RefusalCause cause) {
+    private void refuse(RefusalCause cause) {
         var ctx = channel.pipeline().context(http2);
         if (onRefused(cause) && ctx != null) {
             var _ =
@@ -143,7 +171,7 @@ final class Http2AbuseGuard extends ChannelInboundHandlerAdapter {
             return false;
         }
         isRefused = true;
-        refusals.record(cause, channel.remoteAddress());
+        refusals.record(cause, ClientAddress.of(channel));
         // Bypasses the pipeline, because the HTTP/2 handler's close waits for open streams.
         Runnable close = () -> channel.unsafe().close(channel.voidPromise());
         var _ = channel.eventLoop().schedule(close, CLOSE_DELAY_MS, TimeUnit.MILLISECONDS);

@@ -4,7 +4,6 @@ package dev.weir.broker.grpc;
 import dev.weir.broker.foundation.limits.connection.ConnectionSlot;
 import dev.weir.broker.foundation.limits.connection.ReceiveBufferLimiter;
 import dev.weir.broker.foundation.limits.memory.MemoryBudget;
-import dev.weir.broker.foundation.security.RequestContext;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
@@ -30,6 +29,8 @@ final class IncompleteFrameLimiter extends ChannelInboundHandlerAdapter {
     /// Null until the connection is admitted.
     private @Nullable MemoryBudget share;
 
+    private boolean isShared;
+
     IncompleteFrameLimiter(Channel channel, MemoryBudget budget) {
         this.channel = channel;
         this.budget = budget;
@@ -37,15 +38,9 @@ final class IncompleteFrameLimiter extends ChannelInboundHandlerAdapter {
     }
 
     private @Nullable MemoryBudget share() {
-        var principal = share == null ? ConnectionSlot.principalOf(channel) : null;
-        if (principal != null) {
-            var caller =
-                    RequestContext.ofConnection(
-                            principal,
-                            "grpc",
-                            channel.remoteAddress(),
-                            RequestContext.Source.CLIENT);
-            share = budget.forOwner(caller.owner());
+        var owner = share == null ? ConnectionSlot.of(channel).inputOwner() : null;
+        if (owner != null) {
+            share = budget.forOwner(owner);
         }
         return share;
     }
@@ -59,6 +54,11 @@ final class IncompleteFrameLimiter extends ChannelInboundHandlerAdapter {
     @Override
     public void channelReadComplete(ChannelHandlerContext ctx) {
         ctx.fireChannelReadComplete();
+        if (!isShared && ConnectionSlot.of(channel).isShared()) {
+            isShared = true;
+            share = null;
+            buffers.release();
+        }
         int bytes = frames.incompleteBytes();
         boolean isCharged =
                 bytes > 0

@@ -1,16 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.grpc;
 
+import dev.weir.broker.foundation.config.AddressRange;
 import dev.weir.broker.foundation.config.Listener;
 import dev.weir.broker.foundation.limits.connection.ConnectionAdmission;
 import dev.weir.broker.foundation.limits.connection.ConnectionSlot;
 import dev.weir.broker.foundation.limits.connection.ReadSizeLimiter;
+import dev.weir.broker.foundation.limits.connection.UnauthenticatedMemory;
 import dev.weir.broker.foundation.limits.memory.MemoryBudget;
 import dev.weir.broker.foundation.limits.quota.QuotaEnforcer;
 import dev.weir.broker.foundation.metrics.ConnectionRefusals;
 import dev.weir.broker.foundation.metrics.RefusalCause;
 import dev.weir.broker.foundation.net.ClientConnectionRegistry;
 import dev.weir.broker.foundation.net.ProtocolDetector;
+import dev.weir.broker.foundation.security.ClientAddress;
 import dev.weir.broker.foundation.security.tls.TlsAcceptor;
 
 import io.grpc.Attributes;
@@ -45,6 +48,14 @@ public final class ListenerSetup implements ProtocolDetector.ConnectionSetup {
 
     /// Null if incomplete frames are not charged.
     private volatile @Nullable MemoryBudget receiveBuffers;
+
+    /// Null if calls that wait for a login are not charged.
+    private volatile @Nullable UnauthenticatedMemory unauthenticatedMemory;
+
+    /// Null unless the PROXY protocol is enabled.
+    private volatile @Nullable ProxyProtocolAcceptor proxies;
+
+    private volatile boolean limitsResets;
 
     /// 0 if stalled calls are not reset.
     private volatile long stallTimeoutMs;
@@ -122,9 +133,28 @@ public final class ListenerSetup implements ProtocolDetector.ConnectionSetup {
 
     /// Charges connections and their incomplete HTTP/2 frames to their owners. Call it before the
     /// listener starts.
-    public void chargeMemory(GrpcReceiveBudgets budgets) {
+    public void chargeMemory(GrpcReceiveBudgets budgets, UnauthenticatedMemory unauthenticated) {
+        unauthenticatedMemory = unauthenticated;
         receiveBuffers = budgets.buffers();
         admission.chargeMemory(budgets.connections(), tls != null);
+    }
+
+    @Nullable UnauthenticatedMemory unauthenticatedMemory() {
+        return unauthenticatedMemory;
+    }
+
+    /// Requires the PROXY protocol from these addresses. Call it before the listener starts.
+    public void trustProxies(List<AddressRange> addresses) {
+        proxies = addresses.isEmpty() ? null : new ProxyProtocolAcceptor(addresses, refusals);
+    }
+
+    boolean hasTrustedProxies() {
+        return proxies != null;
+    }
+
+    /// Gives connections an [Http2ResetLimiter]. Those between nodes need none.
+    void limitResets() {
+        limitsResets = true;
     }
 
     /// Sets the extension of HTTP/2 connections. Call it before the listener starts.
@@ -141,7 +171,16 @@ public final class ListenerSetup implements ProtocolDetector.ConnectionSetup {
     @Override
     public void onAccepted(Channel connection) {
         var _ = ReadSizeLimiter.of(connection);
-        if (!(connection.remoteAddress() instanceof InetSocketAddress peer)) {
+        var acceptor = proxies;
+        if (acceptor == null) {
+            admit(connection);
+        } else {
+            acceptor.accept(connection, () -> admit(connection));
+        }
+    }
+
+    private void admit(Channel connection) {
+        if (!(ClientAddress.of(connection) instanceof InetSocketAddress peer)) {
             refuse(connection);
             return;
         }
@@ -210,6 +249,9 @@ public final class ListenerSetup implements ProtocolDetector.ConnectionSetup {
         }
         var channel = detector.channel();
         extension.install(http2, () -> Http2LoginGate.onLoginStarted(channel));
+        if (limitsResets) {
+            Http2ResetLimiter.install(channel, http2, refusals);
+        }
         var budget = receiveBuffers;
         if (budget != null) {
             var limiter = new IncompleteFrameLimiter(detector.channel(), budget);

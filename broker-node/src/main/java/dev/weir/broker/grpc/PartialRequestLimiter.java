@@ -2,6 +2,7 @@
 package dev.weir.broker.grpc;
 
 import dev.weir.broker.foundation.error.ApiError;
+import dev.weir.broker.foundation.limits.connection.UnauthenticatedMemory;
 import dev.weir.broker.foundation.limits.memory.MemoryBudget;
 import dev.weir.broker.foundation.net.ProtocolDetector;
 
@@ -64,6 +65,29 @@ final class PartialRequestLimiter extends ServerStreamTracer.Factory {
         }
         buffer.execute(() -> buffer.whenEnded(() -> budget.release(CALL_BYTES)));
         return true;
+    }
+
+    /// Charges the current call and its bytes to `charge`, until [#endLoginWait]. Event loop only.
+    ///
+    /// @return false if it does not fit; the call must then be rejected
+    static boolean tryAwaitLogin(UnauthenticatedMemory.Charge charge) {
+        var tracer = TRACER.get();
+        var buffer = tracer == null ? null : tracer.buffer;
+        return tracer == null
+                || buffer == null
+                || buffer.tryAwaitLogin(charge, tracer.isFree ? 0 : CALL_BYTES);
+    }
+
+    /// Ends the charge of [#tryAwaitLogin], if there is one. Event loop only.
+    ///
+    /// @return false if the call has been refused meanwhile; its handler must then not start
+    static boolean endLoginWait() {
+        var buffer = currentBuffer();
+        if (buffer == null) {
+            return true;
+        }
+        buffer.onLoginEnded();
+        return !buffer.isRejected();
     }
 
     /// Starts charging the bytes of the current call. Does nothing on a server without this

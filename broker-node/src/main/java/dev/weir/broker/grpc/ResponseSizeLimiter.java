@@ -9,6 +9,7 @@ import dev.weir.broker.foundation.limits.OverloadErrors;
 import dev.weir.broker.foundation.limits.memory.ResponseMemoryLimiter;
 import dev.weir.broker.foundation.net.ApiErrorMapper;
 import dev.weir.broker.foundation.net.ProtocolDetector;
+import dev.weir.broker.foundation.security.ClientAddress;
 import dev.weir.broker.foundation.security.RequestContext;
 
 import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
@@ -134,7 +135,7 @@ public record ResponseSizeLimiter(ResponseMemoryLimiter memory) implements Serve
             var channel = getAttributes().get(ProtocolDetector.CHANNEL);
             if (channel != null) {
                 LOG.atWarn()
-                        .addKeyValue("client", channel.remoteAddress())
+                        .addKeyValue("client", ClientAddress.of(channel))
                         .addKeyValue("request", getMethodDescriptor().getFullMethodName())
                         .log(
                                 "Closing the connection of a client that does not read its"

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.grpc;
 
+import dev.weir.broker.foundation.security.ClientAddress;
+
 import io.grpc.netty.GrpcHttp2ConnectionHandler;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
@@ -100,7 +102,7 @@ final class StalledCallMonitor extends Http2FrameListenerDecorator {
             return;
         }
         LOG.atWarn()
-                .addKeyValue("client", channel.remoteAddress())
+                .addKeyValue("client", ClientAddress.of(channel))
                 .addKeyValue("calls", stalled.size())
                 .log(
                         "Resetting gRPC calls whose client has not completed a request or read its"

@@ -4,6 +4,7 @@ package dev.weir.broker.grpc;
 import dev.weir.broker.foundation.metrics.ConnectionRefusals;
 import dev.weir.broker.foundation.metrics.RefusalCause;
 import dev.weir.broker.foundation.net.ProtocolDetector;
+import dev.weir.broker.foundation.security.ClientAddress;
 
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
@@ -30,7 +31,7 @@ record UnexpectedTls(ConnectionRefusals refusals) implements ProtocolDetector.Al
 
     @Override
     public ChannelHandler handler(Channel connection) {
-        refusals.record(RefusalCause.TLS_NOT_ENABLED, connection.remoteAddress());
+        refusals.record(RefusalCause.TLS_NOT_ENABLED, ClientAddress.of(connection));
         return new ChannelInboundHandlerAdapter() {
             @Override
             public void channelRead(ChannelHandlerContext ctx, Object message) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.http;
 
+import dev.weir.broker.foundation.limits.connection.UnauthenticatedMemory;
 import dev.weir.broker.foundation.limits.memory.MemoryBudget;
 
 import io.netty.buffer.ByteBuf;
@@ -46,6 +47,7 @@ public final class Http2RequestRouter extends Http2FrameListenerDecorator {
     private final Http2ConnectionHandler http2;
     private final HttpApplication<HttpTransport> application;
     private final MemoryBudget memory;
+    private final UnauthenticatedMemory unauthenticated;
     private final Supplier<Runnable> onLoginStarted;
 
     /// The application's open streams by id.
@@ -61,25 +63,30 @@ public final class Http2RequestRouter extends Http2FrameListenerDecorator {
             Http2ConnectionHandler http2,
             HttpApplication<HttpTransport> application,
             MemoryBudget memory,
+            UnauthenticatedMemory unauthenticated,
             Supplier<Runnable> onLoginStarted) {
         super(http2.decoder().frameListener());
         this.http2 = http2;
         this.application = application;
         this.memory = memory;
+        this.unauthenticated = unauthenticated;
         this.onLoginStarted = onLoginStarted;
     }
 
     /// Adds an application to a connection, before its first frame is read.
     ///
     /// @param memory is charged for requests in progress, and for their unread bodies
+    /// @param unauthenticated is charged instead until a request's login has succeeded
     /// @param onLoginStarted called when a request starts to wait for a check of its credentials;
     ///   its result is run after the check
     public static void install(
             Http2ConnectionHandler http2,
             HttpApplication<HttpTransport> application,
             MemoryBudget memory,
+            UnauthenticatedMemory unauthenticated,
             Supplier<Runnable> onLoginStarted) {
-        var router = new Http2RequestRouter(http2, application, memory, onLoginStarted);
+        var router =
+                new Http2RequestRouter(http2, application, memory, unauthenticated, onLoginStarted);
         http2.decoder().frameListener(router);
         http2.connection()
                 .addListener(
@@ -152,7 +159,10 @@ public final class Http2RequestRouter extends Http2FrameListenerDecorator {
         var request = toRequest(streamId, headers);
         // The charge for a connection includes one small request.
         int freeBytes = requestsInProgress == 0 ? REQUEST_BYTES + HttpLimits.UNCOUNTED_BYTES : 0;
-        var charge = new StreamMemory(ctx.channel(), memory, sizeBytes - freeBytes);
+        var beforeLogin =
+                unauthenticated.newCharge(
+                        ctx.channel(), () -> HttpProtocol.forwardedClient(request));
+        var charge = new StreamMemory(beforeLogin, memory, sizeBytes - freeBytes);
         var transport =
                 new Http2StreamTransport(ctx, http2, stream, request, charge, onLoginStarted);
         if (!application.accepts(transport, request)) {

@@ -258,7 +258,7 @@ final class Http2StreamTransport implements HttpTransport {
     }
 
     private boolean mayWaitForUnknownUser() {
-        // Behind a proxy, these streams take the memory of the connection's first user.
+        // Behind a proxy, these streams take the memory that other clients need for a login.
         if (http2.connection().numActiveStreams() > MAX_STREAMS_FOR_DISCARD) {
             return false;
         }

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.http;
 
-import dev.weir.broker.foundation.limits.connection.ReceiveBufferLimiter;
 import dev.weir.broker.foundation.metrics.ConnectionRefusals;
 import dev.weir.broker.foundation.metrics.RefusalCause;
+import dev.weir.broker.foundation.security.ClientAddress;
 import dev.weir.broker.foundation.security.tls.TlsAcceptor;
 import dev.weir.common.limits.ResourceOwner;
 
@@ -68,7 +68,7 @@ public final class HttpConnection extends ChannelDuplexHandler implements HttpTr
     private final @Nullable SSLSession session;
     private final BooleanSupplier isOpen;
     private final ConnectionRefusals refusals;
-    private final @Nullable ReceiveBufferLimiter buffers;
+    private final @Nullable Http1InputMemory buffers;
     private final Consumer<HttpConnection> onStarted;
 
     // The remaining fields are confined to the event loop.
@@ -99,7 +99,7 @@ public final class HttpConnection extends ChannelDuplexHandler implements HttpTr
     public HttpConnection(
             Channel channel,
             ConnectionRefusals refusals,
-            @Nullable ReceiveBufferLimiter buffers,
+            @Nullable Http1InputMemory buffers,
             Consumer<HttpConnection> onStarted) {
         this.channel = channel;
         this.session = TlsAcceptor.sessionOf(channel);
@@ -221,13 +221,18 @@ public final class HttpConnection extends ChannelDuplexHandler implements HttpTr
 
     @Override
     public <T> CompletableFuture<T> awaitLogin(CompletableFuture<T> login) {
+        if (!login.isDone()) {
+            var _ = updateCharge();
+        }
         return login;
     }
 
-    /// Charges nothing, because all input is charged to the connection's user.
     @Override
     public boolean tryChargeTo(ResourceOwner owner) {
-        return true;
+        if (buffers != null) {
+            buffers.onLogin(owner);
+        }
+        return updateCharge();
     }
 
     /// Has no effect, because a response to a request with an unread body ends the connection.
@@ -253,6 +258,9 @@ public final class HttpConnection extends ChannelDuplexHandler implements HttpTr
             return abort();
         }
         currentHeadBytes = sizeBytes;
+        if (buffers != null) {
+            buffers.onRequest(request);
+        }
         deadlineNs = System.nanoTime() + HttpLimits.READ_TIMEOUT_NS;
         if (request.decoderResult().isFailure()) {
             return send(textError(400, "The request is malformed")).thenCompose(_ -> abort());
@@ -331,10 +339,18 @@ public final class HttpConnection extends ChannelDuplexHandler implements HttpTr
                 waiting.complete(input.remove());
             }
         }
-        if (buffers != null
-                && !buffers.update(Math.max(0, heldBytes() - HttpLimits.UNCOUNTED_BYTES))) {
+        var _ = updateCharge();
+    }
+
+    /// Closes the connection and returns false if its input does not fit.
+    private boolean updateCharge() {
+        boolean fits =
+                buffers == null
+                        || buffers.tryUpdate(Math.max(0, heldBytes() - HttpLimits.UNCOUNTED_BYTES));
+        if (!fits) {
             close();
         }
+        return fits;
     }
 
     private long heldBytes() {
@@ -348,7 +364,7 @@ public final class HttpConnection extends ChannelDuplexHandler implements HttpTr
 
     private void onTimeout() {
         if (hasPartialRequest) {
-            refusals.record(RefusalCause.SLOW_REQUEST, channel.remoteAddress());
+            refusals.record(RefusalCause.SLOW_REQUEST, ClientAddress.of(channel));
         }
         close();
     }

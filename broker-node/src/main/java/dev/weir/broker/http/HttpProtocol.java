@@ -1,18 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.http;
 
-import dev.weir.broker.foundation.limits.connection.ConnectionSlot;
-import dev.weir.broker.foundation.limits.connection.ReceiveBufferLimiter;
+import dev.weir.broker.foundation.limits.connection.UnauthenticatedMemory;
 import dev.weir.broker.foundation.limits.memory.MemoryBudget;
 import dev.weir.broker.foundation.metrics.ConnectionRefusals;
 import dev.weir.broker.foundation.net.ProtocolDetector;
-import dev.weir.broker.foundation.security.RequestContext;
+import dev.weir.broker.foundation.security.ClientAddress;
 
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandler;
 import io.netty.handler.codec.http.HttpRequest;
 
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -31,9 +29,11 @@ import java.util.stream.Stream;
 ///
 /// @param applications the first one that accepts a request serves it
 /// @param receiveBuffers is charged for input that has not reached an application yet
+/// @param unauthenticated is charged instead until a request's login has succeeded
 public record HttpProtocol(
         List<HttpApplication<? super HttpConnection>> applications,
         MemoryBudget receiveBuffers,
+        UnauthenticatedMemory unauthenticated,
         ConnectionRefusals refusals)
         implements ProtocolDetector.AlternateProtocol {
 
@@ -57,22 +57,13 @@ public record HttpProtocol(
 
     @Override
     public ChannelHandler handler(Channel channel) {
-        var buffers =
-                ReceiveBufferLimiter.install(
-                        channel, () -> shareOf(receiveBuffers, channel), () -> 0);
+        var buffers = new Http1InputMemory(channel, receiveBuffers, unauthenticated);
         return new HttpConnection(channel, refusals, buffers, this::serveNext);
     }
 
-    /// Returns the share of the connection's user, or null if nobody has logged in.
-    static @Nullable MemoryBudget shareOf(MemoryBudget budget, Channel channel) {
-        var principal = ConnectionSlot.principalOf(channel);
-        if (principal == null) {
-            return null;
-        }
-        var caller =
-                RequestContext.ofConnection(
-                        principal, "http", channel.remoteAddress(), RequestContext.Source.CLIENT);
-        return budget.forOwner(caller.owner());
+    /// See [ClientAddress#forwardedClient].
+    public static String forwardedClient(HttpRequest request) {
+        return ClientAddress.forwardedClient(request.headers().getAll(ClientAddress.FORWARDED_FOR));
     }
 
     private void serveNext(HttpConnection connection) {

@@ -1,32 +1,29 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.http;
 
+import dev.weir.broker.foundation.limits.connection.UnauthenticatedMemory;
 import dev.weir.broker.foundation.limits.memory.MemoryBudget;
 import dev.weir.common.limits.ResourceOwner;
-
-import io.netty.channel.Channel;
 
 import org.jspecify.annotations.Nullable;
 
 /// Charges a user for the heap that one HTTP/2 request takes: its headers, and the part of its body
 /// that the application has not read yet.
 ///
-/// A proxy sends the requests of several users over one connection, so the connection's user is
-/// charged only until the request's user is known. Before anybody has logged in on a connection,
-/// nothing is charged, because the listener limits its bytes and streams.
+/// Until the request's own login has succeeded, [UnauthenticatedMemory] is charged instead.
 ///
 /// Not thread-safe: its state is confined to the connection's event loop.
 final class StreamMemory {
 
-    private final Channel channel;
+    private final UnauthenticatedMemory.Charge beforeLogin;
     private final MemoryBudget budget;
     private final long baseBytes;
     private @Nullable MemoryBudget share;
     private long chargedBytes;
 
     /// @param baseBytes the charge without a body; negative if the start of the body is free
-    StreamMemory(Channel channel, MemoryBudget budget, long baseBytes) {
-        this.channel = channel;
+    StreamMemory(UnauthenticatedMemory.Charge beforeLogin, MemoryBudget budget, long baseBytes) {
+        this.beforeLogin = beforeLogin;
         this.budget = budget;
         this.baseBytes = baseBytes;
     }
@@ -39,9 +36,7 @@ final class StreamMemory {
 
     /// Sets the size of the unread body. Returns false if the charge has to grow and does not fit.
     boolean tryUpdate(long bodyBytes) {
-        if (share == null) {
-            share = HttpProtocol.shareOf(budget, channel);
-        }
+
         return trySet(Math.max(0, baseBytes + bodyBytes));
     }
 
@@ -51,7 +46,7 @@ final class StreamMemory {
 
     private boolean trySet(long bytes) {
         if (share == null) {
-            return true;
+            return beforeLogin.trySet(bytes);
         }
         long growthBytes = bytes - chargedBytes;
         if (growthBytes > 0 && !share.tryAcquireWithinShare(growthBytes)) {

@@ -4,6 +4,7 @@ package dev.weir.broker.kafka;
 import dev.weir.broker.foundation.limits.connection.ConnectionAdmission;
 import dev.weir.broker.foundation.limits.connection.ConnectionSlot;
 import dev.weir.broker.foundation.limits.memory.MemoryBudget;
+import dev.weir.broker.foundation.security.ClientAddress;
 import dev.weir.broker.foundation.security.RequestContext;
 import dev.weir.broker.foundation.security.authn.AuthenticationService;
 import dev.weir.broker.foundation.security.authn.ClientInfo;
@@ -107,7 +108,7 @@ final class ConnectionLogin implements AutoCloseable {
                 shared.service.connect(
                         ClientInfo.of(
                                 host.caller().protocol(),
-                                channel.remoteAddress(),
+                                ClientAddress.of(channel),
                                 session,
                                 channel::isOpen));
         if (isRestricted()) {

@@ -3,6 +3,7 @@ package dev.weir.broker.kafka;
 
 import dev.weir.broker.foundation.limits.OpenStreamRegistry;
 import dev.weir.broker.foundation.net.ProtocolDetector;
+import dev.weir.broker.foundation.security.ClientAddress;
 import dev.weir.broker.kafka.protocol.KafkaApi;
 import dev.weir.common.Endpoint;
 
@@ -60,6 +61,7 @@ public final class KafkaAdapter implements ProtocolDetector.AlternateProtocol {
 
     @Override
     public ChannelHandler handler(Channel connection) {
-        return new KafkaConnection(context, handlers, streams, logins, connection.remoteAddress());
+        return new KafkaConnection(
+                context, handlers, streams, logins, ClientAddress.of(connection));
     }
 }

@@ -55,6 +55,7 @@ public record MemoryLimits(long heapBytes, long unitBytes) {
     private static final int LARGEST_REQUEST_DIVISOR = 12;
     private static final int GRPC_BUFFERS_DIVISOR = 5;
     private static final int RECEIVE_BUFFERS_DIVISOR = 2;
+    private static final int UNAUTHENTICATED_DIVISOR = 32;
     private static final int OFFSET_MAP_DIVISOR = 8;
 
     /// Fits into the 256 MiB of a container that the launcher keeps free of heap.
@@ -310,6 +311,8 @@ public record MemoryLimits(long heapBytes, long unitBytes) {
                                 "grpc-messages",
                                 Math.max(heapBytes / GRPC_BUFFERS_DIVISOR, 2L * maxMessageBytes)),
                         heap.addLowPriority("connections", parentBytes(heapShares()))),
+                heap.addLowPriority(
+                        "unauthenticated-requests", heapBytes / UNAUTHENTICATED_DIVISOR),
                 heap.parent,
                 replicas -> replicaMemory.resize(replicaBytes(replicas)));
     }

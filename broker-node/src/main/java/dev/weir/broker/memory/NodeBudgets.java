@@ -29,6 +29,7 @@ import java.util.stream.Stream;
 /// @param fetchSessions the budget for Kafka's fetch sessions
 /// @param slowRequests the budget for Kafka Produce requests that arrive slowly
 /// @param received the budgets for connections and their received but unprocessed bytes
+/// @param unauthenticated the budget for requests whose own login has not succeeded
 /// @param heap the parent of the budgets on the heap, from which features take a `HeapReservation`
 /// @param onReplicaCount called with the node's number of partition replicas; reduces the budgets
 ///   by the memory that those replicas need
@@ -41,6 +42,7 @@ public record NodeBudgets(
         MemoryBudget fetchSessions,
         MemoryBudget slowRequests,
         GrpcReceiveBudgets received,
+        MemoryBudget unauthenticated,
         ParentMemoryBudget heap,
         IntConsumer onReplicaCount) {
 

@@ -8,6 +8,7 @@ import dev.weir.broker.console.OriginValidator;
 import dev.weir.broker.foundation.error.ApiException;
 import dev.weir.broker.foundation.security.AccessControl;
 import dev.weir.broker.foundation.security.Authorizer;
+import dev.weir.broker.foundation.security.ClientAddress;
 import dev.weir.broker.foundation.security.Principal;
 import dev.weir.broker.foundation.security.RequestContext;
 import dev.weir.broker.foundation.security.authn.AuthenticationService;
@@ -42,7 +43,11 @@ public record MetricsGate(
                     : Optional.of(new Refusal(503, HttpListener.TOO_MANY_CONNECTIONS));
         }
         var header = exchange.getRequestHeaders().getFirst("Authorization");
-        return switch (authenticatorOf(exchange, session).authenticate(header).join()) {
+        var forwardedFor = exchange.getRequestHeaders().get(ClientAddress.FORWARDED_FOR);
+        var result =
+                authenticatorOf(exchange, session)
+                        .authenticate(header, () -> ClientAddress.forwardedClient(forwardedFor));
+        return switch (result.join()) {
             case LoginResult.Rejected(var failure, _) when failure.isTemporary() ->
                     Optional.of(new Refusal(503, failure.message()));
             case LoginResult.Rejected(var failure, _) -> unauthenticated(exchange, failure);

@@ -11,11 +11,13 @@ import dev.weir.broker.foundation.limits.connection.ConnectionSlot;
 import dev.weir.broker.foundation.limits.memory.ReceiveBufferAccount;
 import dev.weir.broker.foundation.limits.request.RequestScheduler;
 import dev.weir.broker.foundation.net.ClientConnectionRegistry;
+import dev.weir.broker.foundation.security.ClientAddress;
 import dev.weir.broker.foundation.security.RequestContext;
 import dev.weir.broker.foundation.security.authn.ClientInfo;
 import dev.weir.broker.foundation.security.authn.ConnectionAuthenticator;
 import dev.weir.broker.foundation.security.authn.LoginFailure;
 import dev.weir.broker.foundation.security.authn.LoginResult;
+import dev.weir.broker.http.HttpProtocol;
 import dev.weir.broker.http.HttpTransport;
 import dev.weir.common.security.QuotaKey;
 import dev.weir.time.Clock;
@@ -124,14 +126,16 @@ final class RestExchange {
             var client =
                     ClientInfo.of(
                             PROTOCOL,
-                            channel.remoteAddress(),
+                            ClientAddress.of(channel),
                             transport.session(),
                             transport.isOpen());
             authenticator = node.authentication().connect(client);
             channel.attr(AUTHENTICATOR).set(authenticator);
         }
         return transport.awaitLogin(
-                authenticator.authenticate(headers.get(HttpHeaderNames.AUTHORIZATION)));
+                authenticator.authenticate(
+                        headers.get(HttpHeaderNames.AUTHORIZATION),
+                        () -> HttpProtocol.forwardedClient(request)));
     }
 
     private RequestContext admit(LoginResult result) {
@@ -153,7 +157,10 @@ final class RestExchange {
         }
         var caller =
                 RequestContext.ofConnection(
-                        principal, PROTOCOL, channel.remoteAddress(), RequestContext.Source.CLIENT);
+                        principal,
+                        PROTOCOL,
+                        ClientAddress.of(channel),
+                        RequestContext.Source.CLIENT);
         ClientConnectionRegistry.identifyCall(channel, caller);
         if (!transport.tryChargeTo(caller.owner())) {
             throw new ApiException(OverloadErrors.ofCalls());

@@ -175,7 +175,7 @@ final class ErrorsDocGenerator {
                 | Bytes that are not a valid protobuf message | The call ends with `INTERNAL` or `CANCELLED`. |
                 | Headers larger than 8 KiB, or 24 KiB if tokens are enabled | The stream or the connection is closed. |
                 | More concurrent calls on one connection than `connection.calls.max` (default 256) | The stream or the connection is closed. |
-                | More than 1,000 HTTP/2 stream resets on one connection in 30 seconds | The connection is closed. |
+                | 500 HTTP/2 stream resets on one connection in 30 seconds | The node sends a GOAWAY. Open calls continue, and new ones need a new connection. |
                 """);
         return page.toString();
     }

@@ -599,6 +599,15 @@ public record BrokerConfigKey<T>(
                             + " connections are closed, except those of super users. By default,"
                             + " only `max.connections` applies.");
 
+    public static final BrokerConfigKey<List<AddressRange>> PROXY_PROTOCOL_TRUSTED_ADDRESSES =
+            optional(
+                    "proxy.protocol.trusted.addresses",
+                    ConfigValueType.addressRanges(),
+                    "",
+                    "",
+                    "The TCP proxies whose connections to the client listener must start with a"
+                            + " [PROXY protocol](../guides/proxies.md#tcp-proxies) header. Limits,"
+                            + " ACLs and the audit log then use the address in that header.");
     public static final BrokerConfigKey<Integer> TLS_HANDSHAKES_MAX =
             optional(
                     "tls.handshakes.max",

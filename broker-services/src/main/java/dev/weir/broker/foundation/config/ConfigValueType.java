@@ -191,6 +191,13 @@ public record ConfigValueType<T>(String name, String range, Function<String, T> 
                                 .toList());
     }
 
+    static ConfigValueType<List<AddressRange>> addressRanges() {
+        return new ConfigValueType<>(
+                "list",
+                "IP addresses or CIDR ranges, separated by commas",
+                text -> items(text).stream().map(AddressRange::parse).toList());
+    }
+
     static ConfigValueType<Path> directory() {
         return new ConfigValueType<>("path", "a directory", ConfigValueType::parseDirectory);
     }

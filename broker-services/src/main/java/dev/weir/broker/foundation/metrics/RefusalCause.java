@@ -35,6 +35,9 @@ public enum RefusalCause {
     UNAUTHENTICATED_TRAFFIC("the peer sent more than is allowed before a login"),
     ADDRESS_LIMIT("its address has too many connections (max.connections.per.ip)"),
     CONNECTION_RATE("its address opens connections too often (quota connection_creation_rate)"),
+    PROXY_HEADER(
+            "its address is in proxy.protocol.trusted.addresses, but it sent no valid PROXY"
+                    + " protocol header in time"),
     RESET_FLOOD("the peer reset too many HTTP/2 streams"),
     PING_FLOOD("the peer sent too many HTTP/2 pings"),
     FRAME_FLOOD("the peer sent too many HTTP/2 frames that carry no request"),

@@ -7,6 +7,7 @@ import dev.weir.broker.foundation.limits.memory.MemoryBudget;
 import dev.weir.broker.foundation.metrics.ConnectionRefusals;
 import dev.weir.broker.foundation.metrics.NodeMetrics;
 import dev.weir.broker.foundation.metrics.RefusalCause;
+import dev.weir.broker.foundation.security.ClientAddress;
 import dev.weir.broker.foundation.security.Principal;
 import dev.weir.broker.foundation.security.authn.AuthenticationService;
 import dev.weir.broker.foundation.security.authn.ClientInfo;
@@ -222,7 +223,7 @@ public final class ConnectionAdmission {
         var client =
                 ClientInfo.of(
                         "tls",
-                        connection.remoteAddress(),
+                        ClientAddress.of(connection),
                         TlsAcceptor.sessionOf(connection),
                         connection::isOpen);
         return authentication.connect(client).certificatePrincipal();
@@ -289,7 +290,7 @@ public final class ConnectionAdmission {
     }
 
     void recordRefusal(RefusalCause cause, Channel connection) {
-        refusals.record(cause, connection.remoteAddress());
+        refusals.record(cause, ClientAddress.of(connection));
         if (cause == RefusalCause.CONNECTION_LIMIT) {
             onRejected.run();
         }

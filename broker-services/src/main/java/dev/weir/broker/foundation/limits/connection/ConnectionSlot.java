@@ -4,7 +4,10 @@ package dev.weir.broker.foundation.limits.connection;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 
 import dev.weir.broker.foundation.metrics.RefusalCause;
+import dev.weir.broker.foundation.security.ClientAddress;
 import dev.weir.broker.foundation.security.Principal;
+import dev.weir.broker.foundation.security.RequestContext;
+import dev.weir.common.limits.ResourceOwner;
 
 import io.netty.channel.Channel;
 import io.netty.util.AttributeKey;
@@ -58,6 +61,7 @@ public final class ConnectionSlot {
     private final Channel channel;
     private final InetAddress network;
     private volatile State state = State.PENDING;
+    private volatile boolean isShared;
     private volatile Runnable onDeadline = () -> {};
 
     @GuardedBy("this")
@@ -70,7 +74,7 @@ public final class ConnectionSlot {
         this.admission = admission;
         this.channel = channel;
         this.network =
-                channel.remoteAddress() instanceof InetSocketAddress peer
+                ClientAddress.of(channel) instanceof InetSocketAddress peer
                         ? networkOf(peer.getAddress())
                         : InetAddress.getLoopbackAddress();
     }
@@ -114,6 +118,10 @@ public final class ConnectionSlot {
     public boolean admit(Principal client) {
         if (state == State.PENDING) {
             tryAdmit(client);
+        } else if (!isShared
+                && !client.equals(Principal.ANONYMOUS)
+                && !client.equals(principal())) {
+            isShared = true;
         }
         return isAdmitted();
     }
@@ -137,6 +145,26 @@ public final class ConnectionSlot {
     /// Returns whether the node has not closed the connection, or noticed that its peer has.
     public boolean isOpen() {
         return state != State.CLOSED;
+    }
+
+    /// Returns the owner of input that belongs to no request yet, or null unless the connection is
+    /// admitted. Once it has served two users, that is its address, so that the first user cannot
+    /// get it closed by using up its own memory.
+    public @Nullable ResourceOwner inputOwner() {
+        var first = principal();
+        return first == null
+                ? null
+                : RequestContext.ofConnection(
+                                isShared ? Principal.ANONYMOUS : first,
+                                "",
+                                ClientAddress.of(channel),
+                                RequestContext.Source.CLIENT)
+                        .owner();
+    }
+
+    /// Returns whether several users have logged in on the connection.
+    public boolean isShared() {
+        return isShared;
     }
 
     public boolean isAdmitted() {

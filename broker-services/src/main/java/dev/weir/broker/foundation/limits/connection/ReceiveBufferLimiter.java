@@ -3,6 +3,7 @@ package dev.weir.broker.foundation.limits.connection;
 
 import dev.weir.broker.foundation.limits.memory.MemoryBudget;
 import dev.weir.broker.foundation.limits.memory.ReceiveBufferAccount;
+import dev.weir.broker.foundation.security.ClientAddress;
 import dev.weir.broker.foundation.security.tls.TlsAcceptor;
 
 import io.netty.channel.Channel;
@@ -96,7 +97,7 @@ public final class ReceiveBufferLimiter {
             return true;
         }
         LOG.atWarn()
-                .addKeyValue("client", channel.remoteAddress())
+                .addKeyValue("client", ClientAddress.of(channel))
                 .log(
                         "Closing the connection of a client: too many connections of its user have"
                                 + " requests that wait to be read. Use fewer connections, or"
@@ -104,7 +105,13 @@ public final class ReceiveBufferLimiter {
         return false;
     }
 
-    private void release() {
+    /// Returns the bytes that TLS holds of an incomplete record.
+    public int incompleteRecordBytes() {
+        return incompleteRecordBytes.getAsInt();
+    }
+
+    /// Ends the charge. The next update asks for the owner's budget again.
+    public void release() {
         if (account != null) {
             account.shrinkTo(0);
             account = null;

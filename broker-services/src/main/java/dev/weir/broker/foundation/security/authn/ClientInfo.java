@@ -25,12 +25,31 @@ import javax.net.ssl.SSLSession;
 /// @param isEncrypted whether the client uses TLS, either to this node or to a proxy in front of
 ///   it. Passwords and tokens are allowed only if it does.
 /// @param isOpen returns whether the connection is still open; may be called on any thread
+/// @param forwardedClient the unverified key of the client behind an HTTP proxy, or empty
 public record ClientInfo(
         String protocol,
         @Nullable SocketAddress remote,
         @Nullable X509Certificate certificate,
         boolean isEncrypted,
-        BooleanSupplier isOpen) {
+        BooleanSupplier isOpen,
+        String forwardedClient) {
+
+    /// Describes a connection without a forwarded client.
+    public ClientInfo(
+            String protocol,
+            @Nullable SocketAddress remote,
+            @Nullable X509Certificate certificate,
+            boolean isEncrypted,
+            BooleanSupplier isOpen) {
+        this(protocol, remote, certificate, isEncrypted, isOpen, "");
+    }
+
+    /// Describes one request of this connection.
+    ///
+    /// @param client see [dev.weir.broker.foundation.security.ClientAddress#forwardedClient]
+    public ClientInfo forwardedFor(String client) {
+        return new ClientInfo(protocol, remote, certificate, isEncrypted, isOpen, client);
+    }
 
     /// Describes a connection.
     ///

@@ -19,6 +19,7 @@ import java.util.HexFormat;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Objects;
+import java.util.SequencedMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
@@ -44,9 +45,13 @@ public final class ConnectionAuthenticator {
     /// The result for a client that presents no password or token.
     private final LoginResult implicit;
 
-    /// Pending and successful checks by the hash of the header, the least recently used first.
-    private final LinkedHashMap<String, CompletableFuture<LoginResult>> headers =
-            new LinkedHashMap<>(4, 0.75f, true);
+    /// Successful checks by the hash of the header, the least recently used first.
+    private final LinkedHashMap<String, Login> verified = new LinkedHashMap<>(4, 0.75f, true);
+
+    /// Checks in progress, under the lock of `verified`. They are kept apart, so that one client's
+    /// wrong passwords cannot evict the logins of a proxy's other clients.
+    private final LinkedHashMap<String, CompletableFuture<LoginResult>> pending =
+            new LinkedHashMap<>();
 
     private @Nullable LoginResult recordedImplicit;
     private volatile @Nullable Login lastLogin;
@@ -122,36 +127,73 @@ public final class ConnectionAuthenticator {
     /// @param authorization the header's value; null stands for [#authenticate()]. It is ignored if
     ///   authentication is disabled
     public CompletableFuture<LoginResult> authenticate(@Nullable String authorization) {
+        return authenticate(authorization, () -> "");
+    }
+
+    /// Like [#authenticate(String)], for a request that may have passed an HTTP proxy.
+    ///
+    /// @param forwardedClient returns [ClientInfo#forwardedClient]; called only if a check is
+    ///   needed
+    public CompletableFuture<LoginResult> authenticate(
+            @Nullable String authorization, Supplier<String> forwardedClient) {
         if (checker == null || authorization == null) {
             return CompletableFuture.completedFuture(authenticate());
         }
         var key = hash(authorization);
-        synchronized (headers) {
-            var result = headers.get(key);
-            if (result == null
-                    || (result.isDone()
-                            && !(result.join() instanceof Login login && checker.isValid(login)))) {
-                result = checkHeader(authorization);
-                headers.put(key, result);
-                if (headers.size() > MAX_CACHED_HEADERS) {
-                    headers.pollFirstEntry();
-                }
+        synchronized (verified) {
+            var login = verified.get(key);
+            if (login != null && checker.isValid(login)) {
+                return CompletableFuture.completedFuture(login);
+            }
+            verified.remove(key);
+            var result = pending.get(key);
+            if (result == null) {
+                var check = checkHeader(client.forwardedFor(forwardedClient.get()), authorization);
+                putBounded(pending, key, check);
+                result = check.thenApply(outcome -> onChecked(key, outcome));
+                pending.replace(key, result);
             }
             return result;
         }
     }
 
+    private LoginResult onChecked(String key, LoginResult result) {
+        synchronized (verified) {
+            pending.remove(key);
+            if (result instanceof Login login) {
+                putBounded(verified, key, login);
+            }
+        }
+        return result;
+    }
+
+    private static <T> void putBounded(SequencedMap<String, T> cache, String key, T value) {
+        cache.put(key, value);
+        if (cache.size() > MAX_CACHED_HEADERS) {
+            cache.pollFirstEntry();
+        }
+    }
+
     /// Authenticates a name and password, such as those of a login form. Nothing is cached.
     public CompletableFuture<LoginResult> authenticatePassword(String user, String password) {
+        return checkBasic(client, user, password);
+    }
+
+    private CompletableFuture<LoginResult> checkBasic(
+            ClientInfo sender, String user, String password) {
         return conclude(
                 Mechanism.BASIC,
-                () -> checker().checkPassword(client, user, password, Mechanism.BASIC));
+                () -> checker().checkPassword(sender, user, password, Mechanism.BASIC));
     }
 
     /// Authenticates a token. Nothing is cached.
     public CompletableFuture<LoginResult> authenticateToken(String token) {
+        return checkBearer(client, token);
+    }
+
+    private CompletableFuture<LoginResult> checkBearer(ClientInfo sender, String token) {
         return conclude(
-                Mechanism.BEARER, () -> checker().checkToken(client, token, Mechanism.BEARER));
+                Mechanism.BEARER, () -> checker().checkToken(sender, token, Mechanism.BEARER));
     }
 
     /// Records a login that the protocol adapter has refused, and returns the delayed refusal.
@@ -220,18 +262,18 @@ public final class ConnectionAuthenticator {
         };
     }
 
-    private CompletableFuture<LoginResult> checkHeader(String authorization) {
+    private CompletableFuture<LoginResult> checkHeader(ClientInfo sender, String authorization) {
         var parts = authorization.strip().split(" +", 2);
         var value = parts.length == 2 ? parts[1] : "";
         if (parts[0].equalsIgnoreCase(Mechanism.BEARER.label())) {
-            return authenticateToken(value);
+            return checkBearer(sender, value);
         }
         if (!parts[0].equalsIgnoreCase(Mechanism.BASIC.label())) {
             return refuse(Mechanism.NONE, LoginFailure.UNSUPPORTED_MECHANISM);
         }
         var pair = split(() -> Base64.getDecoder().decode(value), ":", 2);
         return pair.size() == 2
-                ? authenticatePassword(pair.get(0), pair.get(1))
+                ? checkBasic(sender, pair.get(0), pair.get(1))
                 : refuse(Mechanism.BASIC, LoginFailure.MALFORMED);
     }
 

@@ -112,7 +112,8 @@ final class CredentialChecker implements AutoCloseable {
 
     private CompletableFuture<LoginResult> submit(
             ClientInfo client, String user, Supplier<LoginResult> check) {
-        return queue.submit(client.network(), user, client.unlessClosed(check));
+        return queue.submit(
+                client.network(), client.forwardedClient(), user, client.unlessClosed(check));
     }
 
     static CompletableFuture<LoginResult> refuse(LoginFailure failure) {

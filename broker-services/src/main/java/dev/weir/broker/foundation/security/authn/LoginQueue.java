@@ -40,6 +40,12 @@ import java.util.stream.Collectors;
 /// [#LOWER_PRIORITY_INTERVAL] is left to the others. A user with more than half of a full queue is
 /// the first to lose a check.
 ///
+/// Names alone do not protect a user who is new, or whose name an attacker tries. An HTTP proxy
+/// also reports the *forwarded client* of each check. Below the highest priority, the forwarded
+/// client that has failed most recently goes last, and the one with the most checks is the first to
+/// lose one. Forwarded clients can be forged, so they change only the order within an address, and
+/// never its pauses or limits.
+///
 /// Thread-safe.
 final class LoginQueue {
 
@@ -77,7 +83,18 @@ final class LoginQueue {
     private long successCount;
     private int waitingCount;
 
+    /// The state that the waiting checks of one forwarded client share. It ends with them.
+    private static final class ForwardedClient {
+        private final String key;
+        private long lastFailedTurn;
+
+        ForwardedClient(String key) {
+            this.key = key;
+        }
+    }
+
     private record Check(
+            ForwardedClient client,
             int nameHash,
             long queuedMs,
             Supplier<LoginResult> work,
@@ -106,12 +123,19 @@ final class LoginQueue {
 
     /// Queues a check, or refuses it with [LoginFailure#OVERLOADED].
     ///
+    /// @param forwardedClient empty if there is none
     /// @param name the claimed user name, or the token; only its hash code is kept
     synchronized CompletableFuture<LoginResult> submit(
-            String address, String name, Supplier<LoginResult> work) {
-        var check =
-                new Check(name.hashCode(), clock.monotonicMs(), work, new CompletableFuture<>());
+            String address, String forwardedClient, String name, Supplier<LoginResult> work) {
         var waiting = active.get(address);
+        var client = clientOf(forwardedClient, waiting == null ? List.of() : waiting);
+        var check =
+                new Check(
+                        client,
+                        name.hashCode(),
+                        clock.monotonicMs(),
+                        work,
+                        new CompletableFuture<>());
         int size = waiting == null ? 0 : waiting.size();
         boolean isFull =
                 size >= MAX_WAITING_PER_ADDRESS
@@ -130,18 +154,17 @@ final class LoginQueue {
         return check.result;
     }
 
+    private static ForwardedClient clientOf(String key, List<Check> waiting) {
+        return waiting.stream()
+                .map(Check::client)
+                .filter(client -> client.key.equals(key))
+                .findAny()
+                .orElseGet(() -> new ForwardedClient(key));
+    }
+
     /// Refuses a waiting check to make room for `newcomer`, and returns whether there was one.
     private boolean evictFor(Check newcomer, String address, List<Check> waiting) {
-        var order = byPriority(address);
-        var ofLowerPriority =
-                waiting.reversed().stream()
-                        .max(order)
-                        .filter(check -> order.compare(check, newcomer) > 0);
-        var evicted =
-                newestOfMajority(waiting)
-                        .or(() -> ofLowerPriority)
-                        .filter(check -> check.nameHash != newcomer.nameHash)
-                        .orElse(null);
+        var evicted = chooseEvicted(newcomer, address, waiting).orElse(null);
         if (evicted == null) {
             return false;
         }
@@ -150,6 +173,34 @@ final class LoginQueue {
         // The result's callbacks must not run under the lock.
         var _ = scheduler.schedule(0, () -> evicted.result.complete(OVERLOADED));
         return true;
+    }
+
+    /// Chooses a check of the forwarded client with the most checks, or else one of the newcomer's
+    /// own client. Only a user whose last login succeeded can displace any other check.
+    private Optional<Check> chooseEvicted(Check newcomer, String address, List<Check> waiting) {
+        var byClient = waiting.stream().collect(Collectors.groupingBy(Check::client));
+        var own = byClient.getOrDefault(newcomer.client, List.of());
+        var most = byClient.values().stream().max(Comparator.comparingInt(List::size)).orElse(own);
+        int half = waiting.size() / 2;
+        if (most.size() > own.size() + 1) {
+            var last = Collections.max(most.reversed(), byPriority(address));
+            if (lastSuccess(address, last) == 0 || most.size() > half) {
+                return Optional.of(last);
+            }
+        }
+        boolean mayDisplaceOthers = lastSuccess(address, newcomer) > 0 && own.size() <= half;
+        return chooseByName(newcomer, address, mayDisplaceOthers ? waiting : own);
+    }
+
+    private Optional<Check> chooseByName(Check newcomer, String address, List<Check> candidates) {
+        var order = byPriority(address);
+        var ofLowerPriority =
+                candidates.reversed().stream()
+                        .max(order)
+                        .filter(check -> order.compare(check, newcomer) > 0);
+        return newestOfMajority(candidates)
+                .or(() -> ofLowerPriority)
+                .filter(check -> check.nameHash != newcomer.nameHash);
     }
 
     /// Returns the newest check of the name that has several checks, and more than half of all.
@@ -189,7 +240,7 @@ final class LoginQueue {
             recordSuccess(address, check.nameHash);
         }
         boolean hasFailed = result instanceof Rejected(var failure, _) && !failure.isTemporary();
-        long pauseMs = hasFailed ? recordFailure(address, check.nameHash) : 0;
+        long pauseMs = hasFailed ? recordFailure(address, check, turn) : 0;
         var _ = scheduler.schedule(pauseMs, () -> runNext(address, waiting, turn + 1));
         check.result.complete(result);
     }
@@ -213,7 +264,11 @@ final class LoginQueue {
             active.remove(address);
             return null;
         }
-        var order = byPriority(address).thenComparingLong(each -> lastSuccess(address, each));
+        var order =
+                Comparator.comparing((Check each) -> lastSuccess(address, each) == 0)
+                        .thenComparingLong(each -> lastSuccess(address, each))
+                        .thenComparingLong(each -> each.client.lastFailedTurn)
+                        .thenComparing(byPriority(address));
         if (turn % LOWER_PRIORITY_INTERVAL == 0) {
             order =
                     Comparator.comparing((Check each) -> lastSuccess(address, each) > 0)
@@ -233,7 +288,9 @@ final class LoginQueue {
     }
 
     /// Returns the pause before the address's next check, in milliseconds.
-    private synchronized long recordFailure(String address, int nameHash) {
+    private synchronized long recordFailure(String address, Check check, long turn) {
+        int nameHash = check.nameHash;
+        check.client.lastFailedTurn = turn;
         var recent = Objects.requireNonNullElseGet(recentFailures(address), Failures::new);
         successes.remove(new Name(address, nameHash));
         recent.count++;

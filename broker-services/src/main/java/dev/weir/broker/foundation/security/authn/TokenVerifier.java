@@ -87,6 +87,7 @@ final class TokenVerifier {
                 ifNoKeyFits ->
                         queue.submit(
                                 client.network(),
+                                client.forwardedClient(),
                                 token,
                                 client.unlessClosed(() -> check(token, mechanism, ifNoKeyFits)));
         var unavailable = new Rejected(LoginFailure.KEYS_UNAVAILABLE);

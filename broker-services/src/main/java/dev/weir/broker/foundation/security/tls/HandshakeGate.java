@@ -2,6 +2,7 @@
 package dev.weir.broker.foundation.security.tls;
 
 import dev.weir.broker.foundation.metrics.RefusalCause;
+import dev.weir.broker.foundation.security.ClientAddress;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
@@ -71,7 +72,7 @@ final class HandshakeGate extends ChannelDuplexHandler {
         this.onEstablished = onEstablished;
         this.acceptor = acceptor;
         this.channel = channel;
-        this.peer = (InetSocketAddress) channel.remoteAddress();
+        this.peer = (InetSocketAddress) ClientAddress.of(channel);
     }
 
     @Override

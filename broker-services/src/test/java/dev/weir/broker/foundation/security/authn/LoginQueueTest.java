@@ -57,11 +57,13 @@ class LoginQueueTest {
 
     @Test
     void otherUserAtTheSameAddressOvertakesTheFailingOne() {
-        IntStream.range(0, 30).forEach(_ -> queue.submit("a", "mallory", () -> REFUSED).isDone());
+        IntStream.range(0, 30)
+                .forEach(_ -> queue.submit("a", "", "mallory", () -> REFUSED).isDone());
         runAll();
         long startMs = nowMs;
 
-        IntStream.range(0, 30).forEach(_ -> queue.submit("a", "mallory", () -> REFUSED).isDone());
+        IntStream.range(0, 30)
+                .forEach(_ -> queue.submit("a", "", "mallory", () -> REFUSED).isDone());
         var alice = checkedAt("a", "alice", ACCEPTED);
         runAll();
 
@@ -72,12 +74,12 @@ class LoginQueueTest {
     void otherUserIsServedAlthoughTheFailingOneFillsTheQueueOfTheirAddress() {
         var flood =
                 IntStream.range(0, LoginQueue.MAX_WAITING_PER_ADDRESS)
-                        .mapToObj(_ -> queue.submit("a", "mallory", () -> REFUSED))
+                        .mapToObj(_ -> queue.submit("a", "", "mallory", () -> REFUSED))
                         .toList();
         tasks.remove().work.run();
-        var last = queue.submit("a", "mallory", () -> REFUSED);
+        var last = queue.submit("a", "", "mallory", () -> REFUSED);
 
-        var alice = queue.submit("a", "alice", () -> ACCEPTED);
+        var alice = queue.submit("a", "", "alice", () -> ACCEPTED);
         runAll();
 
         assertThat(alice).isCompletedWithValue(ACCEPTED);
@@ -87,12 +89,12 @@ class LoginQueueTest {
 
     @Test
     void userWhoHasLoggedInBeforeIsServedDuringAFloodOfNewNames() {
-        var _ = queue.submit("a", "alice", () -> ACCEPTED);
+        var _ = queue.submit("a", "", "alice", () -> ACCEPTED);
         runAll();
         IntStream.range(0, 1_000)
-                .forEach(i -> queue.submit("a", "user-" + i, () -> REFUSED).isDone());
+                .forEach(i -> queue.submit("a", "", "user-" + i, () -> REFUSED).isDone());
 
-        var alice = queue.submit("a", "alice", () -> ACCEPTED);
+        var alice = queue.submit("a", "", "alice", () -> ACCEPTED);
         tasks.remove().work.run();
 
         assertThat(alice).isCompletedWithValue(ACCEPTED);
@@ -100,9 +102,9 @@ class LoginQueueTest {
 
     @Test
     void guessesForAUserWhoHasLoggedInBeforeLoseTheirPriority() {
-        var _ = queue.submit("a", "alice", () -> ACCEPTED);
+        var _ = queue.submit("a", "", "alice", () -> ACCEPTED);
         runAll();
-        IntStream.range(0, 30).forEach(_ -> queue.submit("a", "alice", () -> REFUSED).isDone());
+        IntStream.range(0, 30).forEach(_ -> queue.submit("a", "", "alice", () -> REFUSED).isDone());
 
         var bob = checkedAt("a", "bob", ACCEPTED);
         runAll();
@@ -113,7 +115,7 @@ class LoginQueueTest {
     @Test
     void floodOfValidLoginsDoesNotDelayOtherUsersOfItsAddress() {
         Stream.of("mallory", "alice")
-                .forEach(name -> queue.submit("a", name, () -> ACCEPTED).isDone());
+                .forEach(name -> queue.submit("a", "", name, () -> ACCEPTED).isDone());
         runAll();
         var checked = new ArrayList<String>();
         var names = new ArrayList<>(Collections.nCopies(1_000, "mallory"));
@@ -123,6 +125,7 @@ class LoginQueueTest {
             var _ =
                     queue.submit(
                             "a",
+                            "",
                             name,
                             () -> {
                                 checked.add(name);
@@ -137,7 +140,7 @@ class LoginQueueTest {
 
     @Test
     void failuresAreForgottenAfterAMinute() {
-        IntStream.range(0, 30).forEach(_ -> queue.submit("a", "alice", () -> REFUSED).isDone());
+        IntStream.range(0, 30).forEach(_ -> queue.submit("a", "", "alice", () -> REFUSED).isDone());
         runAll();
         nowMs += 61_000;
 
@@ -151,11 +154,11 @@ class LoginQueueTest {
     @Test
     void fullAddressIsRefusedWhileOthersAreServed() {
         IntStream.range(0, LoginQueue.MAX_WAITING_PER_ADDRESS)
-                .forEach(_ -> queue.submit("a", "x", () -> ACCEPTED).isDone());
+                .forEach(_ -> queue.submit("a", "", "x", () -> ACCEPTED).isDone());
 
-        assertThat(queue.submit("a", "x", () -> ACCEPTED))
+        assertThat(queue.submit("a", "", "x", () -> ACCEPTED))
                 .isCompletedWithValue(new Rejected(LoginFailure.OVERLOADED));
-        var other = queue.submit("b", "x", () -> ACCEPTED);
+        var other = queue.submit("b", "", "x", () -> ACCEPTED);
         runAll();
         assertThat(other).isCompletedWithValue(ACCEPTED);
     }
@@ -165,19 +168,70 @@ class LoginQueueTest {
         var broken =
                 queue.submit(
                         "a",
+                        "",
                         "x",
                         () -> {
                             throw new StackOverflowError();
                         });
-        var next = queue.submit("a", "x", () -> ACCEPTED);
+        var next = queue.submit("a", "", "x", () -> ACCEPTED);
         runAll();
 
         assertThat(broken).isCompletedWithValue(new Rejected(LoginFailure.MALFORMED));
         assertThat(next).isCompletedWithValue(ACCEPTED);
     }
 
+    @Test
+    void floodOfOtherForwardedClientsDelaysNeitherANewUserNorAGuessedOne() {
+        Runnable flood =
+                () ->
+                        IntStream.range(0, 600)
+                                .forEach(
+                                        i ->
+                                                queue.submit(
+                                                                "proxy",
+                                                                "attacker-" + i % 3,
+                                                                "user-" + i,
+                                                                () -> REFUSED)
+                                                        .isDone());
+        flood.run();
+        IntStream.range(0, 3).forEach(_ -> tasks.remove().work.run());
+        flood.run();
+
+        var logins =
+                Stream.of("new user", "user-0")
+                        .map(
+                                name ->
+                                        queue.submit("proxy", "neighbor", name, () -> ACCEPTED)
+                                                .thenApply(result -> List.of(result, nowMs)))
+                        .toList();
+        flood.run();
+        runAll();
+
+        assertThat(logins)
+                .extracting(CompletableFuture::join)
+                .allMatch(List.of(ACCEPTED, 0L)::equals);
+    }
+
+    @Test
+    void forgedForwardedClientsGainNeitherGuessesNorPriority() {
+        var _ = checkedAt("a", "alice", ACCEPTED);
+        runAll();
+        var guesses =
+                IntStream.range(0, 600)
+                        .mapToObj(i -> queue.submit("a", "forged-" + i, "user-" + i, () -> REFUSED))
+                        .toList();
+        var alice = queue.submit("a", "", "alice", () -> ACCEPTED);
+        assertThat(guesses.getLast()).isCompletedWithValue(new Rejected(LoginFailure.OVERLOADED));
+
+        tasks.remove().work.run();
+        assertThat(alice).isCompletedWithValue(ACCEPTED);
+        runAll();
+
+        assertThat(guesses).filteredOn(guess -> guess.join().equals(REFUSED)).hasSizeLessThan(120);
+    }
+
     private CompletableFuture<Long> checkedAt(String address, String name, LoginResult result) {
-        return queue.submit(address, name, () -> result).thenApply(_ -> nowMs);
+        return queue.submit(address, "", name, () -> result).thenApply(_ -> nowMs);
     }
 
     private void runAll() {

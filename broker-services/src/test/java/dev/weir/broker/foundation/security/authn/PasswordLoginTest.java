@@ -26,6 +26,7 @@ import java.util.Base64;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.UnaryOperator;
 
 import javax.security.sasl.SaslException;
@@ -56,6 +57,21 @@ class PasswordLoginTest {
                 .isEqualTo("CONNECTION_CLOSED");
         assertThat(outcome(closed.authenticate(basic("alice", "wrong"))))
                 .isEqualTo("CONNECTION_CLOSED");
+    }
+
+    @Test
+    void invalidHeadersDoNotEvictTheLoginOfAnotherClientOfTheConnection() {
+        var isOpen = new AtomicBoolean(true);
+        var proxy = node.connect(true, isOpen::get);
+        assertThat(outcome(proxy.authenticate(basic("alice", "secret")))).isEqualTo("alice");
+        // Every further check fails.
+        isOpen.set(false);
+
+        for (int i = 0; i < 100; i++) {
+            var _ = proxy.authenticate(basic("alice", "wrong-" + i));
+        }
+
+        assertThat(outcome(proxy.authenticate(basic("alice", "secret")))).isEqualTo("alice");
     }
 
     @Test
