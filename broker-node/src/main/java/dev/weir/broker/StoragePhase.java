@@ -19,18 +19,20 @@ import java.util.Optional;
 
 /// The startup phase that opens the data directories.
 ///
-/// Partitions send messages through three components that cannot be created until the directories
+/// Partitions send messages through four components that cannot be created until the directories
 /// are open. In place of each component, the partitions therefore get a relay, which a later phase
 /// connects to the real component.
 ///
 /// @param links the relay to other replicas, connected by [ReplicationPhase]
 /// @param transactionChannel the relay to transaction coordinators, connected by [ServicePhase]
 /// @param controllerRequests the relay to the controller, connected by [RegistrationPhase]
+/// @param remoteReader the relay to the remote tier, connected by [ServicePhase]
 record StoragePhase(
         DataDirectories data,
         DeferredReplicaLinks links,
         DeferredTransactionChannel transactionChannel,
         ControllerRequestRelay controllerRequests,
+        DeferredRemoteReader remoteReader,
         CatchUpThrottles throttles,
         ProducerStateBudget producerState) {
 
@@ -39,6 +41,7 @@ record StoragePhase(
         var transactionChannel = new DeferredTransactionChannel();
         var links = new DeferredReplicaLinks();
         var requests = new ControllerRequestRelay();
+        var remoteReader = new DeferredRemoteReader();
         var throttles = CatchUpThrottles.unlimited();
         var producerState = MemoryLimits.forProducerState();
         var ports =
@@ -49,7 +52,8 @@ record StoragePhase(
                         throttles,
                         bytes -> onReplicationBytesHeld(produceBudget, bytes),
                         Optional.of(producerState),
-                        new KeyHashMemory(MemoryLimits.keyWindowBytes()));
+                        new KeyHashMemory(MemoryLimits.keyWindowBytes()),
+                        remoteReader);
         var data =
                 DataDirectories.open(
                         ComponentConfigs.dataDirectory(node.config()),
@@ -60,7 +64,7 @@ record StoragePhase(
         node.shutdown().add(Component.DATA, data::close);
         data.observeFlushes(node.metrics()::flushed);
         return new StoragePhase(
-                data, links, transactionChannel, requests, throttles, producerState);
+                data, links, transactionChannel, requests, remoteReader, throttles, producerState);
     }
 
     /// Charges the produce budget for records held for replication, or releases them if `bytes` is

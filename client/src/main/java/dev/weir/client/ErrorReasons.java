@@ -52,6 +52,10 @@ public final class ErrorReasons {
     public static final String INVALID_TRANSACTION_TIMEOUT = "INVALID_TRANSACTION_TIMEOUT";
     public static final String LOG_DIR_FULL = "LOG_DIR_FULL";
     public static final String LOG_DIR_OFFLINE = "LOG_DIR_OFFLINE";
+
+    /// The records are only in tiered storage, which cannot be read now.
+    public static final String REMOTE_STORAGE_UNAVAILABLE = "REMOTE_STORAGE_UNAVAILABLE";
+
     public static final String MEMBER_MOVED = "MEMBER_MOVED";
     public static final String MESSAGE_TOO_LARGE = "MESSAGE_TOO_LARGE";
     public static final String METADATA_OFFSET_NOT_REACHED = "METADATA_OFFSET_NOT_REACHED";

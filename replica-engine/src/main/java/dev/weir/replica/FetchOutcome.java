@@ -49,6 +49,11 @@ public sealed interface FetchOutcome {
     /// @param reason safe to send to the client; contains no file name
     record Corrupt(long offset, OptionalLong nextOffset, String reason) implements FetchOutcome {}
 
+    /// REMOTE_STORAGE_UNAVAILABLE: the remote tier cannot be read now. The client should retry.
+    ///
+    /// @param reason safe to send to the client
+    record RemoteUnavailable(String reason) implements FetchOutcome {}
+
     /// LOG_DIR_OFFLINE: the log cannot be read.
     record LogDirOffline(String reason) implements FetchOutcome {}
 

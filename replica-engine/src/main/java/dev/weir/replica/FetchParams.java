@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica;
 
+import dev.weir.common.limits.ResourceOwner;
 import dev.weir.replica.core.IsolationLevel;
 
 import java.util.OptionalInt;
@@ -21,6 +22,10 @@ import java.util.OptionalLong;
 /// @param receivedNs the `System.nanoTime` at which the node had received the request; empty for
 ///   now. With it, all partitions of a request can share one
 ///   [confirmation][ReplicaLinks#confirmLeadership]
+/// @param owner is charged for downloads from the remote tier
+/// @param isStreaming whether the reader fetches again after an empty result. Unless `waitForData`
+///   is set, records that must be downloaded then give an empty result, so that they do not delay
+///   the reader's other partitions. Any other fetch waits for the download
 public record FetchParams(
         long offset,
         int maxBytes,
@@ -29,7 +34,9 @@ public record FetchParams(
         boolean allowFollower,
         IsolationLevel isolation,
         boolean listsAborted,
-        OptionalLong receivedNs) {
+        OptionalLong receivedNs,
+        ResourceOwner owner,
+        boolean isStreaming) {
 
     public FetchParams {
         if (maxBytes < 1) {
@@ -54,7 +61,9 @@ public record FetchParams(
                 allowFollower,
                 isolation,
                 listsAborted,
-                OptionalLong.empty());
+                OptionalLong.empty(),
+                ResourceOwner.SYSTEM,
+                false);
     }
 
     /// Creates the parameters of a fetch that only the leader may serve.
@@ -76,5 +85,29 @@ public record FetchParams(
             boolean allowFollower,
             IsolationLevel isolation) {
         this(offset, maxBytes, leaderEpoch, waitForData, allowFollower, isolation, false);
+    }
+
+    /// Returns these parameters with another owner.
+    public FetchParams forOwner(ResourceOwner reader) {
+        return with(reader, isStreaming);
+    }
+
+    /// Returns these parameters with another owner, and with [#isStreaming] set.
+    public FetchParams forStream(ResourceOwner reader) {
+        return with(reader, true);
+    }
+
+    private FetchParams with(ResourceOwner reader, boolean streams) {
+        return new FetchParams(
+                offset,
+                maxBytes,
+                leaderEpoch,
+                waitForData,
+                allowFollower,
+                isolation,
+                listsAborted,
+                receivedNs,
+                reader,
+                streams);
     }
 }

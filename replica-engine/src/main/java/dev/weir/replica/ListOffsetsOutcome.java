@@ -23,7 +23,8 @@ public sealed interface ListOffsetsOutcome {
             long lastStableOffset)
             implements ListOffsetsOutcome {}
 
-    /// There is no such offset, because the requested leader epoch is newer than the current one.
+    /// There is no such offset, because the requested leader epoch is newer than the current one,
+    /// or nothing has been uploaded.
     record Unknown() implements ListOffsetsOutcome {}
 
     /// NOT_LEADER: this replica is not the leader, or the request has a newer leader epoch than the
@@ -42,6 +43,11 @@ public sealed interface ListOffsetsOutcome {
     ///
     /// @param reason safe to send to the client; contains no file name
     record Corrupt(String reason) implements ListOffsetsOutcome {}
+
+    /// REMOTE_STORAGE_UNAVAILABLE: the remote tier cannot be read now. The client should retry.
+    ///
+    /// @param reason safe to send to the client
+    record RemoteUnavailable(String reason) implements ListOffsetsOutcome {}
 
     /// LOG_DIR_OFFLINE: the log cannot be read.
     record LogDirOffline(String reason) implements ListOffsetsOutcome {}

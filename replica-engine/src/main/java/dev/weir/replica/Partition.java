@@ -2,6 +2,7 @@
 package dev.weir.replica;
 
 import dev.weir.common.TopicIdPartition;
+import dev.weir.common.limits.ResourceOwner;
 import dev.weir.log.DiskHeadroom;
 import dev.weir.log.producer.ActiveProducer;
 import dev.weir.log.segment.SegmentInfo;
@@ -41,6 +42,11 @@ public interface Partition {
     /// records are committed.
     PendingFetch fetch(FetchParams command, FetchListener listener);
 
+    /// Returns the first offset that can be read without the remote tier.
+    default long localStartOffset() {
+        return status().logStartOffset();
+    }
+
     /// Looks up an offset. A leader that is the only in-sync replica first waits up to one second
     /// for a pending flush, unless the result does not depend on the high watermark.
     ///
@@ -48,17 +54,32 @@ public interface Partition {
     ///   epoch rejects the request
     void listOffsets(OffsetQuery query, OptionalInt leaderEpoch, ListOffsetsListener listener);
 
+    /// Looks up an offset for a client, which is charged for downloads from the remote tier.
+    default void listOffsets(
+            OffsetQuery query,
+            OptionalInt leaderEpoch,
+            ResourceOwner owner,
+            ListOffsetsListener listener) {
+        listOffsets(query, leaderEpoch, listener);
+    }
+
     /// Returns the replica's detailed state, for diagnostics. The report is built only on demand.
     ///
     /// @return a future that is completed on the partition's mailbox thread, which dependent stages
     ///   must not block; it fails with `RejectedExecutionException` if the queue is full
     CompletableFuture<ReplicaDiagnostics> report();
 
-    /// Returns what the log contains at an offset, whether or not it is committed.
+    /// Returns what the log contains at an offset, whether or not it is committed. Never waits for
+    /// the remote tier.
     ///
     /// @return a future that is completed by a reader thread; it fails with
     ///   `RejectedExecutionException` if too many reads are in progress
     CompletableFuture<OffsetInspection> contentAt(long offset);
+
+    /// Like [#contentAt(long)], but downloads a record of the remote tier, and charges `owner`.
+    default CompletableFuture<OffsetInspection> contentAt(long offset, ResourceOwner owner) {
+        return contentAt(offset);
+    }
 
     /// Returns the producers in the partition's producer state, longest idle first. The list is
     /// empty if the log cannot be opened.

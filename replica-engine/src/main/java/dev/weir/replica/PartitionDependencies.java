@@ -19,6 +19,7 @@ import java.util.function.LongConsumer;
 ///   not block or run unrelated work
 /// @param producerBudget the node's limit for producer state, if it has one
 /// @param keyHashMemory the node's limit for the key hashes of conditional appends
+/// @param remoteReader reads the records that are only in the remote tier
 public record PartitionDependencies(
         ReplicaLinks links,
         ReplicaControllerChannel controller,
@@ -26,7 +27,8 @@ public record PartitionDependencies(
         CatchUpThrottles throttles,
         LongConsumer onBytesHeld,
         Optional<ProducerStateBudget> producerBudget,
-        KeyHashMemory keyHashMemory) {
+        KeyHashMemory keyHashMemory,
+        RemoteReader remoteReader) {
 
     /// Ports that discard all messages and are never writable.
     public static final PartitionDependencies NONE =
@@ -46,7 +48,8 @@ public record PartitionDependencies(
                 throttles,
                 onBytesHeld,
                 Optional.empty(),
-                new KeyHashMemory(Long.MAX_VALUE));
+                new KeyHashMemory(Long.MAX_VALUE),
+                RemoteReader.NONE);
     }
 
     /// Creates ports without transactions, a throttle or memory accounting.

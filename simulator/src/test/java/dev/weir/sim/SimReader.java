@@ -246,7 +246,7 @@ final class SimReader {
                     FetchOutcome.LogDirOffline _,
                     FetchOutcome.Corrupt _ ->
                     tryOtherNode(node, id);
-            case FetchOutcome.Overloaded _ ->
+            case FetchOutcome.Overloaded _, FetchOutcome.RemoteUnavailable _ ->
                     simulation.sendResponse(node, "overloaded", () -> next(id, false));
         }
     }

@@ -61,7 +61,8 @@ public final class KafkaErrors {
             case TOPIC_EXISTS -> Errors.TOPIC_ALREADY_EXISTS;
             case OFFSET_OUT_OF_RANGE, OFFSET_MISMATCH -> Errors.OFFSET_OUT_OF_RANGE;
             case MESSAGE_TOO_LARGE -> Errors.MESSAGE_TOO_LARGE;
-            case NODE_OVERLOADED, LOG_DIR_FULL, LOG_DIR_OFFLINE -> Errors.KAFKA_STORAGE_ERROR;
+            case NODE_OVERLOADED, LOG_DIR_FULL, LOG_DIR_OFFLINE, REMOTE_STORAGE_UNAVAILABLE ->
+                    Errors.KAFKA_STORAGE_ERROR;
             case STORED_BATCH_CORRUPT -> Errors.CORRUPT_MESSAGE;
             case NOT_LEADER, NO_LEADER -> Errors.NOT_LEADER_OR_FOLLOWER;
             case FENCED_LEADER_EPOCH -> Errors.FENCED_LEADER_EPOCH;

@@ -33,4 +33,14 @@ public sealed interface OffsetQuery {
     ///
     /// @param leaderEpoch at most the current leader epoch; a higher epoch has no result
     record EndOfEpoch(int leaderEpoch) implements OffsetQuery {}
+
+    /// An offset at which a storage tier starts or ends.
+    enum TierBoundary implements OffsetQuery {
+        /// The first readable offset on the leader's disk (KIP-405).
+        EARLIEST_LOCAL,
+        /// The last uploaded offset (KIP-1005).
+        LATEST_TIERED,
+        /// The first offset that has not been uploaded (KIP-1023).
+        EARLIEST_PENDING_UPLOAD
+    }
 }

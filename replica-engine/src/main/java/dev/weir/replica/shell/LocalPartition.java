@@ -2,6 +2,7 @@
 package dev.weir.replica.shell;
 
 import dev.weir.common.TopicIdPartition;
+import dev.weir.common.limits.ResourceOwner;
 import dev.weir.log.DiskHeadroom;
 import dev.weir.log.LogConfig;
 import dev.weir.log.PartitionLog;
@@ -129,7 +130,7 @@ public final class LocalPartition implements Partition {
                         services.threads(),
                         processor::view,
                         this::park,
-                        services.ports().links(),
+                        services.ports(),
                         repairSource,
                         services.onLogFailure());
         processor.connect(mailbox, reader);
@@ -327,6 +328,11 @@ public final class LocalPartition implements Partition {
         return fetch;
     }
 
+    @Override
+    public long localStartOffset() {
+        return processor.view().localStartOffset(log.logStartOffset());
+    }
+
     private boolean park(QueuedFetch fetch) {
         var command = fetch.command();
         return mailbox.offerInline(
@@ -346,10 +352,21 @@ public final class LocalPartition implements Partition {
     @Override
     public void listOffsets(
             OffsetQuery query, OptionalInt leaderEpoch, ListOffsetsListener listener) {
-        Runnable lookup = () -> reader.listOffsets(query, leaderEpoch, listener);
+        listOffsets(query, leaderEpoch, ResourceOwner.SYSTEM, listener);
+    }
+
+    @Override
+    public void listOffsets(
+            OffsetQuery query,
+            OptionalInt leaderEpoch,
+            ResourceOwner owner,
+            ListOffsetsListener listener) {
+        Runnable lookup = () -> reader.listOffsets(query, leaderEpoch, owner, listener);
         var view = processor.view();
         boolean dependsOnHighWatermark =
-                !(query instanceof OffsetQuery.Earliest || query instanceof OffsetQuery.EndOfEpoch);
+                !(query instanceof OffsetQuery.Earliest
+                        || query instanceof OffsetQuery.EndOfEpoch
+                        || query instanceof OffsetQuery.TierBoundary);
         boolean isDelayed =
                 dependsOnHighWatermark
                         && LookupsAwaitingFlush.isFlushPending(view)
@@ -382,11 +399,25 @@ public final class LocalPartition implements Partition {
     }
 
     @Override
+    public CompletableFuture<OffsetInspection> contentAt(long offset, ResourceOwner owner) {
+        return reader.remoteLookupAt(offset, owner)
+                .map(RemoteLookup::inspect)
+                .orElseGet(() -> contentAt(offset));
+    }
+
+    @Override
     public CompletableFuture<OffsetInspection> contentAt(long offset) {
         try {
             var startOffset = processor.view().startOffset(log.logStartOffset());
             return CompletableFuture.supplyAsync(
-                    () -> OffsetInspector.inspect(log, startOffset, offset),
+                    () -> {
+                        // The local log comes first, because retention may move the record
+                        // meanwhile.
+                        var local = OffsetInspector.inspect(log, startOffset, offset);
+                        return reader.remoteLookupAt(offset, ResourceOwner.SYSTEM)
+                                .map(RemoteLookup::estimate)
+                                .orElse(local);
+                    },
                     services.threads().readers());
         } catch (RejectedExecutionException e) {
             return CompletableFuture.failedFuture(e);

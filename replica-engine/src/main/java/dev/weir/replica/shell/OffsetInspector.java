@@ -4,12 +4,15 @@ package dev.weir.replica.shell;
 import dev.weir.log.PartitionLog;
 import dev.weir.log.ReadResult;
 import dev.weir.log.error.LogException;
-import dev.weir.log.producer.AbortedIndex;
+import dev.weir.log.producer.AbortedTransaction;
 import dev.weir.record.CorruptBatchException;
 import dev.weir.record.RecordBatch;
 import dev.weir.record.RecordFormatException;
 import dev.weir.record.RecordReader;
 import dev.weir.replica.core.OffsetInspection;
+
+import java.util.List;
+import java.util.function.Supplier;
 
 /// Reads the batch at one offset of a log and describes it as an [OffsetInspection], for
 /// diagnostics. Of the record itself, only the timestamp is exposed.
@@ -37,7 +40,12 @@ final class OffsetInspector {
                     try {
                         yield slice.sizeBytes() == 0
                                 ? absentAt(offset, log.logEndOffset())
-                                : inspectBatch(RecordBatch.at(slice.buffer(), 0), offset, aborted);
+                                : inspectBatch(
+                                        RecordBatch.at(slice.buffer(), 0),
+                                        offset,
+                                        () ->
+                                                aborted.overlapping(
+                                                        slice.baseOffset(), slice.nextOffset()));
                     } finally {
                         slice.release();
                     }
@@ -56,8 +64,9 @@ final class OffsetInspector {
                 : new OffsetInspection.Unwritten(logEnd);
     }
 
-    private static OffsetInspection inspectBatch(
-            RecordBatch batch, long offset, AbortedIndex aborted) {
+    /// @param aborted returns the aborted transactions that may contain the batch
+    static OffsetInspection inspectBatch(
+            RecordBatch batch, long offset, Supplier<List<AbortedTransaction>> aborted) {
         if (batch.baseOffset() > offset) {
             return new OffsetInspection.Compacted(batch.baseOffset());
         }
@@ -68,7 +77,7 @@ final class OffsetInspector {
             while (records.hasNext()) {
                 var next = records.next();
                 if (next.offset() == offset) {
-                    return stored(batch, next.timestampMs(), aborted);
+                    return stored(batch, next.timestampMs(), aborted.get());
                 }
                 if (next.offset() > offset) {
                     return new OffsetInspection.Compacted(next.offset());
@@ -82,8 +91,8 @@ final class OffsetInspector {
     }
 
     private static OffsetInspection stored(
-            RecordBatch batch, long timestampMs, AbortedIndex aborted) {
-        for (var transaction : aborted.overlapping(batch.baseOffset(), batch.nextOffset())) {
+            RecordBatch batch, long timestampMs, List<AbortedTransaction> aborted) {
+        for (var transaction : aborted) {
             if (transaction.contains(batch)) {
                 return new OffsetInspection.Aborted(
                         headerOf(batch), timestampMs, transaction.markerOffset());

@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica.shell;
 
+import java.util.Objects;
+
+import dev.weir.common.limits.ResourceOwner;
 import dev.weir.log.PartitionLog;
 import dev.weir.log.ReadResult;
 import dev.weir.log.epoch.LeaderEpochHistory.EpochEnd;
@@ -14,6 +17,8 @@ import dev.weir.replica.FetchOutcome;
 import dev.weir.replica.FetchParams;
 import dev.weir.replica.ListOffsetsListener;
 import dev.weir.replica.ListOffsetsOutcome;
+import dev.weir.replica.PartitionDependencies;
+import dev.weir.replica.RemoteReader;
 import dev.weir.replica.ReplicaLinks;
 import dev.weir.replica.core.FetchDecision;
 import dev.weir.replica.core.IsolationLevel;
@@ -28,17 +33,19 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Consumer;
-import java.util.function.Function;
 import java.util.function.Supplier;
 
 /// Serves fetch and list-offsets requests for one partition. Uses the published state snapshot and
 /// the log's thread-safe reads, so a fetch goes through the partition's mailbox only if it has to
 /// wait for records.
 ///
-/// Thread-safe. Reads that may block on the disk run on the reader pool.
+/// Thread-safe. Reads that may block on the disk run on the reader pool. Offsets below the local
+/// log are read through the [RemoteReader], and one result never has batches of both tiers.
 final class PartitionReader {
 
     private static final Logger LOG = LoggerFactory.getLogger(PartitionReader.class);
@@ -53,6 +60,7 @@ final class PartitionReader {
     private final Supplier<ReplicaStateSnapshot> view;
     private final FetchParker parker;
     private final ReplicaLinks links;
+    private final RemoteReader remote;
     private final RepairSource repairSource;
     private final Consumer<LogException> onCorruption;
 
@@ -72,7 +80,7 @@ final class PartitionReader {
             PartitionExecutors threads,
             Supplier<ReplicaStateSnapshot> view,
             FetchParker parker,
-            ReplicaLinks links,
+            PartitionDependencies dependencies,
             RepairSource repairSource,
             Consumer<LogException> onCorruption) {
         this.log = log;
@@ -80,7 +88,8 @@ final class PartitionReader {
         this.delayedExecutor = threads.delayed();
         this.view = view;
         this.parker = parker;
-        this.links = links;
+        this.links = dependencies.links();
+        this.remote = dependencies.remoteReader();
         this.repairSource = repairSource;
         this.onCorruption = onCorruption;
     }
@@ -120,6 +129,9 @@ final class PartitionReader {
                     fetch.complete(new FetchOutcome.Overloaded("partition queue"));
                 }
             }
+            case FetchDecision.OutOfRange _
+                    when view.get().remote().version() > state.remote().version() ->
+                    fetch(fetch);
             case FetchDecision.OutOfRange _ -> fetch.complete(outOfRange(fetch, state));
             case FetchDecision.ConfirmLeadership _ ->
                     confirmLeadership(fetch, state.role().leaderEpoch());
@@ -168,6 +180,11 @@ final class PartitionReader {
             return;
         }
         var index = log.abortedIndex();
+        // The index covers only the local log, so the start offset is checked after obtaining it.
+        if (command.offset() < log.logStartOffset()) {
+            readRemote(fetch, command.offset(), 0);
+            return;
+        }
         if (!mayBlock
                 && index.mayBlock(command.offset())
                 && command.isolation() == IsolationLevel.READ_COMMITTED) {
@@ -179,6 +196,9 @@ final class PartitionReader {
                 case ReadResult.Batches(var slice) ->
                         fetch.complete(isolate(command, state, slice, index));
                 case ReadResult.WouldBlock _ -> readCold(fetch, state, endOffset);
+                case ReadResult.OutOfRange(long localStartOffset, _)
+                        when command.offset() < localStartOffset ->
+                        readRemote(fetch, command.offset(), 0);
                 case ReadResult.OutOfRange _ -> fetch.complete(outOfRange(fetch, state));
             }
         } catch (LogException.CorruptLogException e) {
@@ -189,6 +209,131 @@ final class PartitionReader {
             logInternalError(e);
             fetch.complete(new FetchOutcome.Failed());
         }
+    }
+
+    /// Serves a fetch below the local log. It checks the newest state, because retention or an
+    /// election may have happened during a download.
+    ///
+    /// @param fromOffset there is no batch between the requested offset and this one
+    /// @param downloads the number of downloads that the fetch has waited for
+    private void readRemote(QueuedFetch fetch, long fromOffset, int downloads) {
+        var command = fetch.command();
+        try {
+            var state = view.get();
+            var decision =
+                    state.checkFetch(
+                            command.offset(),
+                            command.leaderEpoch(),
+                            log.logStartOffset(),
+                            command.isolation());
+            if (!(decision instanceof FetchDecision.Read(long endOffset))) {
+                applyDecision(fetch, state, decision);
+                return;
+            }
+            var request =
+                    new RemoteReader.Request(
+                            log.partition(),
+                            state.role().leaderEpoch(),
+                            state.remote(),
+                            fromOffset,
+                            endOffset,
+                            Long.MIN_VALUE,
+                            command.maxBytes(),
+                            command.isStreaming(),
+                            command.owner());
+            switch (remote.read(request)) {
+                case RemoteReader.Batches(var slice, var aborted) ->
+                        fetch.complete(
+                                isolate(
+                                        command,
+                                        state,
+                                        slice,
+                                        command.isolation() == IsolationLevel.READ_COMMITTED
+                                                ? aborted
+                                                : List.of()));
+                case RemoteReader.Loading _ when command.isStreaming() && !command.waitForData() ->
+                        fetch.complete(data(state, new EmptyLogSlice(command.offset()), List.of()));
+                case RemoteReader.Loading loading -> awaitDownload(fetch, loading, downloads);
+                case RemoteReader.NoMatch _ ->
+                        failRemote(
+                                fetch,
+                                RemoteLookup.describeGap(command.offset(), log.logStartOffset()));
+                case RemoteReader.Unavailable(String reason) -> failRemote(fetch, reason);
+                case RemoteReader.Corrupt corrupt -> reportRemoteCorruption(fetch, state, corrupt);
+            }
+        } catch (RuntimeException | Error e) {
+            logInternalError(e);
+            fetch.complete(new FetchOutcome.Failed());
+        }
+    }
+
+    private void awaitDownload(QueuedFetch fetch, RemoteReader.Loading loading, int downloads) {
+        if (downloads == RemoteLookup.MAX_DOWNLOADS) {
+            failRemote(fetch, RemoteLookup.TOO_MANY_DOWNLOADS);
+            return;
+        }
+        var wait = loading.download().await();
+        fetch.setDownload(wait);
+        var _ =
+                wait.thenAccept(
+                        failure ->
+                                failure.ifPresentOrElse(
+                                        unavailable -> failRemote(fetch, unavailable.reason()),
+                                        () ->
+                                                readRemote(
+                                                        fetch,
+                                                        loading.resumeOffset(),
+                                                        downloads + 1)));
+    }
+
+    /// Kafka's consumers repeat a failed fetch at once, so a stream gets the error only after a
+    /// delay. Its other partitions must not wait for that.
+    private void failRemote(QueuedFetch fetch, String reason) {
+        var command = fetch.command();
+        var failure = new FetchOutcome.RemoteUnavailable(reason);
+        if (!command.isStreaming()) {
+            fetch.complete(failure);
+        } else if (command.waitForData()) {
+            delayedExecutor.execute(() -> fetch.complete(failure));
+        } else {
+            fetch.complete(data(view.get(), new EmptyLogSlice(command.offset()), List.of()));
+        }
+    }
+
+    /// A former leader misses the objects that its successor has deleted. The error stops
+    /// consumers, so only a confirmed leader reports it.
+    private void reportRemoteCorruption(
+            QueuedFetch fetch, ReplicaStateSnapshot state, RemoteReader.Corrupt corrupt) {
+        var command = fetch.command();
+        var outcome =
+                new FetchOutcome.Corrupt(
+                        command.offset(), OptionalLong.of(corrupt.nextOffset()), corrupt.reason());
+        var confirmation =
+                state.replicas().size() == 1
+                        ? CompletableFuture.completedFuture(true)
+                        : links.confirmLeadership(
+                                log.partition(), state.role().leaderEpoch(), command.receivedNs());
+        var _ =
+                confirmation.thenAccept(
+                        isConfirmed ->
+                                fetch.complete(
+                                        isConfirmed
+                                                ? outcome
+                                                : new FetchOutcome.Rejected(state.leaderHint())));
+    }
+
+    /// Returns a lookup that starts at an offset, or empty unless only the remote tier has that
+    /// offset.
+    Optional<RemoteLookup> remoteLookupAt(long offset, ResourceOwner owner) {
+        long localStartOffset = log.logStartOffset();
+        return view.get().startOffset(localStartOffset) <= offset && offset < localStartOffset
+                ? Optional.of(remoteLookup(owner, offset, localStartOffset))
+                : Optional.empty();
+    }
+
+    private RemoteLookup remoteLookup(ResourceOwner owner, long startOffset, long endOffset) {
+        return new RemoteLookup(
+                remote, log.partition(), view, readers, owner, startOffset, endOffset);
     }
 
     /// Removes or lists the aborted batches, if the fetch requires it. Takes ownership of `slice`.
@@ -206,6 +351,14 @@ final class PartitionReader {
             slice.release();
             throw e;
         }
+        return isolate(command, state, slice, aborted);
+    }
+
+    private FetchOutcome isolate(
+            FetchParams command,
+            ReplicaStateSnapshot state,
+            LogSlice slice,
+            List<AbortedTransaction> aborted) {
         if (aborted.isEmpty() || command.listsAborted()) {
             return data(state, slice, aborted);
         }
@@ -266,7 +419,12 @@ final class PartitionReader {
 
     /// Returns the first readable offset.
     private long startOffset(ReplicaStateSnapshot state) {
-        return state.startOffset(log.logStartOffset());
+        // A snapshot from before the first upload would hide the records that have left the disk
+        // since.
+        long localStartOffset = log.logStartOffset();
+        var newest = view.get();
+        return (newest.remote().version() > state.remote().version() ? newest : state)
+                .startOffset(localStartOffset);
     }
 
     /// Returns the last stable offset to report. It is not below the start offset, which a replica
@@ -354,7 +512,11 @@ final class PartitionReader {
     }
 
     /// Serves a list-offsets request.
-    void listOffsets(OffsetQuery query, OptionalInt leaderEpoch, ListOffsetsListener listener) {
+    void listOffsets(
+            OffsetQuery query,
+            OptionalInt leaderEpoch,
+            ResourceOwner owner,
+            ListOffsetsListener listener) {
         var state = view.get();
         switch (state.checkOffsetQuery(leaderEpoch)) {
             case FetchDecision.Rejected(var hint) ->
@@ -367,17 +529,20 @@ final class PartitionReader {
                     FetchDecision.OutOfRange _,
                     FetchDecision.ConfirmLeadership _,
                     FetchDecision.Overloaded _ ->
-                    resolveOffset(query, state, listener);
+                    resolveOffset(query, state, owner, listener);
         }
     }
 
     private void resolveOffset(
-            OffsetQuery query, ReplicaStateSnapshot state, ListOffsetsListener listener) {
+            OffsetQuery query,
+            ReplicaStateSnapshot state,
+            ResourceOwner owner,
+            ListOffsetsListener listener) {
         if (query instanceof OffsetQuery.EndOfEpoch(int epoch)) {
             listener.onOutcome(endOfEpoch(epoch, state));
             return;
         }
-        if (!(query instanceof OffsetQuery.Earliest)
+        if (!(query instanceof OffsetQuery.Earliest || query instanceof OffsetQuery.TierBoundary)
                 && !state.isEndOffsetCurrent(query.isolation())) {
             listener.onOutcome(
                     state.role() instanceof ReplicaRole.Offline offline
@@ -391,11 +556,47 @@ final class PartitionReader {
                     listener.onOutcome(found(state, startOffset(state), OptionalLong.empty()));
             case OffsetQuery.Latest _, OffsetQuery.EndOfEpoch _ ->
                     listener.onOutcome(found(state, endOffset, OptionalLong.empty()));
-            case OffsetQuery.ForTimestamp(long timestampMs, _) ->
-                    search(state, endOffset, listener, times -> times.firstAtOrAfter(timestampMs));
-            case OffsetQuery.MaxTimestamp _ ->
-                    search(state, endOffset, listener, TimestampSearch::maxTimestamp);
+            case OffsetQuery.TierBoundary boundary ->
+                    listener.onOutcome(tierBoundary(boundary, state));
+            case OffsetQuery.ForTimestamp _, OffsetQuery.MaxTimestamp _ -> {
+                var _ =
+                        search(query, endOffset, owner)
+                                .thenApply(
+                                        result ->
+                                                result.map(
+                                                                hit ->
+                                                                        found(
+                                                                                state,
+                                                                                hit.offset(),
+                                                                                OptionalLong.of(
+                                                                                        hit
+                                                                                                .timestampMs())))
+                                                        .orElseGet(
+                                                                () ->
+                                                                        found(
+                                                                                state,
+                                                                                endOffset,
+                                                                                OptionalLong
+                                                                                        .empty())))
+                                .exceptionally(this::toLookupOutcome)
+                                .thenAccept(listener::onOutcome);
+            }
         }
+    }
+
+    private ListOffsetsOutcome tierBoundary(
+            OffsetQuery.TierBoundary boundary, ReplicaStateSnapshot state) {
+        var remoteLog = state.remote();
+        long offset =
+                switch (boundary) {
+                    case EARLIEST_LOCAL -> Math.max(log.logStartOffset(), startOffset(state));
+                    case LATEST_TIERED -> remoteLog.isEmpty() ? -1 : remoteLog.endOffset() - 1;
+                    case EARLIEST_PENDING_UPLOAD ->
+                            Math.max(remoteLog.endOffset(), startOffset(state));
+                };
+        return offset < 0
+                ? new ListOffsetsOutcome.Unknown()
+                : found(state, offset, OptionalLong.empty());
     }
 
     /// Returns the end offset of a leader epoch. If the log has no later epoch, that is the log end
@@ -421,41 +622,67 @@ final class PartitionReader {
                 lastStableOffset(state));
     }
 
-    private void search(
-            ReplicaStateSnapshot state,
-            long endOffset,
-            ListOffsetsListener listener,
-            Function<TimestampSearch, Optional<TimestampSearch.Hit>> search) {
+    /// Searches both tiers by timestamp. The local log comes first, so that the remote search
+    /// covers the records that retention removes from the disk meanwhile.
+    private CompletableFuture<Optional<TimestampSearch.Hit>> search(
+            OffsetQuery query, long endOffset, ResourceOwner owner) {
         try {
-            readers.execute(() -> listener.onOutcome(runSearch(state, endOffset, search)));
-        } catch (RejectedExecutionException _) {
-            listener.onOutcome(new ListOffsetsOutcome.Overloaded("disk read queue"));
+            return CompletableFuture.supplyAsync(() -> searchLocal(query, endOffset), readers)
+                    .thenCompose(local -> searchRemote(query, endOffset, owner, local));
+        } catch (RejectedExecutionException e) {
+            return CompletableFuture.failedFuture(e);
         }
     }
 
-    private ListOffsetsOutcome runSearch(
-            ReplicaStateSnapshot state,
+    private Optional<TimestampSearch.Hit> searchLocal(OffsetQuery query, long endOffset) {
+        var times =
+                new TimestampSearch(
+                        log, Math.max(log.logStartOffset(), startOffset(view.get())), endOffset);
+        return query instanceof OffsetQuery.ForTimestamp(long timestampMs, _)
+                ? times.firstAtOrAfter(timestampMs)
+                : times.maxTimestamp();
+    }
+
+    private CompletableFuture<Optional<TimestampSearch.Hit>> searchRemote(
+            OffsetQuery query,
             long endOffset,
-            Function<TimestampSearch, Optional<TimestampSearch.Hit>> search) {
-        try {
-            return search.apply(new TimestampSearch(log, startOffset(state), endOffset))
-                    .map(hit -> found(state, hit.offset(), OptionalLong.of(hit.timestampMs())))
-                    .orElseGet(() -> found(state, endOffset, OptionalLong.empty()));
-        } catch (LogException.LogClosedException _) {
-            return new ListOffsetsOutcome.Closed();
-        } catch (LogException.CorruptLogException e) {
-            onCorruption.accept(e);
-            return new ListOffsetsOutcome.Corrupt(logCorruption(e, e.actual()));
-        } catch (LogException.ResourcesExhaustedException _) {
-            return new ListOffsetsOutcome.Overloaded("file descriptors or memory");
-        } catch (RecordFormatException e) {
-            return new ListOffsetsOutcome.Corrupt(logCorruption(e, e.getMessage() + ""));
-        } catch (LogException e) {
-            return new ListOffsetsOutcome.LogDirOffline(e.getMessage() + "");
-        } catch (RuntimeException | Error e) {
-            logInternalError(e);
-            return new ListOffsetsOutcome.Failed();
+            ResourceOwner owner,
+            Optional<TimestampSearch.Hit> local) {
+        long remoteEndOffset = Math.min(log.logStartOffset(), endOffset);
+        long startOffset = startOffset(view.get());
+        if (startOffset >= remoteEndOffset) {
+            return CompletableFuture.completedFuture(local);
         }
+        var lookup = remoteLookup(owner, startOffset, remoteEndOffset);
+        return query instanceof OffsetQuery.ForTimestamp(long timestampMs, _)
+                ? lookup.firstAtOrAfter(timestampMs).thenApply(hit -> hit.or(() -> local))
+                : lookup.maxTimestamp(local);
+    }
+
+    private ListOffsetsOutcome toLookupOutcome(Throwable failure) {
+        return switch (failure) {
+            case CompletionException e when e.getCause() != null -> toLookupOutcome(Objects.requireNonNull(e.getCause()));
+            case RejectedExecutionException _ ->
+                    new ListOffsetsOutcome.Overloaded("disk read queue");
+            case RemoteLookup.FailedException e ->
+                    e.isCorrupt
+                            ? new ListOffsetsOutcome.Corrupt(e.getMessage() + "")
+                            : new ListOffsetsOutcome.RemoteUnavailable(e.getMessage() + "");
+            case LogException.LogClosedException _ -> new ListOffsetsOutcome.Closed();
+            case LogException.CorruptLogException e -> {
+                onCorruption.accept(e);
+                yield new ListOffsetsOutcome.Corrupt(logCorruption(e, e.actual()));
+            }
+            case LogException.ResourcesExhaustedException _ ->
+                    new ListOffsetsOutcome.Overloaded("file descriptors or memory");
+            case RecordFormatException e ->
+                    new ListOffsetsOutcome.Corrupt(logCorruption(e, e.getMessage() + ""));
+            case LogException e -> new ListOffsetsOutcome.LogDirOffline(e.getMessage() + "");
+            default -> {
+                logInternalError(failure);
+                yield new ListOffsetsOutcome.Failed();
+            }
+        };
     }
 
     private ListOffsetsOutcome found(

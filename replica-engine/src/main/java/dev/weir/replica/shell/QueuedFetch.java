@@ -7,9 +7,11 @@ import dev.weir.replica.FetchParams;
 import dev.weir.replica.PendingFetch;
 import dev.weir.replica.core.FetchTicket;
 
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
+import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 
@@ -26,6 +28,7 @@ final class QueuedFetch implements FetchTicket, PendingFetch {
     private final Runnable onCancel;
     private final AtomicBoolean done = new AtomicBoolean();
     private final AtomicInteger corruptReads = new AtomicInteger();
+    private volatile @Nullable Future<?> download;
 
     /// @param onCancel removes the given fetch from the delayed fetches
     QueuedFetch(
@@ -46,6 +49,14 @@ final class QueuedFetch implements FetchTicket, PendingFetch {
         return corruptReads.incrementAndGet();
     }
 
+    /// Makes [#cancel] end a wait for the remote tier.
+    void setDownload(Future<?> wait) {
+        download = wait;
+        if (isDone()) {
+            wait.cancel(false);
+        }
+    }
+
     boolean isDone() {
         return done.get();
     }
@@ -54,6 +65,10 @@ final class QueuedFetch implements FetchTicket, PendingFetch {
     public boolean cancel() {
         if (!done.compareAndSet(false, true)) {
             return false;
+        }
+        var wait = download;
+        if (wait != null) {
+            wait.cancel(false);
         }
         onCancel.run();
         return true;

@@ -34,12 +34,10 @@ record TimestampSearch(PartitionLog log, long startOffset, long endOffset) {
                             instanceof ReadResult.Batches(var slice))) {
                 return Optional.empty();
             }
-            try (var records = RecordReader.open(RecordBatch.at(slice.buffer(), 0))) {
-                while (records.hasNext()) {
-                    var next = records.next();
-                    if (next.timestampMs() >= timestampMs && next.offset() >= startOffset) {
-                        return Optional.of(new Hit(next.offset(), next.timestampMs()));
-                    }
+            try {
+                var hit = firstIn(RecordBatch.at(slice.buffer(), 0), startOffset, timestampMs);
+                if (hit.isPresent()) {
+                    return hit;
                 }
                 // The record that gave the batch its maximum timestamp has been removed.
                 from = slice.nextOffset();
@@ -69,5 +67,18 @@ record TimestampSearch(PartitionLog log, long startOffset, long endOffset) {
             probeMs = high - (high - low) / 2;
         }
         return best;
+    }
+
+    /// Returns the first record of a batch that has at least the given offset and timestamp.
+    static Optional<Hit> firstIn(RecordBatch batch, long startOffset, long timestampMs) {
+        try (var records = RecordReader.open(batch)) {
+            while (records.hasNext()) {
+                var next = records.next();
+                if (next.timestampMs() >= timestampMs && next.offset() >= startOffset) {
+                    return Optional.of(new Hit(next.offset(), next.timestampMs()));
+                }
+            }
+        }
+        return Optional.empty();
     }
 }

@@ -4,6 +4,7 @@ package dev.weir.replica.storage;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 
 import dev.weir.common.TopicIdPartition;
+import dev.weir.common.limits.ResourceOwner;
 import dev.weir.log.DiskHeadroom;
 import dev.weir.log.producer.ActiveProducer;
 import dev.weir.log.segment.SegmentInfo;
@@ -213,6 +214,15 @@ final class LazyPartition implements Partition {
     }
 
     @Override
+    public void listOffsets(
+            OffsetQuery query,
+            OptionalInt leaderEpoch,
+            ResourceOwner owner,
+            ListOffsetsListener listener) {
+        forward(partition -> partition.listOffsets(query, leaderEpoch, owner, listener));
+    }
+
+    @Override
     public CompletableFuture<ReplicaDiagnostics> report() {
         return forwardAsync(Partition::report);
     }
@@ -233,6 +243,11 @@ final class LazyPartition implements Partition {
     }
 
     @Override
+    public CompletableFuture<OffsetInspection> contentAt(long offset, ResourceOwner owner) {
+        return forwardAsync(partition -> partition.contentAt(offset, owner));
+    }
+
+    @Override
     public CompletableFuture<Optional<Usage>> usage() {
         return forwardAsync(Partition::usage);
     }
@@ -245,6 +260,12 @@ final class LazyPartition implements Partition {
     @Override
     public CompletableFuture<Optional<List<SegmentInfo>>> segments() {
         return forwardAsync(Partition::segments);
+    }
+
+    @Override
+    public long localStartOffset() {
+        var current = delegate.getNow(null);
+        return current == null ? 0 : current.localStartOffset();
     }
 
     private <T> CompletableFuture<T> forwardAsync(Function<Partition, CompletableFuture<T>> call) {

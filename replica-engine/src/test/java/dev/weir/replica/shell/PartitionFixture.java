@@ -17,6 +17,7 @@ import dev.weir.replica.FlushScheduler;
 import dev.weir.replica.KeyHashMemory;
 import dev.weir.replica.PartitionDependencies;
 import dev.weir.replica.ProduceListener;
+import dev.weir.replica.RemoteReader;
 import dev.weir.replica.core.Acks;
 import dev.weir.replica.core.AssignedReplica;
 import dev.weir.replica.core.AssignmentBuilder;
@@ -61,6 +62,7 @@ public final class PartitionFixture {
     final List<String> released = new ArrayList<>();
     Executor firstAppends = Runnable::run;
     Executor readers = Runnable::run;
+    RemoteReader remote = RemoteReader.NONE;
     long nowNs;
     long wallMs = TestBatches.WALL_MS;
     boolean isClockReliable = true;
@@ -93,7 +95,8 @@ public final class PartitionFixture {
                                 none.throttles(),
                                 none.onBytesHeld(),
                                 none.producerBudget(),
-                                new KeyHashMemory(128 << 10)),
+                                new KeyHashMemory(128 << 10),
+                                request -> remote.read(request)),
                         failures::add,
                         () -> {},
                         new Clocks(Clock.of(() -> nowNs, () -> wallMs))

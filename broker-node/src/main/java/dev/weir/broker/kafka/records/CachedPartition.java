@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka.records;
 
+import dev.weir.common.limits.ResourceOwner;
 import dev.weir.log.producer.AbortedTransaction;
 import dev.weir.log.segment.LogSlice;
 import dev.weir.replica.FetchListener;
@@ -69,6 +70,7 @@ final class CachedPartition {
     private long observedEndOffset;
     private @Nullable Partition replica;
     private boolean allowsFollower;
+    private ResourceOwner owner = ResourceOwner.UNKNOWN;
 
     /// Whether the replica has been resolved for the current response.
     private boolean isResolved;
@@ -140,7 +142,9 @@ final class CachedPartition {
     /// Sets the replica to read from.
     ///
     /// @param allowsFollower whether a follower may serve the fetch
-    void setReplica(Partition found, boolean allowsFollower) {
+    /// @param owner is charged for downloads from the remote tier
+    void setReplica(Partition found, boolean allowsFollower, ResourceOwner owner) {
+        this.owner = owner;
         replica = found;
         this.allowsFollower = allowsFollower;
         isResolved = true;
@@ -217,7 +221,9 @@ final class CachedPartition {
                                 allowsFollower,
                                 isolation,
                                 true,
-                                receivedNs),
+                                receivedNs,
+                                owner,
+                                true),
                         listener);
     }
 

@@ -20,7 +20,7 @@ final class FetchErrorMapper {
             case FetchOutcome.OffsetOutOfRange _ -> Errors.OFFSET_OUT_OF_RANGE;
             case FetchOutcome.Rejected _, FetchOutcome.Closed _ -> Errors.NOT_LEADER_OR_FOLLOWER;
             case FetchOutcome.Corrupt _ -> Errors.CORRUPT_MESSAGE;
-            case FetchOutcome.LogDirOffline _ ->
+            case FetchOutcome.LogDirOffline _, FetchOutcome.RemoteUnavailable _ ->
                     version >= STORAGE_VERSION
                             ? Errors.KAFKA_STORAGE_ERROR
                             : Errors.NOT_LEADER_OR_FOLLOWER;

@@ -60,7 +60,7 @@ record FetchReplicaResolver(FetchService service, LeaderHintResolver leaders) {
             if (redirect(cached, replica, fetch)) {
                 return false;
             }
-            cached.setReplica(replica, allowsFollower);
+            cached.setReplica(replica, allowsFollower, call.caller().owner());
             return true;
         } catch (ApiException e) {
             data.setErrorCode(FetchErrorMapper.normalize(KafkaErrors.ofLookup(e.error())).code());
@@ -81,8 +81,9 @@ record FetchReplicaResolver(FetchService service, LeaderHintResolver leaders) {
     }
 
     /// Names a preferred read replica in the response if one in the client's rack has the offset.
-    /// In-sync replicas have everything between the log start offset and the high watermark. The
-    /// leader handles any other offset, because only the leader reports it as out of range.
+    /// In-sync replicas have everything between the local start offset and the high watermark. The
+    /// leader handles any other offset, because only the leader reads the remote tier or reports an
+    /// offset as out of range.
     private boolean redirect(CachedPartition cached, Partition replica, InFlightFetch fetch) {
         var redirects = fetch.redirects();
         if (redirects == null || !replica.isLeader() || leaders.node().isGateway()) {
@@ -92,7 +93,7 @@ record FetchReplicaResolver(FetchService service, LeaderHintResolver leaders) {
         var status = replica.status();
         long offset = cached.offset();
         if (preferred.isEmpty()
-                || offset < status.logStartOffset()
+                || offset < replica.localStartOffset()
                 || offset > status.highWatermark()
                 || !redirects.tryRedirect(replica.id(), offset)) {
             return false;

@@ -19,7 +19,6 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 
 /// Handles `ListOffsets`: returns the earliest or latest offset of each partition, or the offset
 /// for a timestamp.
@@ -29,6 +28,8 @@ public final class ListOffsetsHandler implements KafkaApiHandler<ListOffsetsRequ
     private static final int EARLIEST = -2;
     private static final int MAX_TIMESTAMP = -3;
     private static final int EARLIEST_LOCAL = -4;
+    private static final int LATEST_TIERED = -5;
+    private static final int EARLIEST_PENDING_UPLOAD = -6;
 
     /// The first version whose response includes the leader epoch.
     private static final int EPOCH_VERSION = 4;
@@ -108,30 +109,28 @@ public final class ListOffsetsHandler implements KafkaApiHandler<ListOffsetsRequ
         var result =
                 new ListOffsetsPartitionResponse().setPartitionIndex(requested.partitionIndex());
         var query = query(requested.timestamp(), isolation);
-        // Even without an offset to report, the partition must exist and be led by this node.
         lookups.lookUp(
                 topic,
                 requested.partitionIndex(),
                 requested.currentLeaderEpoch(),
-                query.orElseGet(OffsetQuery.Earliest::new),
+                query,
                 (error, outcome) -> {
                     result.setErrorCode(error.code());
-                    query.ifPresent(each -> fill(result, each, outcome, version));
+                    fill(result, query, outcome, version);
                 });
         return result;
     }
 
-    /// Returns the query for a timestamp, or empty for tiered storage offsets, which Weir does not
-    /// have.
-    private static Optional<OffsetQuery> query(long timestamp, IsolationLevel isolation) {
-        if (timestamp >= 0) {
-            return Optional.of(new OffsetQuery.ForTimestamp(timestamp, isolation));
-        }
-        return switch ((int) Math.max(timestamp, Integer.MIN_VALUE)) {
-            case LATEST -> Optional.of(new OffsetQuery.Latest(isolation));
-            case EARLIEST, EARLIEST_LOCAL -> Optional.of(new OffsetQuery.Earliest());
-            case MAX_TIMESTAMP -> Optional.of(new OffsetQuery.MaxTimestamp(isolation));
-            default -> Optional.empty();
+    /// Returns the query for a timestamp that [#checkVersion] has accepted.
+    private static OffsetQuery query(long timestamp, IsolationLevel isolation) {
+        return switch (Math.clamp(timestamp, Integer.MIN_VALUE, 0)) {
+            case LATEST -> new OffsetQuery.Latest(isolation);
+            case EARLIEST -> new OffsetQuery.Earliest();
+            case MAX_TIMESTAMP -> new OffsetQuery.MaxTimestamp(isolation);
+            case EARLIEST_LOCAL -> OffsetQuery.TierBoundary.EARLIEST_LOCAL;
+            case LATEST_TIERED -> OffsetQuery.TierBoundary.LATEST_TIERED;
+            case EARLIEST_PENDING_UPLOAD -> OffsetQuery.TierBoundary.EARLIEST_PENDING_UPLOAD;
+            default -> new OffsetQuery.ForTimestamp(timestamp, isolation);
         };
     }
 

@@ -58,10 +58,15 @@ final class OffsetLookupBatch {
                 reject(callback, epochError);
                 return;
             }
-            var errors = new PartitionErrors(name, index, OptionalInt.empty());
+            if (query == OffsetQuery.TierBoundary.EARLIEST_PENDING_UPLOAD && !service.isTiered(replica)) {
+reject(callback, Errors.NONE);
+return;
+}
+var errors = new PartitionErrors(name, index, OptionalInt.empty());
             replica.listOffsets(
                     query,
                     OptionalInt.empty(),
+                    call.caller().owner(),
                     outcome -> {
                         callback.onResult(error(outcome, errors), outcome);
                         countDown();

@@ -56,19 +56,20 @@ public final class OffsetLookupService {
                 target,
                 Retry.ALWAYS,
                 LeaderRequest.of(
-                        () -> lookUpLocally(target, query),
+                        () -> lookUpLocally(caller, target, query),
                         (nodeId, context) ->
                                 ListOffsetsCodec.call(peers, nodeId, context, target, query)));
     }
 
     private CompletableFuture<ListOffsetsOutcome.Found> lookUpLocally(
-            RouteTarget target, OffsetQuery query) {
+            RequestContext caller, RouteTarget target, OffsetQuery query) {
         var result = new CompletableFuture<ListOffsetsOutcome.Found>();
         var epoch = target.errors().requestEpoch();
         resolver.replica(target.partition(), epoch)
                 .listOffsets(
                         query,
                         epoch,
+                        caller.owner(),
                         outcome -> {
                             if (outcome instanceof ListOffsetsOutcome.Found found) {
                                 result.complete(found);

@@ -1,6 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.cluster.routing;
 
+import dev.weir.metadata.config.TopicTieringConfig;
+
+import java.util.UUID;
+
 import dev.weir.broker.cluster.routing.core.Leadership;
 import dev.weir.broker.foundation.error.ApiException;
 import dev.weir.broker.foundation.error.PartitionErrors;
@@ -51,7 +55,10 @@ public final class RequestPartitionResolver {
         this.access = access;
     }
 
-    /// Returns the replicas on this node.
+    /// Returns whether a topic has `remote.storage.enable=true`.
+public boolean isTiered(UUID topicId) { return TopicTieringConfig.isEnabled(image.get().configs(), topicId); }
+
+/// Returns the replicas on this node.
     public PartitionRegistry partitions() {
         return partitions;
     }

@@ -222,6 +222,11 @@ public enum ErrorReason {
             Retry.YES,
             "The data directory that holds the partition has failed and accepts no more records.",
             "Repair or replace the disk. The node's log shows the first error."),
+    REMOTE_STORAGE_UNAVAILABLE(
+            Retry.YES,
+            "The requested records are only in tiered storage, and the leader cannot download them"
+                    + " now.",
+            "Retry at the same offset. `weir cluster health` shows the error of the object store."),
     STORED_BATCH_CORRUPT(
             Retry.NO,
             "A stored batch is corrupt, and no other in-sync replica has an intact copy. The batch"

@@ -236,6 +236,7 @@ public record PartitionErrors(String topic, int partition, OptionalInt requestEp
             case FetchOutcome.Overloaded(var resource) -> overloaded(resource);
             case FetchOutcome.Corrupt(var offset, var next, var reason) ->
                     corruptBatch(offset, next, reason);
+            case FetchOutcome.RemoteUnavailable(var reason) -> remoteUnavailable(reason);
             case FetchOutcome.LogDirOffline(_) -> offline();
             case FetchOutcome.Failed() -> readFailed();
             case FetchOutcome.Closed() -> closed();
@@ -262,10 +263,19 @@ public record PartitionErrors(String topic, int partition, OptionalInt requestEp
                     error(ErrorReason.STORED_BATCH_CORRUPT, "%s has a corrupt batch: " + reason)
                             .with("topic", topic)
                             .with("partition", partition);
+            case ListOffsetsOutcome.RemoteUnavailable(var reason) -> remoteUnavailable(reason);
             case ListOffsetsOutcome.LogDirOffline(_) -> offline();
             case ListOffsetsOutcome.Failed() -> readFailed();
             case ListOffsetsOutcome.Closed() -> closed();
         };
+    }
+
+    private ApiError remoteUnavailable(String reason) {
+        return error(
+                ErrorReason.REMOTE_STORAGE_UNAVAILABLE,
+                "cannot read %s from tiered storage: "
+                        + reason
+                        + "; retry, and see 'weir cluster health'");
     }
 
     /// Returns the error for an offset outside the log.

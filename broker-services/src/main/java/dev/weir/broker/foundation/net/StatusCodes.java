@@ -71,6 +71,7 @@ public final class StatusCodes {
             case VOTER_CHANGE_IN_PROGRESS,
                     METADATA_OFFSET_NOT_REACHED,
                     LOG_DIR_OFFLINE,
+                    REMOTE_STORAGE_UNAVAILABLE,
                     NO_LEADER,
                     NOT_ENOUGH_REPLICAS,
                     HIGH_WATERMARK_NOT_READY,

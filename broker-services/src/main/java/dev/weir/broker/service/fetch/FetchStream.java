@@ -344,11 +344,12 @@ public final class FetchStream implements OpenStreamRegistry.Stream {
     /// there are records, because a parked subscription costs nothing on any node.
     private boolean tryRedirect(FetchSubscription subscription) {
         var replica = service.preferredReadReplica(subscription.partition(), subscription.rack());
-        if (replica.isPresent()) {
-            subscriptions.end(subscription.id());
-            responder.sendRedirect(subscription.id(), replica.get());
+        if (replica.isEmpty() || subscription.isInRemoteTier()) {
+            return false;
         }
-        return replica.isPresent();
+        subscriptions.end(subscription.id());
+        responder.sendRedirect(subscription.id(), replica.get());
+        return true;
     }
 
     private void push(FetchSubscription subscription, FetchOutcome.Data data) {

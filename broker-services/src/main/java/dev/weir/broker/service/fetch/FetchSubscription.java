@@ -12,6 +12,7 @@ import dev.weir.broker.service.fetch.model.ReadBounds;
 import dev.weir.broker.service.fetch.model.SubscriptionRequest;
 import dev.weir.broker.service.fetch.wire.UpstreamFetchStream;
 import dev.weir.common.TopicIdPartition;
+import dev.weir.common.limits.ResourceOwner;
 import dev.weir.record.RecordBatches;
 import dev.weir.replica.FetchOutcome;
 import dev.weir.replica.FetchParams;
@@ -49,6 +50,7 @@ final class FetchSubscription implements Route.Listener, UpstreamFetchStream.Rea
     private final IsolationLevel isolation;
     private final int maxBytes;
     private final Route route;
+    private final ResourceOwner owner;
     private int lastSeenEpoch;
     private long nextOffset;
 
@@ -73,6 +75,7 @@ final class FetchSubscription implements Route.Listener, UpstreamFetchStream.Rea
         this.stream = stream;
         this.id = id;
         this.target = target;
+        owner = caller.owner();
         start = request.start();
         lastFetchedEpoch =
                 request.isFromFollower() ? OptionalInt.empty() : request.lastFetchedEpoch();
@@ -124,6 +127,11 @@ final class FetchSubscription implements Route.Listener, UpstreamFetchStream.Rea
         return nextOffset;
     }
 
+    /// Returns whether the next records are only in the remote tier, which followers do not read.
+    boolean isInRemoteTier() {
+        return replica != null && nextOffset < replica.localStartOffset();
+    }
+
     void seek(long offset) {
         nextOffset = offset;
     }
@@ -150,6 +158,7 @@ final class FetchSubscription implements Route.Listener, UpstreamFetchStream.Rea
                     replica.listOffsets(
                             query,
                             leaderEpoch(),
+                            owner,
                             found -> stream.submit(() -> onFound(next, found)));
             case ReadStartPosition.At(long offset) when lastFetchedEpoch.isPresent() ->
                     replica.listOffsets(
@@ -211,7 +220,8 @@ final class FetchSubscription implements Route.Listener, UpstreamFetchStream.Rea
         var source = attempt();
         int bytes = Math.clamp(creditBytes, 1, maxBytes);
         var params =
-                new FetchParams(nextOffset, bytes, leaderEpoch(), wait, isFromFollower, isolation);
+                new FetchParams(nextOffset, bytes, leaderEpoch(), wait, isFromFollower, isolation)
+                        .forStream(owner);
         pending =
                 Objects.requireNonNull(replica)
                         .fetch(params, outcome -> stream.submit(() -> onFetched(source, outcome)));

@@ -63,7 +63,7 @@ final class RecordSearchCall {
     CompletableFuture<SearchQuery.Result> start() {
         if (query.times().sinceMs() > 0) {
             var lookup = new OffsetQuery.ForTimestamp(query.times().sinceMs(), query.isolation());
-            replica.listOffsets(lookup, OptionalInt.empty(), this::onTimeLookup);
+            replica.listOffsets(lookup, OptionalInt.empty(), caller.owner(), this::onTimeLookup);
         } else {
             readBounds(replica.status().highWatermark(), query.fromOffset());
         }
@@ -154,7 +154,8 @@ final class RecordSearchCall {
     ///   of waiting for memory, because it would hold them while it waits
     private void read(long offset, long matchBytes, Consumer<FetchOutcome> handler) {
         var params =
-                new FetchParams(offset, READ_BYTES, OptionalInt.empty(), false, query.isolation());
+                new FetchParams(offset, READ_BYTES, OptionalInt.empty(), false, query.isolation())
+                        .forOwner(caller.owner());
         replica.fetch(
                 params,
                 outcome -> {

@@ -114,7 +114,8 @@ final class UnaryReadCall implements OpenStreamRegistry.Stream {
     private void resolveStart() {
         switch (query.start()) {
             case ReadStartPosition.Lookup(var lookup) ->
-                    replica.listOffsets(lookup, errors.requestEpoch(), this::onFound);
+                    replica.listOffsets(
+                            lookup, errors.requestEpoch(), caller.owner(), this::onFound);
             case ReadStartPosition.At(long offset) when offset < 0 -> {
                 var status = replica.status();
                 reject(errors.outOfRange(offset, status.logStartOffset(), status.highWatermark()));
@@ -139,7 +140,8 @@ final class UnaryReadCall implements OpenStreamRegistry.Stream {
 
     private void fetch(long offset, boolean wait) {
         var params =
-                new FetchParams(offset, maxBytes, errors.requestEpoch(), wait, query.isolation());
+                new FetchParams(offset, maxBytes, errors.requestEpoch(), wait, query.isolation())
+                        .forOwner(caller.owner());
         var fetch = replica.fetch(params, outcome -> onOutcome(offset, outcome));
         if (wait) {
             long waitMs = Math.max(0, waitUntilMs - Clock.SYSTEM.monotonicMs());
@@ -166,7 +168,7 @@ final class UnaryReadCall implements OpenStreamRegistry.Stream {
         if (outcome instanceof FetchOutcome.OffsetOutOfRange
                 && query.start() instanceof ReadStartPosition.Lookup(var lookup)
                 && remainingStartLookups.getAndDecrement() > 0) {
-            replica.listOffsets(lookup, errors.requestEpoch(), this::onFound);
+            replica.listOffsets(lookup, errors.requestEpoch(), caller.owner(), this::onFound);
             return;
         }
         if (!(outcome instanceof FetchOutcome.Data data)) {

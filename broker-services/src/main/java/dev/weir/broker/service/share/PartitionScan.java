@@ -223,7 +223,7 @@ final class PartitionScan {
 
     private ListOffsetsOutcome.Found lookUp(OffsetQuery lookup) {
         var response = new CompletableFuture<ListOffsetsOutcome>();
-        replica.listOffsets(lookup, knownEpoch, response::complete);
+        replica.listOffsets(lookup, knownEpoch, owner, response::complete);
         var outcome = BlockingSteps.result(response, BlockingSteps.nowMs() + TIMEOUT_MS);
         if (outcome instanceof ListOffsetsOutcome.Found found) {
             return found;
@@ -236,7 +236,12 @@ final class PartitionScan {
         var pending =
                 replica.fetch(
                         new FetchParams(
-                                offset, MAX_READ_BYTES, knownEpoch, mayWait, query.isolation()),
+                                        offset,
+                                        MAX_READ_BYTES,
+                                        knownEpoch,
+                                        mayWait,
+                                        query.isolation())
+                                .forOwner(owner),
                         response::complete);
         BlockingSteps.awaitAny(
                 BlockingSteps.nowMs() + (mayWait ? query.maxWaitMs() : TIMEOUT_MS),

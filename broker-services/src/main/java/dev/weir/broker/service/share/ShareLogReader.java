@@ -88,7 +88,8 @@ public final class ShareLogReader {
     }
 
     /// Reads about `sizeBytes` from `offset`, for a caller that is authorized and that accounts for
-    /// the memory. The result may start earlier, and may be from another leader epoch.
+    /// the memory. The result may start earlier, and may be from another leader epoch. It is empty
+    /// while the records are being downloaded from the remote tier.
     CompletableFuture<PartitionBatches> read(
             RouteTarget target,
             int leaderEpoch,
@@ -164,6 +165,13 @@ public final class ShareLogReader {
                         OptionalInt.empty(),
                         false,
                         IsolationLevel.READ_UNCOMMITTED);
+        // A delivery gives back the records that must be downloaded, so that they do not delay
+        // those of
+        // other partitions. Only the read of a single batch waits.
+        params =
+                maxBytes < MIN_READ_BYTES
+                        ? params.forOwner(caller.owner())
+                        : params.forStream(caller.owner());
         var _ =
                 resolver.replica(target.partition(), OptionalInt.empty())
                         .fetch(params, fetched::complete);

@@ -44,6 +44,8 @@ public final class StartPositionProtos {
                     position.setTimestampMs(timestampMs).build();
             case ReadStartPosition.Lookup(OffsetQuery.MaxTimestamp query) ->
                     throw invalidStart(query);
+            case ReadStartPosition.Lookup(OffsetQuery.TierBoundary query) ->
+                    throw invalidStart(query);
             case ReadStartPosition.Lookup(OffsetQuery.EndOfEpoch query) ->
                     throw invalidStart(query);
         };

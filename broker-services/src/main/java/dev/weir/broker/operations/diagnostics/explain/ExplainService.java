@@ -231,7 +231,8 @@ public record ExplainService(
                     var facts = facts(replica.id(), found);
                     return offset.isEmpty()
                             ? CompletableFuture.completedFuture(explain(facts))
-                            : explainRecord(replica, facts, found.report(), offset.getAsLong());
+                            : explainRecord(
+                                    caller, replica, facts, found.report(), offset.getAsLong());
                 });
     }
 
@@ -244,8 +245,12 @@ public record ExplainService(
     }
 
     private CompletableFuture<PartitionExplanation> explainRecord(
-            Partition replica, PartitionFacts facts, ReplicaDiagnostics report, long offset) {
-        return replica.contentAt(offset)
+            RequestContext caller,
+            Partition replica,
+            PartitionFacts facts,
+            ReplicaDiagnostics report,
+            long offset) {
+        return replica.contentAt(offset, caller.owner())
                 .thenApplyAsync(
                         content ->
                                 explanation(

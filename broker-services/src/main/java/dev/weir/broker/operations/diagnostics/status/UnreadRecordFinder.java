@@ -13,6 +13,7 @@ import dev.weir.replica.core.OffsetInspection;
 import dev.weir.replica.storage.PartitionRegistry;
 
 import java.util.LinkedHashMap;
+import java.util.OptionalLong;
 import java.util.SequencedMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.LongFunction;
@@ -69,7 +70,24 @@ public final class UnreadRecordFinder {
                     advance(search, next);
                     return resume(partition, search, maxBatches - 1);
                 };
-        return partition.contentAt(offset).thenCompose(content -> evaluate(content, skipTo));
+        return partition
+                .contentAt(offset)
+                .thenCompose(
+                        content ->
+                                content instanceof OffsetInspection.Remote(var maxTimestampMs, _)
+                                        ? estimate(partition, maxTimestampMs)
+                                        : evaluate(content, skipTo));
+    }
+
+    /// A report never waits for the bucket, so the lag in the remote tier is a lower bound. Until
+    /// the manifest is in memory, it is the age of the first local record.
+    private static CompletableFuture<Long> estimate(
+            Partition partition, OptionalLong maxTimestampMs) {
+        return maxTimestampMs.isPresent()
+                ? completedFuture(Math.max(0, maxTimestampMs.getAsLong()))
+                : partition
+                        .contentAt(partition.localStartOffset())
+                        .thenCompose(first -> evaluate(first, _ -> completedFuture(0L)));
     }
 
     private static CompletableFuture<Long> evaluate(

@@ -71,6 +71,18 @@ public final class RecordFindings {
                                                     + " has since been re-created or had an unclean"
                                                     + " leader election")
                                     .withMeasure(Measure.OFFSET, end));
+            case OffsetInspection.Remote(_, String failure) ->
+                    List.of(
+                            Finding.of(
+                                            FindingCode.RECORD_NOT_DOWNLOADED,
+                                            List.of(),
+                                            offsetText
+                                                    + " is only in tiered storage, and was not"
+                                                    + " downloaded"
+                                                    + (failure.isEmpty() ? "" : ": " + failure))
+                                    .withAdvice(
+                                            "'weir cluster health' shows the error of the object"
+                                                    + " store"));
             case OffsetInspection.Corrupt _ -> List.of(corruption(facts, offsetText));
             case OffsetInspection.Undecodable(var batch) ->
                     List.of(undecodable(offsetText, batch.lastOffset() + 1));

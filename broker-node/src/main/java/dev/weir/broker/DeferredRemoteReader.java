@@ -1,0 +1,29 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker;
+
+import dev.weir.replica.RemoteReader;
+
+import java.util.OptionalLong;
+
+/// A [RemoteReader] proxy that lets partitions be opened before the node's services exist. Reads
+/// before [#setDelegate] get a retriable error.
+///
+/// Thread-safe.
+final class DeferredRemoteReader implements RemoteReader {
+
+    private volatile RemoteReader delegate = NONE;
+
+    void setDelegate(RemoteReader reader) {
+        delegate = reader;
+    }
+
+    @Override
+    public Result read(Request request) {
+        return delegate.read(request);
+    }
+
+    @Override
+    public OptionalLong estimateTimestampMs(Request request) {
+        return delegate.estimateTimestampMs(request);
+    }
+}
