@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica.shell;
 
-import java.util.Objects;
-
 import dev.weir.common.limits.ResourceOwner;
 import dev.weir.log.PartitionLog;
 import dev.weir.log.ReadResult;
@@ -30,6 +28,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
@@ -661,7 +660,8 @@ final class PartitionReader {
 
     private ListOffsetsOutcome toLookupOutcome(Throwable failure) {
         return switch (failure) {
-            case CompletionException e when e.getCause() != null -> toLookupOutcome(Objects.requireNonNull(e.getCause()));
+            case CompletionException e when e.getCause() != null ->
+                    toLookupOutcome(Objects.requireNonNull(e.getCause()));
             case RejectedExecutionException _ ->
                     new ListOffsetsOutcome.Overloaded("disk read queue");
             case RemoteLookup.FailedException e ->

@@ -58,11 +58,12 @@ final class OffsetLookupBatch {
                 reject(callback, epochError);
                 return;
             }
-            if (query == OffsetQuery.TierBoundary.EARLIEST_PENDING_UPLOAD && !service.isTiered(replica)) {
-reject(callback, Errors.NONE);
-return;
-}
-var errors = new PartitionErrors(name, index, OptionalInt.empty());
+            if (query == OffsetQuery.TierBoundary.EARLIEST_PENDING_UPLOAD
+                    && !service.isTiered(replica)) {
+                reject(callback, Errors.NONE);
+                return;
+            }
+            var errors = new PartitionErrors(name, index, OptionalInt.empty());
             replica.listOffsets(
                     query,
                     OptionalInt.empty(),

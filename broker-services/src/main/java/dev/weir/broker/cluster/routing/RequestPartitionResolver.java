@@ -1,10 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.cluster.routing;
 
-import dev.weir.metadata.config.TopicTieringConfig;
-
-import java.util.UUID;
-
 import dev.weir.broker.cluster.routing.core.Leadership;
 import dev.weir.broker.foundation.error.ApiException;
 import dev.weir.broker.foundation.error.PartitionErrors;
@@ -15,6 +11,7 @@ import dev.weir.broker.foundation.security.RequestContext;
 import dev.weir.broker.foundation.security.RequestedTopic;
 import dev.weir.broker.foundation.security.ResolvedTopic;
 import dev.weir.common.TopicIdPartition;
+import dev.weir.metadata.config.TopicTieringConfig;
 import dev.weir.metadata.image.BrokerState;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.record.PartitionState;
@@ -26,6 +23,7 @@ import dev.weir.replica.storage.PartitionRegistry;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.UUID;
 import java.util.function.Supplier;
 
 /// Resolves the topic and partition of a request: looks up the topic by name or id, checks
@@ -56,9 +54,11 @@ public final class RequestPartitionResolver {
     }
 
     /// Returns whether a topic has `remote.storage.enable=true`.
-public boolean isTiered(UUID topicId) { return TopicTieringConfig.isEnabled(image.get().configs(), topicId); }
+    public boolean isTiered(UUID topicId) {
+        return TopicTieringConfig.isEnabled(image.get().configs(), topicId);
+    }
 
-/// Returns the replicas on this node.
+    /// Returns the replicas on this node.
     public PartitionRegistry partitions() {
         return partitions;
     }

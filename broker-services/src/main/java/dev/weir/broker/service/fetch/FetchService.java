@@ -356,9 +356,11 @@ public final class FetchService {
     }
 
     /// Returns whether a replica's topic has `remote.storage.enable=true`.
-public boolean isTiered(Partition replica) { return resolver.isTiered(replica.id().topicId()); }
+    public boolean isTiered(Partition replica) {
+        return resolver.isTiered(replica.id().topicId());
+    }
 
-/// Returns an in-sync follower in the consumer's rack (KIP-392), or empty if this node should
+    /// Returns an in-sync follower in the consumer's rack (KIP-392), or empty if this node should
     /// serve the consumer itself.
     ///
     /// @param rack the consumer's rack; empty if it did not send one

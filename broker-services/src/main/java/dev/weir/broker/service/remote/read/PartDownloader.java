@@ -1,0 +1,141 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.service.remote.read;
+
+import dev.weir.common.ExpectedFailure;
+import dev.weir.remote.format.Chunk;
+import dev.weir.remote.format.ChunkEntry;
+import dev.weir.remote.format.ChunkIndex;
+import dev.weir.remote.format.DataEntry;
+import dev.weir.remote.format.Manifest;
+import dev.weir.remote.format.ManifestPage;
+import dev.weir.remote.format.ObjectKind;
+import dev.weir.remote.format.PageSummary;
+import dev.weir.remote.format.RemoteFormatException;
+import dev.weir.remote.format.RemoteRange;
+import dev.weir.remote.store.ObjectStore;
+import dev.weir.remote.store.ObjectStoreException;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufAllocator;
+
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.stream.IntStream;
+
+/// Downloads and verifies the parts of remote logs. Chunks go to direct memory, from which they are
+/// sent without a copy.
+///
+/// Thread-safe. Blocks on the bucket.
+record PartDownloader(RemoteReadEnvironment environment) {
+
+    private static final Logger LOG = LoggerFactory.getLogger(PartDownloader.class);
+
+    /// Makes one request, and returns a result for each part. Never throws.
+    ///
+    /// @param parts one part, or consecutive chunks of one object
+    List<DownloadResult> download(List<RemotePart> parts) {
+        try {
+            return request(parts);
+        } catch (RuntimeException | Error e) {
+            return Collections.nCopies(parts.size(), toFailure(e));
+        }
+    }
+
+    private List<DownloadResult> request(List<RemotePart> parts) {
+        var store = environment.store();
+        var first = parts.getFirst();
+        var keys = environment.keys(first.partition());
+        var id = first.id();
+        return switch (first.range()) {
+            case null -> {
+                var manifest =
+                        Manifest.decode(
+                                id,
+                                store.get(keys.key(ObjectKind.MANIFEST, id), Manifest.MAX_BYTES));
+                yield List.of(checkCoverage(first, manifest.ranges(), manifest.heapBytes()));
+            }
+            case PageSummary _ -> {
+                var page =
+                        ManifestPage.decode(
+                                id,
+                                store.get(keys.key(ObjectKind.PAGE, id), ManifestPage.MAX_BYTES));
+                yield List.of(checkCoverage(first, page.entries(), ManifestPage.MAX_BYTES));
+            }
+            case DataEntry data -> {
+                var index =
+                        ChunkIndex.decode(
+                                data,
+                                store.getRange(
+                                        keys.key(ObjectKind.DATA, id),
+                                        data.indexPosition(),
+                                        data.indexBytes()));
+                yield List.of(checkCoverage(first, index.chunks(), index.heapBytes()));
+            }
+            case ChunkEntry _ ->
+                    requestChunks(
+                            store,
+                            keys.key(ObjectKind.DATA, id),
+                            parts.stream()
+                                    .map(RemotePart::range)
+                                    .map(ChunkEntry.class::cast)
+                                    .toList());
+        };
+    }
+
+    /// A reader would silently skip the offsets that the ranges lack.
+    private static DownloadResult checkCoverage(
+            RemotePart part, List<? extends RemoteRange> ranges, long heapBytes) {
+        boolean isComplete =
+                !ranges.isEmpty()
+                        && ranges.getFirst().startOffset() <= part.startOffset()
+                        && ranges.getLast().endOffset() >= part.endOffset();
+        return isComplete
+                ? new DownloadResult.Ranges(ranges, heapBytes)
+                : new DownloadResult.Failure(
+                        true, "object " + part.id() + " does not list all of these offsets");
+    }
+
+    private static List<DownloadResult> requestChunks(
+            ObjectStore store, String key, List<ChunkEntry> chunks) {
+        var buffers = new ArrayList<ByteBuf>();
+        try {
+            for (var chunk : chunks) {
+                int bytes = chunk.lengthBytes();
+                buffers.add(ByteBufAllocator.DEFAULT.directBuffer(bytes, bytes).writerIndex(bytes));
+            }
+            store.getRange(
+                    key,
+                    chunks.getFirst().position(),
+                    buffers.stream().map(ByteBuf::nioBuffer).toList());
+            return IntStream.range(0, chunks.size())
+                    .mapToObj(i -> decode(key, chunks.get(i), buffers.get(i)))
+                    .toList();
+        } finally {
+            buffers.forEach(ByteBuf::release);
+        }
+    }
+
+    private static DownloadResult decode(String key, ChunkEntry entry, ByteBuf buffer) {
+        try {
+            return new DownloadResult.Records(
+                    Chunk.decode(entry, buffer.nioBuffer()), buffer.retain());
+        } catch (RemoteFormatException e) {
+            return new DownloadResult.Failure(true, key + ": " + e.getMessage());
+        }
+    }
+
+    private static DownloadResult toFailure(Throwable error) {
+        if (!(error instanceof ExpectedFailure)) {
+            LOG.error("Failed to download from tiered storage because of an internal error", error);
+        }
+        boolean isCorrupt =
+                error instanceof ObjectStoreException.NotFound
+                        || error instanceof ObjectStoreException.WrongSize
+                        || error instanceof RemoteFormatException;
+        return new DownloadResult.Failure(isCorrupt, String.valueOf(error.getMessage()));
+    }
+}

@@ -1,0 +1,56 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.service.remote.read;
+
+import dev.weir.remote.format.RemoteRange;
+import dev.weir.replica.RemoteReader;
+
+import org.jspecify.annotations.Nullable;
+
+/// Finds the part of a remote log that a read needs next, from the lowest cached level that
+/// contains its offset. A read therefore never depends on more than one entry staying in the cache.
+///
+/// Not thread-safe: used under the lock of the [DownloadScheduler].
+record PartLocator(ChunkCache cache) {
+
+    /// A chunk, or a part that must be downloaded to find the chunk.
+    ///
+    /// @param offset no batch below it matches the request
+    /// @param entry null if the part has not been requested
+    record Location(long offset, RemotePart part, ChunkCache.@Nullable Entry entry) {}
+
+    /// Returns where the search for a request's batch continues, or null if no batch from
+    /// `fromOffset` can match.
+    @Nullable Location locate(RemoteReader.Request request, long fromOffset) {
+        var log = request.remoteLog();
+        long offset = fromOffset;
+        while (offset >= log.startOffset()
+                && offset < Math.min(log.endOffset(), request.endOffset())
+                && log.maxTimestampMs() >= request.minTimestampMs()) {
+            var entry = lowestEntry(request, offset);
+            if (entry == null) {
+                return new Location(offset, RemotePart.manifest(request.partition(), log), null);
+            }
+            if (!(entry.content instanceof DownloadResult.Ranges listed)) {
+                return new Location(offset, entry.part, entry);
+            }
+            RemoteRange next =
+                    RemoteRange.findByTimestamp(listed.ranges(), request.minTimestampMs(), offset)
+                            .orElse(null);
+            if (next != null && next.startOffset() <= offset) {
+                return new Location(offset, entry.part.child(next), null);
+            }
+            offset = next == null ? entry.part.endOffset() : next.startOffset();
+        }
+        return null;
+    }
+
+    private ChunkCache.@Nullable Entry lowestEntry(RemoteReader.Request request, long offset) {
+        for (var kind : RemotePart.Kind.values()) {
+            var entry = cache.find(request, kind, offset);
+            if (entry != null) {
+                return entry;
+            }
+        }
+        return null;
+    }
+}

@@ -1,0 +1,24 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.service.remote.read;
+
+import dev.weir.common.TopicIdPartition;
+import dev.weir.remote.format.PartitionKeys;
+import dev.weir.remote.store.ObjectStore;
+
+/// What a [RemoteLogReader] needs of its node. Thread-safe.
+interface RemoteReadEnvironment {
+
+    /// Returns the object store, and opens it if necessary. May block.
+    ObjectStore store();
+
+    PartitionKeys keys(TopicIdPartition partition);
+
+    /// Runs a download on a thread that may block.
+    void execute(Runnable download);
+
+    /// Returns the number of downloads that can run at once; at least 4.
+    int maxDownloads();
+
+    /// Returns the current value of `remote.log.manager.fetch.max.bytes.per.second`.
+    long maxBytesPerSecond();
+}

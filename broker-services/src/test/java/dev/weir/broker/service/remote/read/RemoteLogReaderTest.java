@@ -1,0 +1,329 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.service.remote.read;
+
+import static dev.weir.broker.service.remote.read.RemoteReadFixture.batch;
+import static dev.weir.broker.service.remote.read.RemoteReadFixture.send;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.weir.log.producer.AbortedTransaction;
+import dev.weir.remote.format.AbortedRange;
+import dev.weir.remote.format.DataEntry;
+import dev.weir.replica.RemoteReader;
+
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+import java.util.ArrayDeque;
+import java.util.List;
+import java.util.Objects;
+import java.util.Random;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
+import java.util.stream.LongStream;
+import java.util.stream.Stream;
+
+class RemoteLogReaderTest {
+
+    private final RemoteReadFixture node = new RemoteReadFixture();
+    private final RemoteReadFixture.Log log = node.newLog();
+
+    @AfterEach
+    void idleReaderHoldsNoMemoryOrTimer() {
+        for (int i = 0; i < 5; i++) {
+            node.runDownloads();
+            node.time.advance(ChunkCache.IDLE_MS);
+        }
+        assertThat(node.usedBytes()).isZero();
+        assertThat(node.time.pendingTimers()).isZero();
+    }
+
+    @Test
+    void downloadOutlivesItsFetchesAndRunsOnce() {
+        log.upload(1, 4);
+        for (int download = 0; download < 3; download++) {
+            for (int fetch = 0; fetch < 4; fetch++) {
+                var loading =
+                        (RemoteReader.Loading) node.reader.read(log.request(0, Long.MIN_VALUE, 1));
+                long queueBytes = node.budgets.queue().usedBytes();
+                var wait = loading.download().await();
+                node.time.advance(500);
+                wait.cancel(false);
+                assertThat(node.budgets.queue().usedBytes()).isEqualTo(queueBytes);
+            }
+            node.runRound();
+        }
+        assertThat(send(log.read(0).resultNow())).isZero();
+        assertThat(node.gets()).isEqualTo(3);
+    }
+
+    @Test
+    void readersThatExceedTheCacheDownloadEachChunkOnce() {
+        var logs = Stream.generate(() -> node.newLog().upload(1, 1)).limit(200).toList();
+        var ready = new ArrayDeque<RemoteReadFixture.Log>();
+        for (var each : logs) {
+            // Like a Kafka fetch session, release the first result and read again later.
+            var _ =
+                    each.read(0)
+                            .thenAccept(
+                                    result -> {
+                                        ((RemoteReader.Batches) result).slice().release();
+                                        ready.add(each);
+                                    });
+        }
+        for (int i = 0; i < logs.size(); i++) {
+            node.runDownloads();
+            assertThat(node.budgets.chunks().usedBytes())
+                    .isLessThan(node.budgets.chunks().limitBytes());
+            assertThat(send(ready.remove().read(0).resultNow())).isZero();
+        }
+        assertThat(node.gets()).isEqualTo(3 * 200);
+    }
+
+    @Test
+    void stalledReadersOfOneUserLeaveThreadsAndMemoryForAnother() {
+        log.upload(1, 100);
+        send(node.finish(log.read(0)));
+        LongStream.range(1, 100)
+                .forEach(offset -> node.reader.read(log.request(offset, Long.MIN_VALUE, 1)));
+        var other = node.newLog().upload(1, 2);
+        other.owner = RemoteReadFixture.BOB;
+
+        int busyThreads = node.running.size();
+        var first = other.read(0);
+        assertThat(node.running)
+                .hasSize(busyThreads + 1)
+                .hasSizeLessThanOrEqualTo(node.maxDownloads());
+        node.runDownloads();
+        var second = log.readBy(RemoteReadFixture.BOB).read(99);
+        node.runDownloads();
+
+        assertThat(node.reader.queuedDownloads()).isPositive();
+        assertThat(send(first.resultNow())).isZero();
+        assertThat(send(second.resultNow())).isEqualTo(99);
+    }
+
+    @Test
+    void refusesOnlyTheUserWhoseReadsFillTheQueue() {
+        log.upload(1, 1);
+        var reads = Stream.generate(() -> log.read(0)).limit(2_000).toList();
+        assertThat(reads.getLast()).isCompletedWithValue(DownloadScheduler.QUEUE_FULL);
+        assertThat(send(node.finish(log.readBy(RemoteReadFixture.BOB).read(0)))).isZero();
+        reads.stream()
+                .map(CompletableFuture::resultNow)
+                .filter(RemoteReader.Batches.class::isInstance)
+                .forEach(RemoteReadFixture::send);
+    }
+
+    @Test
+    void replayReadsAheadAcrossObjectsAndPages() {
+        log.upload(20, 16);
+        int rounds = 0;
+        for (long offset = 0; offset < 320; offset++) {
+            var read = log.read(offset, Long.MIN_VALUE, 1 << 20);
+            for (; !read.isDone() && !node.running.isEmpty(); rounds++) {
+                node.runRound();
+            }
+            assertThat(send(read.resultNow())).isEqualTo(offset);
+        }
+        assertThat(rounds).isLessThan(320 / 10);
+        assertThat(node.gets()).isLessThan(320 / 2);
+    }
+
+    @Test
+    void listsAbortedTransactionsOfTheFirstOfManyObjectsWithoutFurtherRequests() {
+        log.upload(List.of(batch(0, 0, 1)), List.of(new AbortedRange(7, 0, 5_000)));
+        LongStream.range(1, 1_000)
+                .forEach(offset -> log.upload(List.of(batch(offset, 0, 1)), List.of()));
+        var result = (RemoteReader.Batches) node.finish(log.read(0));
+        send(result);
+        assertThat(result.aborted()).containsExactly(new AbortedTransaction(7, 0, 5_000));
+        assertThat(node.gets()).isEqualTo(4);
+    }
+
+    @Test
+    void omitsTransactionThatWasAbortedBeforeTheRequestedOffset() {
+        log.upload(List.of(batch(0, 0, 1), batch(2, 0, 1)), List.of(new AbortedRange(7, 0, 1)));
+        var result = (RemoteReader.Batches) node.finish(log.read(2));
+        assertThat(send(result)).isEqualTo(2);
+        assertThat(result.aborted()).isEmpty();
+    }
+
+    @Test
+    void continuesInTheNextObjectAfterAGapFromCompaction() {
+        log.upload(List.of(batch(0, 0, 1)), List.of()).upload(List.of(batch(90, 0, 1)), List.of());
+        assertThat(send(node.finish(log.read(1)))).isEqualTo(90);
+    }
+
+    @Test
+    void readsBatchThatIsLargerThanTheCache() {
+        log.upload(List.of(batch(0, 0, 3 << 20), batch(1, 0, 3 << 20)), List.of());
+        assertThat(send(node.finish(log.read(0, Long.MIN_VALUE, 100)))).isZero();
+        assertThat(send(node.finish(log.read(1)))).isOne();
+    }
+
+    @Test
+    void findsUnorderedTimestampsLikeALinearSearch() {
+        var random = new Random(1);
+        var times = random.longs(120, 0, 1_000).toArray();
+        for (int first = 0; first < times.length; first += 6) {
+            log.upload(
+                    IntStream.range(first, first + 6)
+                            .mapToObj(i -> batch(i, times[i], 15_000))
+                            .toList(),
+                    List.of());
+        }
+        for (int i = 0; i < 500; i++) {
+            int from = random.nextInt(times.length);
+            long timeMs = random.nextLong(700, 1_010);
+            var result = node.finish(log.read(from, timeMs, 1));
+            assertThat(result instanceof RemoteReader.NoMatch ? -1 : send(result))
+                    .isEqualTo(
+                            IntStream.range(from, times.length)
+                                    .filter(at -> times[at] >= timeMs)
+                                    .findFirst()
+                                    .orElse(-1));
+        }
+    }
+
+    @Test
+    void timestampLookupNeedsFourRequestsOrNoneAfterTheLastRecord() {
+        log.upload(20, 4);
+        assertThat(log.read(0, 80, 1)).isCompletedWithValue(new RemoteReader.NoMatch());
+        assertThat(node.running).isEmpty();
+        assertThat(send(node.finish(log.read(0, 50, 1)))).isEqualTo(50);
+        assertThat(node.gets()).isEqualTo(4);
+    }
+
+    @Test
+    void reportsMissingObjectWithItsOffsetsUntilItIsRestored() {
+        log.upload(3, 2);
+        var object = node.store.get(log.dataKey(1), 1 << 20);
+        node.store.delete(log.dataKey(1));
+        assertThat(node.finish(log.read(2)))
+                .isEqualTo(
+                        new RemoteReader.Corrupt(
+                                4, "offsets 2 to 3 are missing or corrupt in tiered storage"));
+        assertThat(send(node.finish(log.read(4)))).isEqualTo(4);
+        node.time.advance(10 * DownloadFailures.REPORT_MS);
+        assertThat(node.reader.failures()).hasSize(1);
+
+        node.store.put(log.dataKey(1), object);
+        assertThat(send(node.finish(log.read(2)))).isEqualTo(2);
+        assertThat(node.reader.failures()).isEmpty();
+    }
+
+    @Test
+    void corruptByteAffectsOnlyItsChunk() {
+        log.upload(1, 3);
+        Objects.requireNonNull(node.store.objects().get(log.dataKey(0)))[
+                        RemoteReadFixture.CHUNK_BYTES + 500] ^=
+                1;
+        assertThat(send(node.finish(log.read(0, Long.MIN_VALUE, 1 << 20)))).isZero();
+        assertThat(node.finish(log.read(1)))
+                .isEqualTo(
+                        new RemoteReader.Corrupt(
+                                2, "offsets 1 to 1 are missing or corrupt in tiered storage"));
+        assertThat(send(node.finish(log.read(2)))).isEqualTo(2);
+    }
+
+    @Test
+    void reportsRangeThatWasLostBeforeItsUpload() {
+        log.upload(1, 1).commit(DataEntry.lost(1, 5, 0, 0)).upload(1, 1);
+        assertThat(send(node.finish(log.read(0, Long.MIN_VALUE, 1 << 20)))).isZero();
+        assertThat(node.finish(log.read(1)))
+                .isEqualTo(
+                        new RemoteReader.Corrupt(
+                                5,
+                                "offsets 1 to 4 were lost before their upload to tiered storage"));
+    }
+
+    @Test
+    void retriesWithTheNewestManifestIfAnObjectWasReplaced() {
+        var empty = log.manifest;
+        log.upload(2, 1);
+        send(node.finish(log.read(0)));
+        node.store.objects().clear();
+        log.manifest = empty;
+        log.upload(1, 2);
+        assertThat(send(node.finish(log.read(1)))).isOne();
+        assertThat(node.reader.failures()).isEmpty();
+    }
+
+    @Test
+    void missingManifestIsRetriable() {
+        log.upload(1, 2);
+        node.store.objects().clear();
+        assertThat(node.finish(log.read(0)))
+                .isEqualTo(
+                        new RemoteReader.Unavailable(
+                                "the manifest for offsets 0 to 1 is missing or corrupt"));
+    }
+
+    @Test
+    void doesNotServeChunksOfAnEarlierLeaderEpoch() {
+        var empty = log.manifest;
+        send(node.finish(log.upload(1, 1).read(0)));
+        log.manifest = empty;
+        log.leaderEpoch++;
+        assertThat(send(node.finish(log.upload(List.of(batch(3, 0, 1)), List.of()).read(0))))
+                .isEqualTo(3);
+    }
+
+    @Test
+    void outageIsRetriableAndIsReportedUntilAReadSucceeds() {
+        log.upload(1, 1);
+        node.store.setAvailable(false);
+        long startMs = node.time.monotonicMs();
+        for (int i = 0; i < 3; i++) {
+            assertThat(node.finish(log.read(0))).isInstanceOf(RemoteReader.Unavailable.class);
+        }
+        assertThat(node.time.monotonicMs() - startMs)
+                .isGreaterThanOrEqualTo(3 * DownloadScheduler.BACKOFF_MS);
+        assertThat(node.reader.failures()).hasSize(1);
+
+        node.store.setAvailable(true);
+        assertThat(send(node.finish(log.read(0)))).isZero();
+        assertThat(node.reader.failures()).isEmpty();
+    }
+
+    @Test
+    void hungStoreIsReportedAndEndsTheWait() {
+        var read = log.upload(1, 1).read(0);
+        node.time.advance(10_000);
+        assertThat(node.reader.failures()).hasSize(1);
+        node.time.advance(DownloadScheduler.MAX_WAIT_MS);
+        assertThat(read.resultNow()).isInstanceOf(RemoteReader.Unavailable.class);
+    }
+
+    @Test
+    void limitsTheDownloadRate() {
+        node.bytesPerSecond = 4L * RemoteReadFixture.CHUNK_BYTES;
+        log.upload(4, 16);
+        long startMs = node.time.monotonicMs();
+        LongStream.range(0, 64)
+                .forEach(offset -> send(node.finish(log.read(offset, Long.MIN_VALUE, 1 << 20))));
+        assertThat(node.time.monotonicMs() - startMs).isBetween(14_000L, 16_000L);
+    }
+
+    @Test
+    void estimatesTimestampWithoutWaitingOrDownloadingRecords() {
+        var request = log.upload(3, 4).request(5, Long.MIN_VALUE, 1);
+        assertThat(node.reader.estimateTimestampMs(request)).isEmpty();
+        node.runDownloads();
+        assertThat(node.reader.estimateTimestampMs(request)).hasValue(7);
+        node.runDownloads();
+        assertThat(node.reader.estimateTimestampMs(request)).hasValue(5);
+        assertThat(node.running).isEmpty();
+    }
+
+    @Test
+    void closeFreesTheMemoryOfRunningDownloads() {
+        send(node.finish(log.upload(1, 3).read(0)));
+        var read = log.read(1);
+        node.reader.close();
+        node.runDownloads();
+        assertThat(read.resultNow()).isInstanceOf(RemoteReader.Unavailable.class);
+        assertThat(node.usedBytes()).isZero();
+    }
+}
