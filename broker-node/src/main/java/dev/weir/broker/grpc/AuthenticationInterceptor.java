@@ -164,7 +164,9 @@ final class AuthenticationInterceptor implements ServerInterceptor {
             }
             case Login login -> {
                 // CallerInterceptor rejects the call if the connection is not admitted.
-                var _ = ConnectionSlot.of(channel(call)).admit(login.principal());
+                var _ =
+                        ConnectionSlot.of(channel(call))
+                                .admit(login.principal(), headers.containsKey(FORWARDED_FOR));
                 var context =
                         Context.current().withValue(CallerInterceptor.PRINCIPAL, login.principal());
                 yield login.isAnonymous()

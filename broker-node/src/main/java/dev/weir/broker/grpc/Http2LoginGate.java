@@ -22,13 +22,15 @@ import java.util.concurrent.TimeUnit;
 /// authenticated. Once the client is authenticated and its connection is accepted, this handler
 /// removes itself from the Netty pipeline.
 ///
-/// A client that reaches a limit is normally disconnected. Two kinds of legitimate client need
+/// A client that reaches a limit is normally disconnected. Three kinds of legitimate client need
 /// different treatment:
 ///
 /// - A client may keep sending while its password or token is being checked. If it reaches a limit
 ///   during the check, the handler only pauses reading.
 /// - Some clients, such as health probes, never authenticate. They get a GOAWAY before they reach a
 ///   limit, so that they can reconnect without losing a call.
+/// - A proxy's first requests may all come from one failing client. The handler removes itself if
+///   [ConnectionSlot#tryExempt] allows it.
 ///
 /// Not thread-safe: its state is confined to the connection's event loop.
 final class Http2LoginGate extends ChannelDuplexHandler {
@@ -133,12 +135,12 @@ final class Http2LoginGate extends ChannelDuplexHandler {
         }
         var ctx = context();
         isPassing = true;
-        while (!held.isEmpty() && (slot.isAdmitted() || !isAtLimit())) {
-            ctx.fireChannelRead(slot.isAdmitted() ? held.remove() : takePiece());
+        while (!held.isEmpty() && (isLifted() || !isAtLimit())) {
+            ctx.fireChannelRead(slot.isCharged() ? held.remove() : takePiece());
         }
         isPassing = false;
         setPaused(!held.isEmpty());
-        if (slot.isAdmitted()) {
+        if (slot.isCharged()) {
             ctx.pipeline().remove(this);
         } else if (pendingLogins == 0) {
             if (passedBytes >= goAwayBytes) {
@@ -149,6 +151,11 @@ final class Http2LoginGate extends ChannelDuplexHandler {
                 var _ = ctx.executor().schedule(this::retry, RETRY_DELAY_MS, TimeUnit.MILLISECONDS);
             }
         }
+    }
+
+    private boolean isLifted() {
+        return slot.isCharged()
+                || ((passedBytes >= goAwayBytes || isAtLimit()) && slot.tryExempt());
     }
 
     private boolean isAtLimit() {

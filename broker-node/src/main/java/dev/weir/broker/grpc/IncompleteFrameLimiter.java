@@ -54,8 +54,8 @@ final class IncompleteFrameLimiter extends ChannelInboundHandlerAdapter {
     @Override
     public void channelReadComplete(ChannelHandlerContext ctx) {
         ctx.fireChannelReadComplete();
-        if (!isShared && ConnectionSlot.of(channel).isShared()) {
-            isShared = true;
+        if (isShared != ConnectionSlot.of(channel).isShared()) {
+            isShared = !isShared;
             share = null;
             buffers.release();
         }

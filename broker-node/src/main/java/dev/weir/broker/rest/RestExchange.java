@@ -149,7 +149,8 @@ final class RestExchange {
                         throw new ApiException(failure.error());
                     }
                 };
-        if (!ConnectionSlot.of(channel).admit(principal)) {
+        if (!ConnectionSlot.of(channel)
+                .admit(principal, request.headers().contains(ClientAddress.FORWARDED_FOR))) {
             throw new ApiException(
                     ApiError.of(
                             ErrorReason.NODE_OVERLOADED,

@@ -58,6 +58,9 @@ public final class ConnectionAdmission {
     /// Several times the most that a pending connection can hold.
     private static final long HEAP_BYTES_PER_PENDING = 1 << 20;
 
+    /// An exempt connection can hold as many rejected calls as an admitted one, without a charge.
+    private static final int PENDING_PER_EXEMPTION = 32;
+
     private final int maxConnections;
     private final int maxPending;
     private final boolean isLoginRequired;
@@ -66,6 +69,7 @@ public final class ConnectionAdmission {
     private final IntConsumer openConnections;
     private final Runnable onRejected;
     private final FairShareLimiter<ConnectionSlot> pending;
+    private final ProxyExemptions exemptions;
 
     @GuardedBy("this")
     private final FairShare admitted;
@@ -98,6 +102,7 @@ public final class ConnectionAdmission {
                                 Math.min(fitting, maxConnections / 4), MIN_PENDING, MAX_PENDING)
                         : Math.max(maxConnections, MAX_PENDING);
         this.pending = new FairShareLimiter<>(maxPending, Integer.MAX_VALUE);
+        this.exemptions = new ProxyExemptions(Math.max(2, maxPending / PENDING_PER_EXEMPTION));
         this.admitted = new FairShare(maxConnections);
     }
 
@@ -283,6 +288,10 @@ public final class ConnectionAdmission {
         return principal instanceof Principal.User(var name)
                 ? ResourceOwner.user(name)
                 : ResourceOwner.SYSTEM;
+    }
+
+    ProxyExemptions exemptions() {
+        return exemptions;
     }
 
     void removePending(InetAddress network, ConnectionSlot slot) {

@@ -62,6 +62,7 @@ public final class ConnectionSlot {
     private final InetAddress network;
     private volatile State state = State.PENDING;
     private volatile boolean isShared;
+    private volatile boolean isExempt;
     private volatile Runnable onDeadline = () -> {};
 
     @GuardedBy("this")
@@ -126,6 +127,39 @@ public final class ConnectionSlot {
         return isAdmitted();
     }
 
+    /// Like [#admit(Principal)], for a protocol that HTTP proxies can forward.
+    ///
+    /// @param isForwarded whether the request has `X-Forwarded-For`
+    public boolean admit(Principal client, boolean isForwarded) {
+        if (isForwarded && state == State.PENDING) {
+            admission.exemptions().onForwardedLogin(network);
+        }
+        return admit(client);
+    }
+
+    /// Returns whether a pending connection may exceed the limits on its traffic; see
+    /// [ProxyExemptions]. Its deadline still applies.
+    public synchronized boolean tryExempt() {
+        if (!isExempt && state == State.PENDING) {
+            isExempt = admission.exemptions().tryAcquire(network);
+        }
+        return isExempt;
+    }
+
+    /// Returns whether memory budgets limit the input, instead of the fixed limits before a login.
+    public boolean isCharged() {
+        return isExempt || isAdmitted();
+    }
+
+    @GuardedBy("this")
+    private void leavePending() {
+        admission.removePending(network, this);
+        if (isExempt) {
+            isExempt = false;
+            admission.exemptions().release(network);
+        }
+    }
+
     private synchronized void tryAdmit(Principal client) {
         if (state != State.PENDING) {
             return;
@@ -133,7 +167,7 @@ public final class ConnectionSlot {
         if (admission.tryAcquire(client, network)) {
             principal = client;
             state = State.ADMITTED;
-            admission.removePending(network, this);
+            leavePending();
             cancelTimer();
         } else {
             state = State.REJECTED;
@@ -147,24 +181,21 @@ public final class ConnectionSlot {
         return state != State.CLOSED;
     }
 
-    /// Returns the owner of input that belongs to no request yet, or null unless the connection is
-    /// admitted. Once it has served two users, that is its address, so that the first user cannot
-    /// get it closed by using up its own memory.
+    /// Returns the owner of input that belongs to no request yet, or null unless it is
+    /// [charged][#isCharged]. For a [shared][#isShared] connection that is its address, so that the
+    /// first user cannot get it closed by using up its own memory.
     public @Nullable ResourceOwner inputOwner() {
-        var first = principal();
-        return first == null
+        var client = isShared() ? Principal.ANONYMOUS : principal();
+        return client == null
                 ? null
                 : RequestContext.ofConnection(
-                                isShared ? Principal.ANONYMOUS : first,
-                                "",
-                                ClientAddress.of(channel),
-                                RequestContext.Source.CLIENT)
+                                client, "", ClientAddress.of(channel), RequestContext.Source.CLIENT)
                         .owner();
     }
 
-    /// Returns whether several users have logged in on the connection.
+    /// Returns whether several users have logged in on the connection, or it is exempt.
     public boolean isShared() {
-        return isShared;
+        return isExempt || (isShared && isAdmitted());
     }
 
     public boolean isAdmitted() {
@@ -237,7 +268,7 @@ public final class ConnectionSlot {
     synchronized void onClosed() {
         state = State.CLOSED;
         cancelTimer();
-        admission.removePending(network, this);
+        leavePending();
         if (principal != null) {
             admission.release(principal, network);
             principal = null;

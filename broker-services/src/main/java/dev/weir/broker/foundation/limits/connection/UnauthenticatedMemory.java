@@ -19,7 +19,7 @@ import java.util.function.Supplier;
 /// A proxy sends the requests of several clients over one connection, so such a request must not be
 /// charged to the connection's user. It is charged to the connection's address, in a small budget.
 /// Each forwarded client may hold only as much as it leaves to the others at that address. Nothing
-/// is charged before a connection is admitted, because the listener then limits its input.
+/// is charged while the listener applies the fixed limits before a first login.
 ///
 /// Thread-safe; never blocks.
 public final class UnauthenticatedMemory {
@@ -74,7 +74,7 @@ public final class UnauthenticatedMemory {
         /// Changes the charge. Returns false, and changes nothing, if it has to grow and does not
         /// fit.
         public boolean trySet(long bytes) {
-            if (bytes == chargedBytes || (bytes > chargedBytes && !slot.isAdmitted())) {
+            if (bytes == chargedBytes || (bytes > chargedBytes && !slot.isCharged())) {
                 return true;
             }
             if (client == null) {

@@ -36,7 +36,7 @@ import java.util.List;
 import java.util.Map;
 
 /// Tests that one client cannot block the others whose requests a proxy sends over the same
-/// connection. Alice is the first user of each connection.
+/// connection. Unless noted, Alice is the first user of each connection.
 @Tag("proxies")
 class SharedConnectionTest {
 
@@ -161,6 +161,24 @@ class SharedConnectionTest {
             }
 
             assertServed(peer, path, user);
+        }
+    }
+
+    @Test
+    void floodOnANewConnectionOfAKnownProxyDoesNotHideAValidLogin() throws Exception {
+        var ingress = new TlsPeer(fixture.noCertificate());
+        var user = newUser();
+        try (var earlier = new Http2Peer(ingress, fixture.port())) {
+            assertServed(earlier, GRPC, user);
+        }
+
+        try (var peer = new Http2Peer(ingress, fixture.port())) {
+            for (int i = 0; i < 40; i++) {
+                int id = start(peer, GRPC, "10.0.0.66", basic("mallory", "wrong"));
+                peer.write(frame(DATA, 0, id, new byte[16_000]));
+            }
+
+            assertServed(peer, GRPC, user);
         }
     }
 
