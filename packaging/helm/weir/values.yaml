@@ -49,6 +49,14 @@ storage:
   className: ""
   annotations: {}
 
+# Credentials for tiered storage; see docs/guides/tiered-storage.md. The bucket itself is a setting of the running
+# cluster. For an IAM role, leave this empty and annotate serviceAccount.
+tieredStorage:
+  # An existing secret with the keys AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY.
+  credentialsSecret: ""
+  # The default for remote.storage.region, and the region in which a role is assumed.
+  region: ""
+
 # The heap is sized from the memory limit.
 resources:
   requests:

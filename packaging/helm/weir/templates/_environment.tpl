@@ -49,6 +49,14 @@ with the node wherever the user has set it.
 {{- range $key, $value := include "weir.defaultConfig" . | fromYaml }}
   {{- $_ := set $variables (include "weir.variableOf" $key) (dict "value" $value) }}
 {{- end }}
+{{- with $secret := (.Values.tieredStorage).credentialsSecret }}
+  {{- range list "AWS_ACCESS_KEY_ID" "AWS_SECRET_ACCESS_KEY" }}
+    {{- $_ := set $variables . (dict "valueFrom" (dict "secretKeyRef" (dict "name" $secret "key" .))) }}
+  {{- end }}
+{{- end }}
+{{- with (.Values.tieredStorage).region }}
+  {{- $_ := set $variables "AWS_REGION" (dict "value" .) }}
+{{- end }}
 {{- range .Values.env }}
   {{- $_ := set $variables .name (omit . "name") }}
 {{- end }}

@@ -129,7 +129,7 @@ export function AddPartitions({ name, current, onClose }) {
 }
 
 // `sizeBytes` and `written`, the write rate, are measurements.
-export function DeleteTopic({ name, sizeBytes, written, onClose }) {
+export function DeleteTopic({ name, sizeBytes, remoteBytes, written, onClose }) {
   const [typed, setTyped] = useState(""),
     search = useCall("ClusterStatusService/SearchGroups", { topic: name, max: 200 }),
     groups = search.current?.groups || [];
@@ -158,6 +158,7 @@ export function DeleteTopic({ name, sizeBytes, written, onClose }) {
     <p>
       This immediately deletes ${measurementText(sizeBytes, size, "an unknown amount")} of records and cannot be undone.
       </p>
+    ${remoteBytes > 0 && html`<p>Its ${size(remoteBytes)} in tiered storage are deleted after a delay.</p>`}
     ${isUseUnknown && html`<p data-status="unknown">It is unknown whether the topic is in use.</p>`}
     ${
       isUsed &&

@@ -214,6 +214,25 @@ function Settings({ configs, onOpen }) {
   </section>`;
 }
 
+// A caller without DESCRIBE_CONFIGS does not see the setting.
+const isTiered = ({ configs = [], partitions = [] }) =>
+  configs.some(each => each.name === "remote.storage.enable" && each.value === "true") ||
+  partitions.some(each => each.remoteLog?.sizeBytes);
+
+const remoteBytes = partitions => partitions.reduce((sum, each) => sum + Number(each.remoteLog?.sizeBytes ?? 0), 0);
+
+function Tiers({ topic, usage, sizeBytes }) {
+  const isStopped = topic.configs?.some(each => each.name === "remote.log.copy.disable" && each.value === "true");
+  const replicas = usage?.replicas?.filter(each => each.uploadBacklogBytes !== undefined),
+    backlog = sumOf(leaderMeasurements(topic.partitions, { replicas }, "uploadBacklogBytes"));
+  const row = (label, text) => html`<tr><th scope="row">${label}</th><td class="n">${text}</td></tr>`;
+  return html`<section class="panel"><header><h2>Tiered storage</h2></header><table><tbody>
+    ${row("Local size", measurementText(sizeBytes, size))}
+    ${row("Remote size", size(remoteBytes(topic.partitions)))}
+    ${row("Upload backlog", isStopped ? "uploads are disabled" : measurementText(backlog, size))}
+  </tbody></table></section>`;
+}
+
 // Partitions differ in their replication factor while it is being changed, or after a manual reassignment.
 function replicasText(partitions) {
   const factors = [...new Set(partitions.map(replicationFactor))].sort((a, b) => a - b);
@@ -288,7 +307,9 @@ export function Topic({ values, health }) {
           ? html`<${Partitions} name=${name} values=${values} partitions=${partitions} usage=${usage} onOpen=${open}/>`
           : html`<section class="panel"><table><tbody><${SkeletonRows} columns="6"/></tbody></table></section>`
       }
-        <div class="stack"><${TopicGroups} name=${name}/>
+        <div class="stack">
+          ${topic && isTiered(topic) && html`<${Tiers} topic=${topic} usage=${usage} sizeBytes=${sizeBytes}/>`}
+          <${TopicGroups} name=${name}/>
           ${topic && html`<${Settings} configs=${topic.configs || []} onOpen=${open}/>`}</div></div>`
     }
     ${dialog === "change" && html`<${ChangeConfig} name=${name} configs=${topic.configs} onClose=${close}/>`}
@@ -301,6 +322,7 @@ export function Topic({ values, health }) {
     ${dialog === "elect" && html`<${ElectLeaders} name=${name} partitions=${partitions} onClose=${close}/>`}
     ${
       dialog === "delete" &&
-      html`<${DeleteTopic} name=${name} sizeBytes=${sizeBytes} written=${written} onClose=${close}/>`
+      html`<${DeleteTopic} name=${name} sizeBytes=${sizeBytes} remoteBytes=${remoteBytes(partitions)} written=${written}
+        onClose=${close}/>`
     }`;
 }

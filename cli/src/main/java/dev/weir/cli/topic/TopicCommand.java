@@ -188,6 +188,7 @@ public final class TopicCommand extends Subcommand.Group {
                                         ? Instant.ofEpochMilli(usage.getLastWriteMs())
                                         : "-");
             }
+            TierTable.print(description, usages, out());
             configs(description, out());
         }
 
@@ -197,7 +198,10 @@ public final class TopicCommand extends Subcommand.Group {
                     .put("node", usage.getNodeId())
                     .put("bytes", usage.getSizeBytes())
                     .put("bytesPerSecond", usage.getBytesPerSecond())
-                    .put("lastWriteMs", usage.hasLastWriteMs() ? usage.getLastWriteMs() : null);
+                    .put("lastWriteMs", usage.hasLastWriteMs() ? usage.getLastWriteMs() : null)
+                    .put(
+                            "uploadBacklogBytes",
+                            usage.hasUploadBacklogBytes() ? usage.getUploadBacklogBytes() : null);
         }
 
         private static void table(TopicDescription topic, PrintWriter out) {
@@ -471,6 +475,7 @@ public final class TopicCommand extends Subcommand.Group {
                 .put("isr", partition.getIsrList())
                 .put("elr", partition.getElrList())
                 .put("recovering", partition.getRecoveringList())
+                .put("remoteLog", TierTable.json(partition))
                 .put("highWatermark", orNull(AdminResults.highWatermark(partition)))
                 .put("logStartOffset", orNull(AdminResults.logStartOffset(partition)));
     }

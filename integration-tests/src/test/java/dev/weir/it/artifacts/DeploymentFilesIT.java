@@ -63,6 +63,17 @@ class DeploymentFilesIT {
     }
 
     @Test
+    void chartReadsTheCredentialsOfTieredStorageFromASecret() {
+        assertThat(
+                        render(
+                                "{\"tieredStorage\": {\"credentialsSecret\": \"s3\", \"region\":"
+                                        + " \"eu\"}}"))
+                .containsPattern("secretKeyRef:\\s+key: AWS_SECRET_ACCESS_KEY\\s+name: s3")
+                .containsPattern("AWS_REGION\\s+value: eu");
+        assertThat(render("{\"tieredStorage\": null}")).doesNotContain("AWS_");
+    }
+
+    @Test
     void chartSpreadsThePodsOverZonesAndTakesTheRackFromTheZoneWithoutRbac() {
         var zoneLabel = "metadata.labels['topology.kubernetes.io/zone']";
 

@@ -2,6 +2,7 @@
 package dev.weir.log.segment;
 
 import java.nio.file.Path;
+import java.util.List;
 
 /// An immutable description of one log segment: its file, offset range, size and maximum timestamp.
 ///
@@ -17,4 +18,23 @@ public record SegmentInfo(
         long endOffset,
         long sizeBytes,
         long maxTimestampMs,
-        boolean sealed) {}
+        boolean sealed) {
+
+    /// Estimates the size of the records at and above `offset`, as if all records of a segment had
+    /// the same size.
+    public static long estimateBytesFrom(List<SegmentInfo> segments, long offset) {
+        long bytes = 0;
+        for (var segment : segments) {
+            long count = segment.endOffset - Math.max(offset, segment.baseOffset);
+            if (count > 0) {
+                bytes +=
+                        (long)
+                                Math.ceil(
+                                        (double) segment.sizeBytes
+                                                * count
+                                                / (segment.endOffset - segment.baseOffset));
+            }
+        }
+        return bytes;
+    }
+}

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.history;
 
+import dev.weir.common.TopicIdPartition;
 import dev.weir.diskspace.DiskShortage;
 import dev.weir.file.PrivateDirectories;
 import dev.weir.metadata.QuorumException;
@@ -10,6 +11,8 @@ import dev.weir.metadata.image.ApplyResult;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.MetadataHistoryEntry;
 import dev.weir.metadata.record.MetadataBatch;
+import dev.weir.metadata.record.MetadataRecord;
+import dev.weir.metadata.record.RemoteLogChanged;
 import dev.weir.time.Clock;
 
 import org.jspecify.annotations.Nullable;
@@ -22,7 +25,9 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.function.Function;
 
 /// Stores the history of the cluster metadata on disk as a sequence of segments, each holding a
@@ -34,6 +39,10 @@ import java.util.function.Function;
 /// nevertheless, because a snapshot was installed from another voter or the history directory was
 /// removed, all older history is discarded.
 ///
+/// Consecutive batches that change only remote logs are stored as one, with each partition's last
+/// state. Otherwise uploads would displace the changes that operators look for, and slow down every
+/// search. An offset inside such a run selects the image before the run.
+///
 /// Only the apply thread may write. Reads are thread-safe.
 public final class FileMetadataHistory implements MetadataHistory, AutoCloseable {
 
@@ -44,6 +53,9 @@ public final class FileMetadataHistory implements MetadataHistory, AutoCloseable
     /// The approximate size of a partition with three replicas in an image file.
     private static final long IMAGE_BYTES_PER_PARTITION = 90;
 
+    /// Keeps a merged batch below the maximum size of a batch.
+    private static final int MAX_MERGED_CHANGES = 4_000;
+
     private final Path directory;
     private final HistoryRetention limits;
     private final Clock clock;
@@ -53,6 +65,12 @@ public final class FileMetadataHistory implements MetadataHistory, AutoCloseable
 
     private @Nullable HistoryDeltaFile activeFile;
     private long latestOffset;
+
+    /// The changes of remote logs that have not been written yet.
+    private final Map<TopicIdPartition, MetadataRecord> merged = new TreeMap<>();
+
+    /// The image after [#merged], or null if that is empty.
+    private @Nullable ClusterImage mergedImage;
 
     /// Describes the newest corrupt file that caused older history to be discarded, if any.
     private @Nullable String corruption;
@@ -141,6 +159,8 @@ public final class FileMetadataHistory implements MetadataHistory, AutoCloseable
         if (image.offset() <= latestOffset) {
             return;
         }
+        merged.clear();
+        mergedImage = null;
         closeActiveFile();
         while (!segments.isEmpty()) {
             segments.removeFirst().delete();
@@ -160,14 +180,55 @@ public final class FileMetadataHistory implements MetadataHistory, AutoCloseable
         if (index <= latestOffset) {
             return;
         }
-        var nowMs = clock.wallMs();
-        activeFile().append(index, term, nowMs, batch);
+        writeMerged();
+        activeFile().append(index, term, clock.wallMs(), batch);
         latestOffset = index;
+        rollIfDue(after);
+    }
+
+    /// Like [#append], for a batch that has only [RemoteLogChanged] records.
+    public synchronized void appendRemoteLogChanges(
+            List<MetadataRecord> records, ClusterImage after) {
+        if (after.offset() <= latestOffset) {
+            return;
+        }
+        if (merged.size() + records.size() > MAX_MERGED_CHANGES) {
+            writeMerged();
+        }
+        for (var record : records) {
+            var change = (RemoteLogChanged) record;
+            merged.put(new TopicIdPartition(change.topicId(), change.partition()), change);
+        }
+        mergedImage = after;
+        latestOffset = after.offset();
+        rollIfDue(after);
+    }
+
+    private void writeMerged() {
+        if (mergedImage == null) {
+            return;
+        }
+        var last = mergedImage.activation();
+        var batch =
+                new MetadataBatch(
+                        last.activationId(), last.lastSeq(), List.copyOf(merged.values()));
+        activeFile()
+                .append(
+                        mergedImage.offset(),
+                        last.term(),
+                        clock.wallMs(),
+                        MetadataBatchCodec.encode(batch));
+        merged.clear();
+        mergedImage = null;
+    }
+
+    private void rollIfDue(ClusterImage after) {
+        var nowMs = clock.wallMs();
         long imageBytes = after.topics().partitionCount() * IMAGE_BYTES_PER_PARTITION;
         var isFull = activeFile().endBytes() >= limits.segmentBytes(imageBytes);
         var isOld = nowMs - segments.getLast().createdMs() >= limits.segmentMs();
         if (isFull || isOld) {
-            activeFile().flush();
+            flush();
             startSegment(after);
             expire(nowMs);
         }
@@ -175,6 +236,7 @@ public final class FileMetadataHistory implements MetadataHistory, AutoCloseable
 
     /// Makes every appended batch durable.
     public synchronized void flush() {
+        writeMerged();
         activeFile().flush();
     }
 
@@ -216,6 +278,11 @@ public final class FileMetadataHistory implements MetadataHistory, AutoCloseable
 
     @Override
     public ImageLookupResult imageAt(long offset) {
+        synchronized (this) {
+            if (mergedImage != null && offset == mergedImage.offset()) {
+                return new ImageLookupResult.Found(mergedImage);
+            }
+        }
         for (var attempt = 0; attempt < MAX_READ_ATTEMPTS; attempt++) {
             var view = find(offset);
             if (view == null) {
@@ -345,7 +412,12 @@ public final class FileMetadataHistory implements MetadataHistory, AutoCloseable
             long index,
             long term,
             MetadataBatch batch) {
-        return switch (image.apply(batch, term, index)) {
+        // A merged batch has the sequence number of the last batch of its run.
+        var before =
+                RemoteLogChanged.isAllOf(batch.records())
+                        ? image.withLastSeq(batch.seq() - 1)
+                        : image;
+        return switch (before.apply(batch, term, index)) {
             case ApplyResult.Applied applied -> applied.image();
             case ApplyResult.Skipped skipped ->
                     throw new QuorumException.Corrupt(
@@ -374,7 +446,7 @@ public final class FileMetadataHistory implements MetadataHistory, AutoCloseable
     public synchronized void close() {
         try {
             if (activeFile != null) {
-                activeFile.flush();
+                flush();
             }
         } catch (QuorumException e) {
             if (!DiskShortage.isCauseOf(e)) {

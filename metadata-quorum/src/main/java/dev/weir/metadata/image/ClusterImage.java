@@ -119,6 +119,15 @@ public record ClusterImage(
                 offset, activation, features, topics, brokers, other, security, nextProducerId);
     }
 
+    /// Returns this image as if the activation's last batch had the sequence number `seq`.
+    public ClusterImage withLastSeq(long seq) {
+        var other =
+                new ControllerActivationState(
+                        activation.term(), activation.activationId(), seq, activation.timelines());
+        return new ClusterImage(
+                offset, other, features, topics, brokers, configs, security, nextProducerId);
+    }
+
     /// Returns this image with other topics.
     public ClusterImage withTopics(TopicsImage other) {
         return new ClusterImage(

@@ -8,6 +8,7 @@ import dev.weir.metadata.history.FileMetadataHistory;
 import dev.weir.metadata.image.ApplyResult;
 import dev.weir.metadata.image.ImageSnapshotCodec;
 import dev.weir.metadata.log.MetadataLogListener;
+import dev.weir.metadata.record.RemoteLogChanged;
 import dev.weir.metadata.watch.ImagePublisher;
 
 import java.io.IOException;
@@ -50,7 +51,7 @@ final class MetadataLoader implements MetadataLogListener {
         var status =
                 switch (result) {
                     case ApplyResult.Applied applied -> {
-                        ballast.run(() -> history.append(index, term, bytes, applied.image()));
+                        ballast.run(() -> addToHistory(index, term, bytes, applied));
                         recent.add(publisher.image(), index, term, bytes);
                         publisher.publish(applied.image(), applied.delta());
                         yield ApplyStatus.APPLIED;
@@ -84,5 +85,14 @@ final class MetadataLoader implements MetadataLogListener {
     @Override
     public void onLeadershipLost() {
         controller.onLeadershipLost();
+    }
+
+    private void addToHistory(long index, long term, byte[] bytes, ApplyResult.Applied applied) {
+        var records = applied.delta().records();
+        if (RemoteLogChanged.isAllOf(records)) {
+            history.appendRemoteLogChanges(records, applied.image());
+        } else {
+            history.append(index, term, bytes, applied.image());
+        }
     }
 }

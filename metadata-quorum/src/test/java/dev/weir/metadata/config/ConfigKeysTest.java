@@ -128,9 +128,7 @@ class ConfigKeysTest {
                         ConfigKeys.validate(
                                 TOPIC_SCOPE, "leader.replication.throttled.replicas", "0:1,1:2"))
                 .isEmpty();
-        assertThat(ConfigKeys.validate(TOPIC_SCOPE, "remote.storage.enable", "false")).isEmpty();
-        assertThat(ConfigKeys.validate(TOPIC_SCOPE, "remote.storage.enable", "true").orElseThrow())
-                .contains("remote.storage.enable");
+
         assertThat(ConfigKeys.validate(TOPIC_SCOPE, "unclean.leader.election.enable", "true"))
                 .isPresent();
         assertThat(ConfigKeys.validate(TOPIC_SCOPE, "message.timestamp.type", "NoTime"))

@@ -3,6 +3,7 @@ package dev.weir.metadata.image;
 
 import dev.weir.common.DeletionBoundary;
 import dev.weir.common.Endpoint;
+import dev.weir.common.RemoteLogState;
 import dev.weir.common.config.ConfigScope;
 import dev.weir.common.limits.ResourceOwner;
 import dev.weir.common.security.Acl;
@@ -34,6 +35,9 @@ import dev.weir.metadata.record.PartitionCreated;
 import dev.weir.metadata.record.PartitionState;
 import dev.weir.metadata.record.ProducerIdsAllocated;
 import dev.weir.metadata.record.RecordsDeleted;
+import dev.weir.metadata.record.RemoteLogChanged;
+import dev.weir.metadata.record.RemoteLogTombstone;
+import dev.weir.metadata.record.RemoteLogTombstoneRemoved;
 import dev.weir.metadata.record.ReplicasChanged;
 import dev.weir.metadata.record.SecurityRecord;
 import dev.weir.metadata.record.TopicCreated;
@@ -103,7 +107,7 @@ final class RandomMetadataLog {
     }
 
     private List<MetadataRecord> records(ClusterImage base) {
-        return switch (random.nextInt(14)) {
+        return switch (random.nextInt(16)) {
             case 0, 1 -> createTopic();
             case 2 -> changePartition(base).orElseGet(this::createTopic);
             case 3 -> changeTopic(base).orElseGet(this::createTopic);
@@ -114,6 +118,8 @@ final class RandomMetadataLog {
             case 8 -> changeReplicas(base).orElseGet(this::createTopic);
             case 9 -> List.of(membership());
             case 10, 11 -> List.of(security(base.security()));
+            case 13 -> changeRemoteLog(base).orElseGet(this::createTopic);
+            case 14 -> List.of(tombstone(base));
             case 12 -> acknowledgeLoss(base).orElseGet(this::createTopic);
             default ->
                     List.of(new ProducerIdsAllocated(base.nextProducerId(), 1 + random.nextInt(9)));
@@ -270,6 +276,28 @@ final class RandomMetadataLog {
                                             0,
                                             new DeletionBoundary(end, state.leaderEpoch())));
                         });
+    }
+
+    private Optional<List<MetadataRecord>> changeRemoteLog(ClusterImage base) {
+        return someTopic(base)
+                .map(
+                        topic -> {
+                            long version = topic.partitions().getFirst().remoteLog().version() + 1;
+                            var state =
+                                    random.nextBoolean()
+                                            ? RemoteLogState.empty(version)
+                                            : new RemoteLogState(
+                                                    version, 1, random.nextLong(), 2, 9, 0, 70, -1);
+                            return List.of(new RemoteLogChanged(topic.topicId(), 0, state));
+                        });
+    }
+
+    private MetadataRecord tombstone(ClusterImage base) {
+        var id = new UUID(9, random.nextInt(3));
+        return base.topics().tombstones().containsKey(id) && random.nextBoolean()
+                ? new RemoteLogTombstoneRemoved(id)
+                : new RemoteLogTombstone(
+                        id, "gone", ResourceOwner.user("alice"), 7, random.nextInt(3) - 1);
     }
 
     private Optional<List<MetadataRecord>> acknowledgeLoss(ClusterImage base) {

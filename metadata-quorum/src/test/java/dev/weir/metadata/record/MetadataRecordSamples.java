@@ -3,7 +3,9 @@ package dev.weir.metadata.record;
 
 import dev.weir.common.DeletionBoundary;
 import dev.weir.common.Endpoint;
+import dev.weir.common.RemoteLogState;
 import dev.weir.common.config.ConfigScope;
+import dev.weir.common.limits.ResourceOwner;
 import dev.weir.common.security.Acl;
 import dev.weir.common.security.AclOperation;
 import dev.weir.common.security.AclPatternType;
@@ -117,6 +119,9 @@ public final class MetadataRecordSamples {
                 new LossAcknowledged(TOPIC, 3, 7),
                 new SecurityRecord.UserBlocked("alice"),
                 new SecurityRecord.UserUnblocked("bob"),
-                new ReplicaLimitReported(1, 2, 3));
+                new ReplicaLimitReported(1, 2, 3),
+                new RemoteLogChanged(TOPIC, 3, new RemoteLogState(1, 2, 3, 4, 5, 6, 7, -1)),
+                new RemoteLogTombstone(TOPIC, "a", ResourceOwner.UNKNOWN, 9, 5),
+                new RemoteLogTombstoneRemoved(TOPIC));
     }
 }

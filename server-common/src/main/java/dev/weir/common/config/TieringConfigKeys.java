@@ -124,6 +124,12 @@ public final class TieringConfigKeys {
                 || name.equals(REGION.name());
     }
 
+    /// Returns whether only a super user may change the key `name`. Such a key can send the records
+    /// of all topics elsewhere, or prevent the restore of a deleted topic.
+    public static boolean needsSuperUser(String name) {
+        return isLocation(name) || name.equals(DELETE_DELAY_MS.name());
+    }
+
     /// Returns whether a setting needs nodes that support tiered storage. Earlier versions accepted
     /// the topic keys, which have no effect until tiering is enabled.
     public static boolean requiresTiering(String name, String value) {

@@ -204,6 +204,7 @@ public final class MetadataGrpcHandler extends MetadataServiceGrpc.MetadataServi
                             .setSizeBytes(replica.usage().sizeBytes())
                             .setBytesPerSecond(replica.usage().bytesPerSecond());
             replica.usage().lastWriteMs().ifPresent(usage::setLastWriteMs);
+            replica.uploadBacklogBytes().ifPresent(usage::setUploadBacklogBytes);
             response.addReplicas(usage);
         }
         return response.build();

@@ -8,6 +8,7 @@ import dev.weir.broker.foundation.metadata.MetadataSource;
 import dev.weir.broker.foundation.security.AccessControl;
 import dev.weir.broker.foundation.security.Authorizer.Operation;
 import dev.weir.broker.foundation.security.Authorizer.Resource;
+import dev.weir.broker.foundation.security.DeniedResource;
 import dev.weir.broker.foundation.security.RequestContext;
 import dev.weir.broker.foundation.security.RequestedTopic;
 import dev.weir.broker.service.admin.command.CommandSubmitter;
@@ -18,6 +19,7 @@ import dev.weir.common.config.ConfigKeys;
 import dev.weir.common.config.ConfigScope;
 import dev.weir.common.config.GroupConfigKeys;
 import dev.weir.common.config.SchemaConfigKeys;
+import dev.weir.common.config.TieringConfigKeys;
 import dev.weir.common.validation.GroupIdValidator;
 import dev.weir.metadata.config.GroupConfigPolicy;
 import dev.weir.metadata.controller.core.CommandResult.Done;
@@ -41,6 +43,7 @@ public final class ConfigAdminService {
     private final EffectiveConfigs configs;
     private final CommandSubmitter submitter;
     private final GroupConfigShare groupShare;
+    private final RemoteLocationCheck locationCheck;
 
     ConfigAdminService(
             MetadataSource metadata,
@@ -52,6 +55,7 @@ public final class ConfigAdminService {
         this.configs = configs;
         this.submitter = submitter;
         this.groupShare = new GroupConfigShare(access);
+        this.locationCheck = new RemoteLocationCheck(configs.config());
     }
 
     /// The resource that a configuration applies to.
@@ -83,20 +87,23 @@ public final class ConfigAdminService {
     }
 
     /// Returns the effective configuration to a caller that may alter it, for a change that depends
-    /// on the current values. It omits the values that only the schema registry may change.
+    /// on the current values. It omits the values that only the schema registry or a super user may
+    /// change, so that replacing all values keeps them.
     public List<EffectiveConfigValue> valuesToAlter(Scope scope, RequestContext caller) {
         var image = metadata.image();
         return configs
                 .of(image, resolve(image, access, scope, caller, Operation.ALTER_CONFIGS))
                 .stream()
                 .filter(value -> !SchemaConfigKeys.isMaintainedByRegistry(value.name()))
+                .filter(value -> !TieringConfigKeys.needsSuperUser(value.name()))
                 .toList();
     }
 
     /// Alters configuration values atomically. Requires `ALTER_CONFIGS` on the topic or group, or
     /// otherwise on the cluster. For [operational][ConfigKeys#isOperational] keys, `OPERATE` on the
     /// cluster is enough. A group's dead-letter settings also require `WRITE` on its dead-letter
-    /// topic; see [DeadLetterPrincipal].
+    /// topic; see [DeadLetterPrincipal]. The location of tiered storage needs a super user, and is
+    /// probed first, even if the change is only validated.
     ///
     /// A group's filter is compiled on the calling thread, which must not be an event loop.
     ///
@@ -125,7 +132,28 @@ public final class ConfigAdminService {
             return groupShare.addGroup(
                     image, caller, () -> submitter.submit(command, Done.class, caller));
         }
+        if (changes.keySet().stream().anyMatch(TieringConfigKeys::isLocation)) {
+            return checkLocation(resolved, changes, caller)
+                    .thenCompose(_ -> submitter.submit(command, Done.class, caller));
+        }
         return submitter.submit(command, Done.class, caller);
+    }
+
+    /// Validation comes first, and also waits until this node's image is current.
+    private CompletionStage<?> checkLocation(
+            ConfigScope scope, SortedMap<String, Optional<String>> changes, RequestContext caller) {
+        var validation =
+                new ControllerCommand.AlterConfigs(
+                        new ControllerCommand.ConfigTarget.OfScope(scope), changes, true);
+        return submitter
+                .submit(validation, Done.class, caller)
+                .thenCompose(
+                        _ -> {
+                            var image = metadata.image();
+                            return locationCheck.check(
+                                    image.withConfigs(image.configs().with(scope, changes)),
+                                    caller);
+                        });
     }
 
     /// The controller checks only the length, because compiling would delay all other changes.
@@ -150,6 +178,13 @@ public final class ConfigAdminService {
                         && access.allows(caller, Operation.OPERATE, new Resource.Cluster());
         var operation = isOperation ? Operation.OPERATE : Operation.ALTER_CONFIGS;
         var resolved = resolve(metadata.image(), access, scope, caller, operation);
+        keys.stream()
+                .filter(TieringConfigKeys::needsSuperUser)
+                .findFirst()
+                .ifPresent(
+                        key ->
+                                access.requireSuperUser(
+                                        caller, "change " + key, DeniedResource.CLUSTER));
         var maintained = keys.stream().filter(SchemaConfigKeys::isMaintainedByRegistry).findFirst();
         if (maintained.isPresent()) {
             throw new ApiException(

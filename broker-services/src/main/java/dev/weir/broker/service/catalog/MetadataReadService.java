@@ -19,6 +19,7 @@ import dev.weir.common.limits.LimitUsage;
 import dev.weir.metadata.history.ImageLookupResult;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.record.PartitionState;
+import dev.weir.metadata.record.RemoteLogChanged;
 import dev.weir.metadata.watch.ImageWatch;
 import dev.weir.metadata.watch.ImageWatchEvent;
 import dev.weir.replica.core.LogBounds;
@@ -243,7 +244,12 @@ public final class MetadataReadService {
         /// @throws ApiException if the reader has fallen too far behind or may no longer describe
         ///   the cluster, or if the node is stopping
         public Optional<Update> poll() {
-            return images.poll().map(this::update);
+            var event = images.poll();
+            while (event.orElse(null) instanceof ImageWatchEvent.Delta(_, var delta)
+                    && RemoteLogChanged.isAllOf(delta.records())) {
+                event = images.poll();
+            }
+            return event.map(this::update);
         }
 
         private Update update(ImageWatchEvent event) {

@@ -7,6 +7,9 @@ import dev.weir.broker.foundation.security.Authorizer.Operation;
 import dev.weir.broker.foundation.security.RequestContext;
 import dev.weir.broker.foundation.security.RequestedTopic;
 import dev.weir.common.TopicIdPartition;
+import dev.weir.log.segment.SegmentInfo;
+import dev.weir.metadata.config.ConfigResolver;
+import dev.weir.metadata.config.TopicTieringConfig;
 import dev.weir.metadata.image.TopicImage;
 import dev.weir.replica.Partition;
 import dev.weir.replica.storage.PartitionRegistry;
@@ -18,6 +21,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -40,7 +44,11 @@ public record ReplicaDiskUsageService(
         List<Path> directories) {
 
     /// The disk usage of one replica.
-    public record ReplicaUsage(int partition, int nodeId, Partition.Usage usage) {}
+    ///
+    /// @param uploadBacklogBytes the estimated size of the records that await their upload; empty
+    ///   unless the replica leads and its topic uploads to tiered storage
+    public record ReplicaUsage(
+            int partition, int nodeId, Partition.Usage usage, OptionalLong uploadBacklogBytes) {}
 
     /// The combined responses of the nodes.
     ///
@@ -155,16 +163,51 @@ public record ReplicaDiskUsageService(
 
     private CompletableFuture<List<ReplicaUsage>> localUsage(TopicImage topic) {
         var found = new ArrayList<CompletableFuture<Optional<ReplicaUsage>>>();
+        var image = metadata.image();
+        boolean isUploading =
+                TopicTieringConfig.isEnabled(image.configs(), topic.topicId())
+                        && TopicTieringConfig.of(
+                                        new ConfigResolver(image, nodeId, Map.of()),
+                                        topic.topicId())
+                                .isUploading();
         for (int i = 0; i < topic.partitions().size(); i++) {
             var id = new TopicIdPartition(topic.topicId(), i);
-            partitions.find(id).ifPresent(replica -> found.add(usage(id.partition(), replica)));
+            partitions
+                    .find(id)
+                    .ifPresent(replica -> found.add(usage(id.partition(), replica, isUploading)));
         }
         return CompletableFuture.allOf(found.toArray(CompletableFuture<?>[]::new))
                 .thenApply(_ -> found.stream().flatMap(usage -> usage.join().stream()).toList());
     }
 
-    private CompletableFuture<Optional<ReplicaUsage>> usage(int number, Partition replica) {
+    private CompletableFuture<Optional<ReplicaUsage>> usage(
+            int number, Partition replica, boolean isUploading) {
         return replica.usage()
-                .thenApply(found -> found.map(usage -> new ReplicaUsage(number, nodeId, usage)));
+                .thenApply(
+                        found ->
+                                found.map(
+                                        usage ->
+                                                new ReplicaUsage(
+                                                        number,
+                                                        nodeId,
+                                                        usage,
+                                                        isUploading
+                                                                ? backlogBytes(replica, usage)
+                                                                : OptionalLong.empty())));
+    }
+
+    private static OptionalLong backlogBytes(Partition replica, Partition.Usage usage) {
+        var tiers = replica.tierStatus().orElse(null);
+        if (tiers == null) {
+            // A log that has never been used is not opened.
+            return replica.status().leading() && usage.sizeBytes() == 0
+                    ? OptionalLong.of(0)
+                    : OptionalLong.empty();
+        }
+        long uploadedEnd =
+                tiers.remote().isEmpty() ? tiers.localStartOffset() : tiers.remote().endOffset();
+        return OptionalLong.of(
+                SegmentInfo.estimateBytesFrom(
+                        tiers.segments(), Math.max(uploadedEnd, tiers.deletedEndOffset())));
     }
 }

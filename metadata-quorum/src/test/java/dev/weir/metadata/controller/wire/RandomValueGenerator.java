@@ -2,9 +2,12 @@
 package dev.weir.metadata.controller.wire;
 
 import dev.weir.common.DeletionBoundary;
+import dev.weir.common.RemoteLogState;
+import dev.weir.common.TopicIdPartition;
 import dev.weir.common.limits.ResourceOwner;
 import dev.weir.common.security.ScramVerifier;
 import dev.weir.metadata.controller.core.ControllerCommand;
+import dev.weir.metadata.controller.core.RemoteLogCommit;
 import dev.weir.metadata.record.MetadataChangeAuthor;
 import dev.weir.metadata.record.PartitionState;
 
@@ -52,6 +55,25 @@ final class RandomValueGenerator {
         var raw = (Class<?>) type;
         if (raw == PartitionState.class) {
             return partitionState();
+        }
+        if (raw == RemoteLogState.class) {
+            long start = random.nextInt(1_000);
+            return new RemoteLogState(
+                    10 + random.nextInt(90),
+                    random.nextInt(9),
+                    random.nextLong(),
+                    start,
+                    start + random.nextInt(9),
+                    random.nextInt(9) - 1,
+                    random.nextInt(999),
+                    random.nextLong());
+        }
+        if (raw == RemoteLogCommit.class) {
+            return new RemoteLogCommit(
+                    (TopicIdPartition) value(TopicIdPartition.class),
+                    random.nextInt(9),
+                    random.nextInt(9),
+                    (RemoteLogState) value(RemoteLogState.class));
         }
         if (raw == ControllerCommand.Attributed.class) {
             var command = value(ControllerCommand.DeleteTopic.class);
@@ -167,6 +189,7 @@ final class RandomValueGenerator {
                 .uncleanEpoch(random.nextInt(leaderEpoch + 1))
                 .reopenedEpoch(random.nextInt(leaderEpoch + 1))
                 .deleted((DeletionBoundary) value(DeletionBoundary.class))
+                .remoteLog((RemoteLogState) value(RemoteLogState.class))
                 .acknowledgedUncleanEpoch(random.nextInt(leaderEpoch + 1))
                 .build();
     }

@@ -12,12 +12,19 @@ import java.util.Optional;
 ///
 /// @param retention the limits that become stricter; the others are unlimited
 /// @param compacts whether additional records become subject to compaction
+/// @param deletesRemoteLog whether tiering is disabled
 public record RetentionImpactQuery(
-        TopicIdPartition partition, RetentionPolicy retention, boolean compacts) {
+        TopicIdPartition partition,
+        RetentionPolicy retention,
+        boolean compacts,
+        boolean deletesRemoteLog) {
 
     /// Returns the query for a change of settings, or empty if they become no stricter.
     public static Optional<RetentionImpactQuery> of(
-            TopicIdPartition partition, LogConfig before, LogConfig after) {
+            TopicIdPartition partition,
+            LogConfig before,
+            LogConfig after,
+            boolean deletesRemoteLog) {
         var retention =
                 new RetentionPolicy(
                         ifStricter(before.retention().ageMs(), after.retention().ageMs()),
@@ -26,9 +33,10 @@ public record RetentionImpactQuery(
                 after.compaction().isEnabled()
                         && (!before.compaction().isEnabled()
                                 || after.compaction().minLagMs() < before.compaction().minLagMs());
-        return retention.equals(RetentionPolicy.FOREVER) && !compacts
+        return retention.equals(RetentionPolicy.FOREVER) && !compacts && !deletesRemoteLog
                 ? Optional.empty()
-                : Optional.of(new RetentionImpactQuery(partition, retention, compacts));
+                : Optional.of(
+                        new RetentionImpactQuery(partition, retention, compacts, deletesRemoteLog));
     }
 
     private static long ifStricter(long before, long after) {

@@ -8,6 +8,7 @@ import dev.weir.broker.foundation.security.RequestContext;
 import dev.weir.broker.service.admin.model.RetentionImpactEstimate;
 import dev.weir.broker.service.admin.model.RetentionImpactQuery;
 import dev.weir.broker.service.admin.wire.NodeStorageCodec;
+import dev.weir.common.RemoteLogState;
 import dev.weir.log.segment.SegmentInfo;
 import dev.weir.replica.ListOffsetsOutcome;
 import dev.weir.replica.core.IsolationLevel;
@@ -69,7 +70,16 @@ public record NodeStorageService(
             return CompletableFuture.completedFuture(Optional.empty());
         }
         var status = partition.status();
-        if (status.leading() && !partition.isUnopened() && status.logEndOffset() == 0) {
+        var remote =
+                metadata.image()
+                        .topics()
+                        .partition(query.partition())
+                        .map(state -> state.remoteLog())
+                        .orElse(RemoteLogState.NONE);
+        if (status.leading()
+                && !partition.isUnopened()
+                && status.logEndOffset() == 0
+                && remote.isEmpty()) {
             // This avoids opening logs that have never been used.
             return CompletableFuture.completedFuture(Optional.of(RetentionImpactEstimate.NONE));
         }
@@ -85,7 +95,7 @@ public record NodeStorageService(
                 partition.segments(),
                 (outcome, segments) ->
                         outcome instanceof ListOffsetsOutcome.Found found
-                                ? segments.map(all -> estimate(query, found, all, nowMs))
+                                ? segments.map(all -> estimate(query, found, all, remote, nowMs))
                                 : Optional.empty());
     }
 
@@ -93,6 +103,7 @@ public record NodeStorageService(
             RetentionImpactQuery query,
             ListOffsetsOutcome.Found firstUnexpired,
             List<SegmentInfo> segments,
+            RemoteLogState remote,
             long nowMs) {
         long start = firstUnexpired.logStartOffset();
         long deletedEnd = start;
@@ -102,6 +113,16 @@ public record NodeStorageService(
                 deletedEnd = segment.endOffset();
                 bytes += segment.sizeBytes();
             }
+        }
+        if (!remote.isEmpty()) {
+            var impact = new RemoteRetentionImpact(remote, segments);
+            // Records in both tiers count once.
+            long remoteEnd =
+                    deletedEnd > start
+                            ? impact.localStartOffset()
+                            : impact.deletedEndOffset(query, firstUnexpired.offset());
+            bytes += impact.sizeBytes(start, remoteEnd);
+            deletedEnd = Math.max(deletedEnd, remoteEnd);
         }
         long expiredEnd = Math.max(deletedEnd, firstUnexpired.offset());
         long end =

@@ -16,6 +16,7 @@ import dev.weir.broker.service.admin.command.CommittedCommandResult;
 import dev.weir.broker.service.admin.model.DeletionPlan;
 import dev.weir.common.config.ConfigKeys;
 import dev.weir.common.config.ConfigScope;
+import dev.weir.common.config.TieringConfigKeys;
 import dev.weir.metadata.controller.core.CommandResult;
 import dev.weir.time.Clock;
 
@@ -39,8 +40,11 @@ public final class RetentionChangeGuard {
     private static final long PLAN_TIMEOUT_MS = 10_000;
     private static final Set<String> RETENTION_KEYS =
             Set.of(
-                    ConfigKeys.RETENTION_MS.name(), ConfigKeys.RETENTION_BYTES.name(),
-                    ConfigKeys.CLEANUP_POLICY.name(), ConfigKeys.MIN_COMPACTION_LAG_MS.name());
+                    ConfigKeys.RETENTION_MS.name(),
+                    ConfigKeys.RETENTION_BYTES.name(),
+                    ConfigKeys.CLEANUP_POLICY.name(),
+                    ConfigKeys.MIN_COMPACTION_LAG_MS.name(),
+                    TieringConfigKeys.ENABLE.name());
 
     private final MetadataSource metadata;
     private final AccessControl access;

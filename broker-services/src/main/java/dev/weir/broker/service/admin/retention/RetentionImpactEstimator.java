@@ -11,8 +11,8 @@ import dev.weir.broker.service.admin.model.RetentionImpactQuery;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.common.config.ConfigScope;
 import dev.weir.log.LogConfig;
+import dev.weir.metadata.config.TopicTieringConfig;
 import dev.weir.metadata.image.ClusterImage;
-import dev.weir.metadata.image.ConfigsImage;
 import dev.weir.time.Clock;
 
 import java.util.ArrayList;
@@ -56,10 +56,16 @@ record RetentionImpactEstimator(
             var topic = before.topics().topic(topicId).orElseThrow();
             var oldConfig = logConfig(before, topicId);
             var newConfig = logConfig(after, topicId);
+            boolean deletesRemoteLog =
+                    TopicTieringConfig.isEnabled(before.configs(), topicId)
+                            && !TopicTieringConfig.isEnabled(after.configs(), topicId);
 
             for (int partition = 0; partition < topic.partitions().size(); partition++) {
                 RetentionImpactQuery.of(
-                                new TopicIdPartition(topicId, partition), oldConfig, newConfig)
+                                new TopicIdPartition(topicId, partition),
+                                oldConfig,
+                                newConfig,
+                                deletesRemoteLog)
                         .ifPresent(queries::add);
             }
         }
@@ -150,13 +156,6 @@ record RetentionImpactEstimator(
 
     static ClusterImage withConfigChanges(
             ClusterImage image, ConfigScope scope, Map<String, Optional<String>> changes) {
-        var values = image.configs().of(scope);
-        for (var change : changes.entrySet()) {
-            values =
-                    change.getValue().isPresent()
-                            ? values.plus(change.getKey(), change.getValue().get())
-                            : values.minus(change.getKey());
-        }
-        return image.withConfigs(new ConfigsImage(image.configs().byScope().plus(scope, values)));
+        return image.withConfigs(image.configs().with(scope, changes));
     }
 }

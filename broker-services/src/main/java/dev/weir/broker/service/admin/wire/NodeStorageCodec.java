@@ -103,6 +103,7 @@ public final class NodeStorageCodec {
                 .setRetentionMs(query.retention().ageMs())
                 .setRetentionBytes(query.retention().bytes())
                 .setCompacts(query.compacts())
+                .setDeletesRemoteLog(query.deletesRemoteLog())
                 .build();
     }
 
@@ -111,6 +112,7 @@ public final class NodeStorageCodec {
                 TopicIdPartition.validated(
                         TopicRefs.id(message.getTopicId()), message.getPartition()),
                 new RetentionPolicy(message.getRetentionMs(), message.getRetentionBytes()),
-                message.getCompacts());
+                message.getCompacts(),
+                message.getDeletesRemoteLog());
     }
 }

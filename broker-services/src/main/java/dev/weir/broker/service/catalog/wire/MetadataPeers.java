@@ -129,7 +129,10 @@ public record MetadataPeers(PeerClient peers) {
         return new ReplicaUsage(
                 usage.getPartition(),
                 usage.getNodeId(),
-                new Partition.Usage(usage.getSizeBytes(), usage.getBytesPerSecond(), lastWriteMs));
+                new Partition.Usage(usage.getSizeBytes(), usage.getBytesPerSecond(), lastWriteMs),
+                usage.hasUploadBacklogBytes()
+                        ? OptionalLong.of(usage.getUploadBacklogBytes())
+                        : OptionalLong.empty());
     }
 
     private <Q, R, A> CompletableFuture<Optional<A>> call(
