@@ -30,13 +30,18 @@ record ConsoleFixture(
         ProcessCluster cluster, WeirClient client, ConsolePage page, int port, int metricsPort)
         implements AutoCloseable {
 
-    static ConsoleFixture start(Path directory, int nodes) {
+    static ConsoleFixture start(Path directory, int nodes, String... firstNodeSettings) {
         int port = FreePorts.next();
         int metricsPort = FreePorts.next();
         var lines =
                 "console.address=127.0.0.1:%d\nconsole.allowed.hosts=ops.example\nmetrics.address=127.0.0.1:%d"
                         .formatted(port, metricsPort);
-        var cluster = ProcessCluster.start(directory, nodes, ConsolePage.firstNodeWith(lines));
+        var cluster =
+                ProcessCluster.start(
+                        directory,
+                        nodes,
+                        ConsolePage.firstNodeWith(
+                                lines + "\n" + String.join("\n", firstNodeSettings)));
         return new ConsoleFixture(
                 cluster,
                 cluster.connect(),

@@ -105,6 +105,11 @@ class DataDirectoryIT {
         try (var node = new SecureNodeProcess(directory, WeirBinary.FILE)) {
             archive.unpack(node.process().dataDir());
             assertNeedsReplayAndHasSnapshot(node.process().dataDir());
+            boolean isTiered = archive.featureLevel() >= FeatureLevels.TIERED_STORAGE_LEVEL;
+            if (isTiered) {
+                var bucket = DataDirectoryWriter.BUCKET;
+                Files.move(node.process().dataDir().resolve(bucket), directory.resolve(bucket));
+            }
 
             node.start();
 
@@ -135,9 +140,19 @@ class DataDirectoryIT {
                 if (archive.featureLevel() >= FeatureLevels.SCHEMA_REGISTRY_LEVEL) {
                     assertSchemas(client.schemas());
                 }
+                if (isTiered) {
+                    assertTieredTopic(node);
+                }
                 assertSecurityMetadata(admin);
                 assertLoginsAndAcls(node);
             }
+        }
+    }
+
+    private static void assertTieredTopic(SecureNodeProcess node) {
+        try (var consumer = node.kafkaConsumer(Map.of())) {
+            assertThat(read(consumer, "tiered"))
+                    .containsExactly("0 key=before the snapshot", "1 key=after the snapshot");
         }
     }
 

@@ -78,6 +78,11 @@ final class DataDirectoryWriter {
     static final String GROUP_FILTER = "key == 'gzip'";
     static final String SHARE_GROUP = "queue";
 
+    /// The object store's directory in the node's home. It is archived with the data directory.
+    static final String BUCKET = "bucket";
+
+    private static final Map<String, String> TIERED =
+            Map.of("remote.storage.enable", "true", "local.retention.ms", "1");
     private static final String SUBJECT = "orders-value";
     private static final Duration POLL_TIMEOUT = Duration.ofMillis(100);
 
@@ -96,6 +101,7 @@ final class DataDirectoryWriter {
             node.process().format("--new-cluster");
             var archive = new DataDirectoryArchive(archives, writer.runUntilShutdown());
             writer.runUntilPowerLoss();
+            Files.move(home.resolve(BUCKET), node.process().dataDir().resolve(BUCKET));
             archive.pack(node.process().dataDir());
             return archive;
         }
@@ -116,6 +122,7 @@ final class DataDirectoryWriter {
             addUser(client, "alice", List.of(ALICE_READS_ORDERS));
             writeCompactedTopic(client);
             writeSchemas(client);
+            writeTieredTopic(client);
             createTopic(client, "orders", Map.of());
             for (var codec : CODECS) {
                 try (var producer = node.kafkaProducer(Map.of("compression.type", codec))) {
@@ -139,6 +146,9 @@ final class DataDirectoryWriter {
             createTopic(client, "payments", Map.of());
             createTopic(client, "outbox", Map.of());
             commitInGrpcGroup(client);
+            createTopic(client, "deleted", TIERED);
+            client.admin().deleteTopic("deleted");
+            upload(client, "after the snapshot");
         }
         var open = new ArrayList<>(List.of(writeTransactions()));
         open.addAll(writeOverlappingOffsets());
@@ -212,6 +222,37 @@ final class DataDirectoryWriter {
             send(producer, "settings", "b", "only");
             send(producer, "settings", "a", "latest");
         }
+    }
+
+    /// The URL is relative to the node's working directory, so that the archive works anywhere.
+    private void writeTieredTopic(WeirClient client) throws Exception {
+        client.admin()
+                .alterConfigs(
+                        new ConfigResource.Cluster(),
+                        Map.of(
+                                "remote.storage.url",
+                                "file:///proc/self/cwd/" + BUCKET,
+                                "remote.log.upload.interval.ms",
+                                "1",
+                                "remote.log.delete.delay.ms",
+                                String.valueOf(Long.MAX_VALUE)),
+                        List.of());
+        createTopic(client, "tiered", TIERED);
+        upload(client, "before the snapshot");
+    }
+
+    private void upload(WeirClient client, String value) throws Exception {
+        try (var producer = node.kafkaProducer(Map.of())) {
+            send(producer, "tiered", "key", value);
+        }
+        await("the record is only in the bucket")
+                .until(
+                        () ->
+                                client.admin()
+                                                .describeReplicas("tiered")
+                                                .getReplicas(0)
+                                                .getSizeBytes()
+                                        == 0);
     }
 
     private void commitInClassicGroup() {

@@ -35,7 +35,7 @@ final class SecureNodeProcess implements AutoCloseable {
     private final Map<String, Object> kafkaConnection;
     private final Map<String, Object> kafkaAdmin;
 
-    /// Writes the node's configuration and certificates into `home`.
+    /// Writes the node's configuration and certificates into `home`, its working directory.
     SecureNodeProcess(Path home, Path binary) throws IOException {
         var certificates = new TestCertificates();
         certificates.node(home.resolve("tls"), 1);
@@ -50,12 +50,16 @@ final class SecureNodeProcess implements AutoCloseable {
                         data.dir=data
                         tls.dir=tls
                         console.enable=false
+                        remote.storage.file.enable=true
                         listen.address=127.0.0.1:%d
                         quorum.listen.address=127.0.0.1:%d
                         internal.listen.address=127.0.0.1:%d
                         """
                                 .formatted(port, quorumPort, FreePorts.next()));
-        process = new ClusterNodeProcess(1, "127.0.0.1", port, config, List.of(), binary);
+        var inHome = List.of("env", "-C", home.toString());
+        process =
+                new ClusterNodeProcess(
+                        1, "127.0.0.1", port, config, inHome, binary.toAbsolutePath());
         kafkaConnection =
                 Map.of(
                         "bootstrap.servers", process.address(),

@@ -25,7 +25,7 @@ import java.util.List;
 import java.util.Map;
 
 /// Tests the checks that a node makes before it accepts a location for tiered storage.
-@Tag("long")
+@Tag("tiered-storage")
 class RemoteLocationTest {
 
     private static final ConfigResource CLUSTER = new ConfigResource.Cluster();

@@ -48,7 +48,9 @@ final class DynamicConfigKeys {
                                     key.unit().isEmpty() ? "-" : key.unit(),
                                     key.isDefaultDerived()
                                             ? key.defaultText()
-                                            : "`" + key.defaultText() + "`",
+                                            : key.defaultText().isEmpty()
+                                                    ? "-"
+                                                    : "`" + key.defaultText() + "`",
                                     key.describeValidValues(),
                                     String.join(", ", levels),
                                     key.doc()));
