@@ -1,0 +1,37 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.remote.core;
+
+import dev.weir.remote.format.DataObjectBuilder;
+import dev.weir.remote.format.ManifestPage;
+
+/// The sizes and delays with which a leader maintains a remote log. Tests use small ones.
+///
+/// @param objectBytes the size at which a data object is complete; its last batch may exceed it
+/// @param objectsPerCommit the most entries that one version adds
+/// @param delayMs the unit of all delays. It is the shortest time between two uploads that only local
+///   retention asks for.
+public record RemoteLogLimits(int objectBytes, int chunkBytes, int pageEntries, int objectsPerCommit, long delayMs) {
+
+    /// The size of a data object on a node that has enough memory.
+    public static final int MAX_OBJECT_BYTES = 32 << 20;
+
+    /// Returns the limits of a node.
+    public static RemoteLogLimits of(int objectBytes) {
+        return new RemoteLogLimits(objectBytes, DataObjectBuilder.CHUNK_BYTES, ManifestPage.MAX_ENTRIES, 4, 5_000);
+    }
+
+    /// Returns how long objects that a commit has dropped remain for reads in progress.
+    public long readerGraceMs() {
+        return 3 * delayMs;
+    }
+
+    /// Returns how long a batch must be unreadable before it counts as lost.
+    public long repairGraceMs() {
+        return 12 * delayMs;
+    }
+
+    /// Returns the delay after a number of consecutive failures, which is at least 1.
+    public long backoffMs(int failures) {
+        return Math.min(2 * delayMs, Math.max(1, delayMs / 20) << Math.min(failures - 1, 10));
+    }
+}

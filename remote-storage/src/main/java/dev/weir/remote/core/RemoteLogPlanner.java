@@ -1,0 +1,279 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.remote.core;
+
+import dev.weir.remote.format.DataEntry;
+import java.util.List;
+import java.util.stream.LongStream;
+import dev.weir.remote.format.Manifest;
+import dev.weir.remote.format.ManifestRange;
+import dev.weir.remote.format.ManifestTopic;
+import org.jspecify.annotations.Nullable;
+import dev.weir.remote.format.ObjectId;
+import dev.weir.remote.format.ObjectName;
+import java.util.Optional;
+import dev.weir.common.RemoteLogState;
+
+import dev.weir.remote.core.AdoptionRule.Verdict;
+
+/// Decides, for one partition and one leader epoch, which [RemoteLogJob] runs next and which state
+/// the leader proposes to the controller. Not thread-safe.
+///
+/// A version goes through three steps. Its data objects are uploaded, which gives a [Change]. Its
+/// manifest is written, which gives a proposal. Then the metadata shows a new version. Each step is
+/// retried with the same content, and both are discarded when the version changes. An epoch thus has
+/// at most one manifest for a version, and never reuses an uncommitted object for a later one.
+public final class RemoteLogPlanner {
+
+    /// Bounds the effect of a jump of the wall clock.
+    private static final long MAX_CHECK_INTERVAL_MS = 10 * 60_000;
+
+    /// The difference between the committed manifest and the next one.
+    ///
+    /// @param id the next manifest
+    public record Change(ObjectId id, ManifestTopic topic, long startOffset, List<DataEntry> added) {}
+
+    /// What retention needs to know of a manifest, which is too large to keep for every partition.
+    ///
+    /// @param first the oldest entry, or its page if that is unreadable
+    /// @param hiddenEndOffset the deletion that the manifest already reflects
+    public record Head(ManifestRange first, long hiddenEndOffset) {}
+
+    /// @param head null for an empty state and for an adoption
+    /// @param dropped the objects that the commit turns into garbage; empty if they are not known
+    private record Proposal(RemoteLogState state, @Nullable Head head, Optional<List<ObjectName>> dropped, boolean isAdoption) {}
+
+    private final RemoteLogLimits limits;
+    private final UploadSchedule uploads;
+    private final CleanupSchedule cleanup;
+    private final long electedMs;
+
+    private long firstVersion;
+    private long version;
+    private boolean isVerified;
+    private boolean hasLeftovers;
+    private boolean wasCleanupLast;
+    private @Nullable Head head;
+    private @Nullable Change change;
+    private @Nullable Proposal proposal;
+    private Verdict.@Nullable Conflict conflict;
+    private @Nullable JobFailure updateFailure;
+    private @Nullable JobFailure cleanupFailure;
+    private Optional<LostOffsets> lost = Optional.empty();
+
+    public RemoteLogPlanner(RemoteLogLimits limits, RemoteLogFacts facts) {
+        this.limits = limits;
+        uploads = new UploadSchedule(limits, facts);
+        cleanup = new CleanupSchedule(limits, facts.nowMs());
+        electedMs = facts.nowMs();
+        version = facts.remote().version();
+        firstVersion = version;
+    }
+
+    /// Returns the job that is due. Must not be called while one runs.
+    public Optional<RemoteLogJob> nextJob(RemoteLogFacts facts) {
+        if (facts.remote().version() > version) {
+            onNewVersion(facts);
+        }
+        long nowMs = facts.nowMs();
+        if (facts.remote().version() < version || proposal(facts).isPresent()) {
+            return Optional.empty();
+        }
+        boolean mayUpdate = retryMs(updateFailure) <= nowMs;
+        if (!isVerified || change != null) {
+            return mayUpdate ? Optional.of(isVerified ? RemoteLogJob.UPDATE : RemoteLogJob.VERIFY) : Optional.empty();
+        }
+        boolean isUploadDue = isUploadDue(facts);
+        boolean isManifestDue = hasLeftovers || facts.hasGap() || isRetentionDue(facts);
+        if (!isUploadDue && !isManifestDue) {
+            updateFailure = null;
+        }
+        boolean isUpdateDue = mayUpdate && (isManifestDue || (isUploadDue && !facts.isThrottled()));
+        // Updates and cleanups take turns, so that neither starves the other.
+        if (cleanupMs() <= nowMs && !(isUpdateDue && wasCleanupLast)) {
+            return Optional.of(cleanup.collectionMs() <= nowMs ? RemoteLogJob.COLLECT : RemoteLogJob.DELETE);
+        }
+        return isUpdateDue ? Optional.of(RemoteLogJob.UPDATE) : Optional.empty();
+    }
+
+    /// Returns the state that should replace `facts.remote()`. May be called while a job runs.
+    public Optional<RemoteLogState> proposal(RemoteLogFacts facts) {
+        var remote = facts.remote();
+        if (remote.version() != version) {
+            return Optional.empty();
+        }
+        if (proposal == null) {
+            return mayEmpty(facts) ? Optional.of(RemoteLogState.empty(version + 1)) : Optional.empty();
+        }
+        // Records may have been deleted during the upload, and must not become readable again.
+        var next = proposal.state();
+        long start = Math.max(next.startOffset(), facts.hiddenEndOffset());
+        if (remote.isEmpty() && !proposal.isAdoption()) {
+            start = Math.max(start, facts.local().startOffset());
+        }
+        return Optional.of(start >= next.endOffset() ? RemoteLogState.empty(next.version())
+                : new RemoteLogState(next.version(), next.manifestEpoch(), next.manifestRandom(), start, next.endOffset(), next.lastLeaderEpoch(), next.sizeBytes(), next.maxTimestampMs()));
+    }
+
+    /// Emptying the remote log needs no store, so that deleted and expired records leave the disks
+    /// during an outage. It deletes no object, but waits for the verification if that is possible.
+    private boolean mayEmpty(RemoteLogFacts facts) {
+        boolean hasVerdict = isVerified || conflict != null;
+        if (facts.remote().isEmpty() || (!hasVerdict && (facts.hasGap() || facts.nowMs() - electedMs < 2 * limits.delayMs()))) {
+            return false;
+        }
+        if (facts.local().deletedEndOffset() >= facts.remote().endOffset() && !facts.hasGap()) {
+            return true;
+        }
+        return (conflict == null || !conflict.hasNewerHistory()) && RemoteRetention.blocksLocalRetention(facts);
+    }
+
+    /// Returns the monotonic time at which a job or proposal can become due if the facts do not change.
+    public long nextCheckMs(RemoteLogFacts facts) {
+        long nowMs = facts.nowMs();
+        var retention = facts.settings().totalRetention();
+        var timestamps = LongStream.concat(
+                LongStream.of(head == null ? -1 : head.first().retentionTimestampMs(), facts.remote().maxTimestampMs()),
+                facts.local().segments().stream().mapToLong(LocalLogView.Segment::maxTimestampMs));
+        long maxWaitMs = facts.mayExpire() ? MAX_CHECK_INTERVAL_MS : limits.delayMs();
+        return LongStream.concat(
+                        timestamps.map(each -> nowMs + Math.min(retention.expiryMs(each) - facts.wallMs(), maxWaitMs)),
+                        LongStream.of(uploads.dueMs(facts), retryMs(updateFailure), cleanupMs()))
+                .filter(each -> each > nowMs).reduce(nowMs + maxWaitMs, Math::min);
+    }
+
+    /// Returns whether records should be uploaded now, apart from the rate limit and from failures.
+    public boolean isUploadDue(RemoteLogFacts facts) {
+        return uploads.dueMs(facts) <= facts.nowMs();
+    }
+
+    private boolean isRetentionDue(RemoteLogFacts facts) {
+        return !facts.remote().isEmpty() && (head == null || facts.hiddenEndOffset() > head.hiddenEndOffset() || RemoteRetention.isExpired(facts, head.first(), facts.remote().sizeBytes()));
+    }
+
+    private long cleanupMs() {
+        return Math.max(retryMs(cleanupFailure), Math.min(cleanup.collectionMs(), cleanup.deletionMs()));
+    }
+
+    private static long retryMs(@Nullable JobFailure failure) {
+        return failure == null ? Long.MIN_VALUE : failure.retryMs();
+    }
+
+    private void onNewVersion(RemoteLogFacts facts) {
+        var remote = facts.remote();
+        var proposed = proposal;
+        head = null;
+        if (proposed != null && !remote.isEmpty() && remote.version() == proposed.state().version() && remote.manifestRandom() == proposed.state().manifestRandom()) {
+            head = proposed.head();
+            proposed.dropped().ifPresentOrElse(names -> cleanup.onDropped(names, facts.nowMs()), () -> cleanup.collectSoon(facts.nowMs()));
+        } else {
+            cleanup.collectSoon(facts.nowMs());
+        }
+        if (hasLeftovers || lost.filter(each -> each.endOffset() <= remote.startOffset()).isPresent()) {
+            cleanup.collectSoon(facts.nowMs());
+        }
+        if (!isVerified || remote.version() > version + 1) {
+            firstVersion = remote.version();
+        }
+        version = remote.version();
+        change = null;
+        proposal = null;
+        hasLeftovers = false;
+    }
+
+    /// Returns the version that this leader found or last adopted.
+    public long firstVersion() {
+        return firstVersion;
+    }
+
+    /// Returns whether uncommitted objects wait for a new version, which makes them garbage.
+    public boolean hasLeftovers() {
+        return hasLeftovers;
+    }
+
+    /// Returns the change whose manifest may have been written in part.
+    public Optional<Change> change() {
+        return Optional.ofNullable(change);
+    }
+
+    /// Removes and returns the objects for a [RemoteLogJob#DELETE].
+    public List<ObjectName> takeDropped(long nowMs) {
+        return cleanup.takeDue(nowMs);
+    }
+
+    public RemoteLogStatus status() {
+        return new RemoteLogStatus(isVerified, Optional.ofNullable(conflict).map(Verdict.Conflict::reason), Optional.ofNullable(updateFailure), Optional.ofNullable(cleanupFailure), lost);
+    }
+
+    /// Records the result of comparing the store with the committed state.
+    public void onVerdict(Verdict verdict) {
+        isVerified = verdict instanceof Verdict.Current;
+        conflict = verdict instanceof Verdict.Conflict found ? found : null;
+        if (verdict instanceof Verdict.Adopt(var manifest)) {
+            proposal = new Proposal(stateOf(manifest), null, Optional.empty(), true);
+        }
+    }
+
+    /// Records that the committed manifest has disappeared, so that the leader verifies again.
+    public void onManifestUnreadable() {
+        isVerified = false;
+    }
+
+    /// Records the head of the committed manifest.
+    public void onHead(Head committed) {
+        head = committed;
+    }
+
+    /// Records the end of the uploaded batches, and whether these were all that `facts` has.
+    public void onUploaded(RemoteLogFacts facts, long endOffset, boolean isComplete) {
+        uploads.onUploaded(facts, endOffset, isComplete);
+    }
+
+    /// Fixes the content of the next version, before its manifest is written.
+    public void onChange(Change next, long nowMs) {
+        change = next;
+        if (next.added().stream().anyMatch(DataEntry::isLost)) {
+            cleanup.collectSoon(nowMs);
+        }
+    }
+
+    /// Records that a manifest and all its objects are stored.
+    ///
+    /// @param dropped the objects that only the committed version refers to, if they are known
+    public void onManifestWritten(Manifest manifest, Head nextHead, Optional<List<ObjectName>> dropped) {
+        proposal = new Proposal(stateOf(manifest), nextHead, dropped, false);
+    }
+
+    /// Records that the next version has no records.
+    public void onEmptied() {
+        proposal = new Proposal(RemoteLogState.empty(version + 1), null, Optional.empty(), false);
+    }
+
+    /// Records a complete collection.
+    ///
+    /// @param foundLeftovers whether there are objects for the next version
+    public void onCollected(int objectCount, boolean foundLeftovers, Optional<LostOffsets> unreadable, long nowMs) {
+        hasLeftovers = foundLeftovers;
+        lost = unreadable;
+        cleanup.onCollected(objectCount, unreadable.filter(LostOffsets::isRecoverable).isPresent(), nowMs);
+    }
+
+    /// Records a failed request, which may leave an orphan.
+    public void onRequestFailed(long nowMs) {
+        cleanup.suspectOrphans(nowMs);
+    }
+
+    /// Records the end of a job. A conflict is checked again like a failure.
+    public void onJobEnded(RemoteLogJob job, Optional<String> error, long nowMs) {
+        wasCleanupLast = job.isCleanup();
+        if (job.isCleanup()) {
+            cleanupFailure = error.map(reason -> JobFailure.after(cleanupFailure, reason, limits, nowMs)).orElse(null);
+        } else {
+            updateFailure = error.or(() -> status().conflict()).map(reason -> JobFailure.after(updateFailure, reason, limits, nowMs)).orElse(null);
+        }
+    }
+
+    private static RemoteLogState stateOf(Manifest manifest) {
+        var id = manifest.id();
+        return new RemoteLogState(id.version(), id.leaderEpoch(), id.random(), manifest.startOffset(), manifest.endOffset(), manifest.lastLeaderEpoch(), manifest.sizeBytes(), manifest.maxTimestampMs());
+    }
+}

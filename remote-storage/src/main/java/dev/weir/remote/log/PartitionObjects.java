@@ -1,0 +1,115 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.remote.log;
+
+import java.nio.ByteBuffer;
+import dev.weir.remote.format.Chunk;
+import dev.weir.remote.format.ChunkIndex;
+import java.util.function.Consumer;
+import dev.weir.remote.format.DataEntry;
+import dev.weir.remote.format.DataObject;
+import java.util.List;
+import dev.weir.remote.format.Manifest;
+import dev.weir.remote.format.ManifestPage;
+import dev.weir.remote.format.ManifestRange;
+import dev.weir.remote.format.ObjectId;
+import dev.weir.remote.format.ObjectKind;
+import dev.weir.remote.format.ObjectName;
+import dev.weir.remote.store.ObjectStore;
+import dev.weir.remote.store.ObjectStoreException;
+import java.util.Optional;
+import dev.weir.remote.format.PageSummary;
+import dev.weir.remote.format.PartitionKeys;
+import java.util.function.Predicate;
+import dev.weir.remote.format.RemoteFormatException;
+import java.util.function.Supplier;
+
+/// Reads and writes the objects of one partition during one job. It keeps the last page that it has
+/// read. Not thread-safe.
+final class PartitionObjects {
+
+    private final ObjectStore store;
+    private final PartitionKeys keys;
+    private Optional<ManifestPage> lastPage = Optional.empty();
+
+    PartitionObjects(ObjectStore store, PartitionKeys keys) {
+        this.store = store;
+        this.keys = keys;
+    }
+
+    /// Returns a manifest, or empty if it is missing or corrupt.
+    Optional<Manifest> manifest(ObjectId id) {
+        return ifIntact(() -> Manifest.decode(id, store.get(keys.key(ObjectKind.MANIFEST, id), Manifest.MAX_BYTES)));
+    }
+
+    /// Returns a page, or empty if it is missing or corrupt.
+    Optional<ManifestPage> page(PageSummary summary) {
+        if (lastPage.filter(page -> page.id().equals(summary.id())).isEmpty()) {
+            lastPage = ifIntact(() -> ManifestPage.decode(summary.id(), store.get(key(summary.object()), ManifestPage.MAX_BYTES)));
+        }
+        return lastPage;
+    }
+
+    /// Returns the unexpired entries of a range, or none if it is a page that is missing or corrupt.
+    List<DataEntry> entries(ManifestRange range) {
+        return switch (range) {
+            case DataEntry entry -> List.of(entry);
+            case PageSummary summary -> page(summary).map(page -> page.entriesFrom(summary.startOffset())).orElse(List.of());
+        };
+    }
+
+    /// Returns the last chunk of a data object, or empty if it is missing or corrupt.
+    Optional<Chunk> lastChunk(DataEntry entry) {
+        var key = keys.key(ObjectKind.DATA, entry.id());
+        return ifIntact(() -> {
+            var last = ChunkIndex.decode(entry, store.getRange(key, entry.indexPosition(), entry.indexBytes())).chunks().getLast();
+            return Chunk.decode(last, ByteBuffer.wrap(store.getRange(key, last.position(), last.lengthBytes())));
+        });
+    }
+
+    void forEachManifest(Consumer<ObjectId> action) {
+        store.forEach(keys.prefix(ObjectKind.MANIFEST), object -> keys.parse(object.key()).map(ObjectName::id).ifPresent(action));
+    }
+
+    /// Lists the partition's objects until `visitor` returns false. Skips keys that are not Weir's.
+    ///
+    /// @return whether the listing is complete
+    boolean listWhile(Predicate<ObjectName> visitor) {
+        Optional<String> continuation = Optional.empty();
+        do {
+            var listing = store.list(keys.prefix(), continuation);
+            for (var object : listing.objects()) {
+                if (!keys.parse(object.key()).map(visitor::test).orElse(true)) {
+                    return false;
+                }
+            }
+            continuation = listing.continuation();
+        } while (continuation.isPresent());
+        return true;
+    }
+
+    void put(DataObject object) {
+        store.put(keys.key(ObjectKind.DATA, object.entry().id()), object.content());
+    }
+
+    /// Writes the manifest last, so that one in the store is complete.
+    void put(Manifest.Paginated next) {
+        next.newPages().forEach(page -> store.put(keys.key(ObjectKind.PAGE, page.id()), page.encode()));
+        store.put(keys.key(ObjectKind.MANIFEST, next.manifest().id()), next.manifest().encode());
+    }
+
+    void delete(ObjectName name) {
+        store.delete(key(name));
+    }
+
+    String key(ObjectName name) {
+        return keys.key(name);
+    }
+
+    private static <T> Optional<T> ifIntact(Supplier<T> read) {
+        try {
+            return Optional.of(read.get());
+        } catch (ObjectStoreException.NotFound | ObjectStoreException.WrongSize | RemoteFormatException _) {
+            return Optional.empty();
+        }
+    }
+}
