@@ -15,6 +15,7 @@ import dev.weir.broker.foundation.security.tls.NodeTls;
 import dev.weir.broker.memory.MemoryLimits;
 import dev.weir.broker.memory.NodeBudgets;
 import dev.weir.broker.service.audit.AuditRecorder;
+import dev.weir.broker.service.remote.RemoteStorage;
 import dev.weir.metadata.HaltCallback;
 
 import org.jspecify.annotations.Nullable;
@@ -43,6 +44,7 @@ record NodeContext(
         ResourceUsageRegistry resourceUsage,
         GcMonitor gc,
         NodeBudgets budgets,
+        RemoteStorage remoteStorage,
         ShutdownSequence shutdown) {
 
     /// Loads the certificates and divides the memory into budgets.
@@ -66,6 +68,7 @@ record NodeContext(
                 resourceUsage,
                 gc,
                 budgets,
+                new RemoteStorage(config.get(BrokerConfigKey.REMOTE_STORAGE_FILE_ENABLE)),
                 new ShutdownSequence());
     }
 

@@ -33,6 +33,7 @@ record ServicePhase(ServiceWiring wiring, RetentionWarningMonitor retention) {
             Authorizer authorizer) {
         var data = storage.data();
         var source = metadata.source();
+        node.remoteStorage().connect(source::image);
         var stallMonitor = metadata.stallMonitor();
         NodeGauges.register(
                 node.metrics(),

@@ -724,6 +724,7 @@ public final class ServiceWiring implements AutoCloseable {
         transactions.close();
         schemas.close();
         subscriptions.forEach(ImageSubscription::close);
+        dependencies.node().remoteStorage().close();
         timers.close();
         workers.shutdown();
         admin.shutdown();

@@ -65,6 +65,7 @@ class PackageDependenciesTest {
                     // The runtime of coordinators, which knows none of the services that use it.
                     "coordinator: error limits metadata problem routing security",
                     // Services.
+                    "remote: error limits metadata metrics problem",
                     "schema: config coordinator error limits metadata metrics net problem routing"
                             + " security GRPC",
                     "produce: schema error limits metadata metrics net routing security GRPC",

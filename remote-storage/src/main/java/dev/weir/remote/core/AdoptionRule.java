@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.remote.core;
 
-import java.util.Collection;
-import java.util.Comparator;
 import dev.weir.remote.format.Manifest;
 import dev.weir.remote.format.ObjectId;
-import java.util.Optional;
 import dev.weir.remote.format.PageSummary;
+
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.Optional;
 import java.util.stream.Stream;
 
 /// Compares the manifests in the store with the committed version V, to detect metadata that was
@@ -51,46 +52,100 @@ public final class AdoptionRule {
     /// @param firstVersion the version that this leader found or last adopted
     /// @param listed the manifests in the store with versions above `firstVersion`
     /// @param isIntact whether the committed manifest is readable, or the remote log is empty
-    public static Verdict decide(RemoteLogFacts facts, int leaderEpoch, long firstVersion, Collection<ObjectId> listed, boolean isIntact, Evidence evidence) {
+    public static Verdict decide(
+            RemoteLogFacts facts,
+            int leaderEpoch,
+            long firstVersion,
+            Collection<ObjectId> listed,
+            boolean isIntact,
+            Evidence evidence) {
         long version = facts.remote().version();
         // An earlier leader cannot have written for more than one version after the election.
-        var foreign = listed.stream().filter(id -> id.leaderEpoch() != leaderEpoch && id.version() > firstVersion + 1 && id.version() <= version + 1).findFirst();
+        var foreign =
+                listed.stream()
+                        .filter(
+                                id ->
+                                        id.leaderEpoch() != leaderEpoch
+                                                && id.version() > firstVersion + 1
+                                                && id.version() <= version + 1)
+                        .findFirst();
         if (foreign.isPresent()) {
-            return new Verdict.Conflict("another cluster has written manifest " + foreign.get(), true);
+            return new Verdict.Conflict(
+                    "another cluster has written manifest " + foreign.get(), true);
         }
-        var restored = listed.stream().filter(id -> id.version() - version > RESTORE_DISTANCE).max(Comparator.naturalOrder());
-        if (restored.isPresent() && judge(facts, restored.get(), false, evidence) instanceof Verdict.Adopt adopt) {
+        var restored =
+                listed.stream()
+                        .filter(id -> id.version() - version > RESTORE_DISTANCE)
+                        .max(Comparator.naturalOrder());
+        if (restored.isPresent()
+                && judge(facts, restored.get(), false, evidence) instanceof Verdict.Adopt adopt) {
             return adopt;
         }
-        var newest = listed.stream().filter(id -> id.version() > version && id.version() - version <= RESTORE_DISTANCE).max(Comparator.naturalOrder());
+        var newest =
+                listed.stream()
+                        .filter(
+                                id ->
+                                        id.version() > version
+                                                && id.version() - version <= RESTORE_DISTANCE)
+                        .max(Comparator.naturalOrder());
         if (newest.isPresent()) {
-            return judge(facts, newest.get(), !isIntact || newest.get().version() > version + 1, evidence);
+            return judge(
+                    facts,
+                    newest.get(),
+                    !isIntact || newest.get().version() > version + 1,
+                    evidence);
         }
-        return isIntact ? new Verdict.Current() : new Verdict.Conflict("manifest %s with offsets %d to %d is missing or corrupt".formatted(facts.manifestId(), facts.remote().startOffset(), facts.remote().endOffset() - 1), false);
+        return isIntact
+                ? new Verdict.Current()
+                : new Verdict.Conflict(
+                        "manifest %s with offsets %d to %d is missing or corrupt"
+                                .formatted(
+                                        facts.manifestId(),
+                                        facts.remote().startOffset(),
+                                        facts.remote().endOffset() - 1),
+                        false);
     }
 
-    private static Verdict judge(RemoteLogFacts facts, ObjectId id, boolean isProvenNewer, Evidence evidence) {
+    private static Verdict judge(
+            RemoteLogFacts facts, ObjectId id, boolean isProvenNewer, Evidence evidence) {
         var manifest = evidence.manifest(id).filter(each -> !each.isEmpty()).orElse(null);
         if (manifest == null) {
-            return isProvenNewer || facts.hasGap() ? conflict(facts, id, "cannot be read") : new Verdict.Current();
+            return isProvenNewer || facts.hasGap()
+                    ? conflict(facts, id, "cannot be read")
+                    : new Verdict.Current();
         }
         if (!isProvenNewer && !extendsEmptiedLog(facts, manifest)) {
-            return fillsGap(facts, manifest) && continuesLog(facts, manifest, evidence) ? new Verdict.Adopt(manifest) : new Verdict.Current();
+            return fillsGap(facts, manifest) && continuesLog(facts, manifest, evidence)
+                    ? new Verdict.Adopt(manifest)
+                    : new Verdict.Current();
         }
         if (!continuesLog(facts, manifest, evidence)) {
-            return conflict(facts, id, "ends at offset " + manifest.endOffset() + " with records that are not in this log");
+            return conflict(
+                    facts,
+                    id,
+                    "ends at offset "
+                            + manifest.endOffset()
+                            + " with records that are not in this log");
         }
         var retention = RemoteLogSettings.retentionOf(manifest);
         if (facts.settings().totalRetention().isStricterThan(retention)) {
-            return conflict(facts, id, "is adopted only if the topic has at least its retention.ms=%d and retention.bytes=%d".formatted(retention.ageMs(), retention.bytes()));
+            return conflict(
+                    facts,
+                    id,
+                    "is adopted only if the topic has at least its retention.ms=%d and retention.bytes=%d"
+                            .formatted(retention.ageMs(), retention.bytes()));
         }
         return new Verdict.Adopt(manifest);
     }
 
     /// The successor of an empty state has only objects of its own version.
     private static boolean extendsEmptiedLog(RemoteLogFacts facts, Manifest manifest) {
-        var objects = Stream.concat(manifest.pages().stream().map(PageSummary::object), manifest.entries().stream().flatMap(entry -> entry.object().stream()));
-        return facts.remote().isEmpty() && objects.anyMatch(name -> name.id().version() <= facts.remote().version());
+        var objects =
+                Stream.concat(
+                        manifest.pages().stream().map(PageSummary::object),
+                        manifest.entries().stream().flatMap(entry -> entry.object().stream()));
+        return facts.remote().isEmpty()
+                && objects.anyMatch(name -> name.id().version() <= facts.remote().version());
     }
 
     private static boolean fillsGap(RemoteLogFacts facts, Manifest manifest) {
@@ -98,17 +153,24 @@ public final class AdoptionRule {
             return facts.hasGap() && manifest.endOffset() > facts.remote().endOffset();
         }
         long localStart = facts.local().startOffset();
-        return Math.max(manifest.startOffset(), facts.hiddenEndOffset()) < localStart && localStart <= manifest.endOffset();
+        return Math.max(manifest.startOffset(), facts.hiddenEndOffset()) < localStart
+                && localStart <= manifest.endOffset();
     }
 
-    /// A manifest that ends beyond the local log is never adopted. This cluster may be a copy, whose
-    /// retention would then delete the objects of the original.
-    private static boolean continuesLog(RemoteLogFacts facts, Manifest manifest, Evidence evidence) {
+    /// A manifest that ends beyond the local log is never adopted. This cluster may be a copy,
+    /// whose retention would then delete the objects of the original.
+    private static boolean continuesLog(
+            RemoteLogFacts facts, Manifest manifest, Evidence evidence) {
         long end = manifest.endOffset();
-        return end >= facts.remote().endOffset() && end <= facts.local().endOffset() && (end < facts.local().startOffset() || evidence.matchesLocalLog(manifest));
+        return end >= facts.remote().endOffset()
+                && end <= facts.local().endOffset()
+                && (end < facts.local().startOffset() || evidence.matchesLocalLog(manifest));
     }
 
     private static Verdict conflict(RemoteLogFacts facts, ObjectId id, String reason) {
-        return new Verdict.Conflict("the metadata has version %d, but the store has the newer manifest %s, which %s".formatted(facts.remote().version(), id, reason), true);
+        return new Verdict.Conflict(
+                "the metadata has version %d, but the store has the newer manifest %s, which %s"
+                        .formatted(facts.remote().version(), id, reason),
+                true);
     }
 }

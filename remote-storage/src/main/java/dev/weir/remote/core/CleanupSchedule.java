@@ -1,16 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.remote.core;
 
+import dev.weir.remote.format.ObjectName;
+
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
-import dev.weir.remote.format.ObjectName;
 
 /// Tracks which objects a leader's commits have dropped, and when it next looks for orphans.
 ///
-/// A request can take effect long after its sender has given up or was deposed. After an election or
-/// a failure, collections therefore repeat at growing intervals, up to a day. Not thread-safe.
+/// A request can take effect long after its sender has given up or was deposed. After an election
+/// or a failure, collections therefore repeat at growing intervals, up to a day. Not thread-safe.
 final class CleanupSchedule {
 
     private static final long MAX_INTERVAL_MS = 24 * 60 * 60 * 1_000L;
@@ -65,7 +66,13 @@ final class CleanupSchedule {
     void onCollected(int objectCount, boolean awaitsRepair, long nowMs) {
         dropped.clear();
         minIntervalMs = limits.delayMs() * (1 + objectCount / OBJECTS_PER_DELAY);
-        intervalMs = Math.min(MAX_INTERVAL_MS, INTERVAL_FACTOR * (awaitsRepair ? minIntervalMs : Math.max(intervalMs, minIntervalMs)));
+        intervalMs =
+                Math.min(
+                        MAX_INTERVAL_MS,
+                        INTERVAL_FACTOR
+                                * (awaitsRepair
+                                        ? minIntervalMs
+                                        : Math.max(intervalMs, minIntervalMs)));
         collectionMs = nowMs + intervalMs;
     }
 

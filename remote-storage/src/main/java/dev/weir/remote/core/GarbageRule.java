@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.remote.core;
 
+import dev.weir.remote.format.ObjectName;
+
 import java.util.Arrays;
 import java.util.BitSet;
 import java.util.stream.LongStream;
-import dev.weir.remote.format.ObjectName;
 
 /// Decides which objects of a partition may be deleted, given one committed version.
 ///
@@ -20,7 +21,8 @@ public final class GarbageRule {
     private final long[] referenced;
     private final BitSet listed = new BitSet();
 
-    /// @param references the [#hash] of the committed manifest, and of all its pages and data objects
+    /// @param references the [#hash] of the committed manifest, and of all its pages and data
+    ///   objects
     public GarbageRule(RemoteLogFacts facts, LongStream references) {
         tombstoneVersion = facts.settings().tombstoneVersion();
         committedVersion = facts.remote().version();
@@ -30,7 +32,8 @@ public final class GarbageRule {
 
     public static long hash(ObjectName name) {
         long hash = name.kind().name().hashCode();
-        for (long part : new long[] {name.id().version(), name.id().leaderEpoch(), name.id().random()}) {
+        for (long part :
+                new long[] {name.id().version(), name.id().leaderEpoch(), name.id().random()}) {
             hash = Long.rotateLeft(hash * 0x9E3779B97F4A7C15L, 31) + part;
         }
         return hash;

@@ -11,8 +11,13 @@ import org.jspecify.annotations.Nullable;
 public record JobFailure(String reason, int count, long sinceMs, long retryMs) {
 
     /// Returns the state after one more failure.
-    public static JobFailure after(@Nullable JobFailure previous, String reason, RemoteLogLimits limits, long nowMs) {
+    public static JobFailure after(
+            @Nullable JobFailure previous, String reason, RemoteLogLimits limits, long nowMs) {
         int count = previous == null ? 1 : previous.count + 1;
-        return new JobFailure(reason, count, previous == null ? nowMs : previous.sinceMs, nowMs + limits.backoffMs(count));
+        return new JobFailure(
+                reason,
+                count,
+                previous == null ? nowMs : previous.sinceMs,
+                nowMs + limits.backoffMs(count));
     }
 }

@@ -8,10 +8,16 @@ package dev.weir.remote.core;
 /// @param reason why the first range is unreadable
 /// @param rangeCount the number of ranges, including the first
 /// @param isRecoverable whether putting an object back would restore one of the ranges
-public record LostOffsets(long startOffset, long endOffset, String reason, long rangeCount, boolean isRecoverable) {
+public record LostOffsets(
+        long startOffset, long endOffset, String reason, long rangeCount, boolean isRecoverable) {
 
     /// Adds ranges at higher offsets.
     public LostOffsets plus(LostOffsets later) {
-        return new LostOffsets(startOffset, endOffset, reason, rangeCount + later.rangeCount, isRecoverable || later.isRecoverable);
+        return new LostOffsets(
+                startOffset,
+                endOffset,
+                reason,
+                rangeCount + later.rangeCount,
+                isRecoverable || later.isRecoverable);
     }
 }

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.remote.core;
 
-import dev.weir.remote.format.ObjectId;
 import dev.weir.common.RemoteLogState;
+import dev.weir.remote.format.ObjectId;
 
 /// What a leader knows about one of its tiered partitions at one moment. The facts may be outdated:
 /// the controller rejects a commit that is based on old ones.
@@ -11,7 +11,14 @@ import dev.weir.common.RemoteLogState;
 /// @param isThrottled whether uploads must wait for the node's rate limit
 /// @param mayExpire whether the wall clock is trusted
 /// @param nowMs the monotonic time
-public record RemoteLogFacts(RemoteLogState remote, LocalLogView local, RemoteLogSettings settings, boolean isThrottled, boolean mayExpire, long wallMs, long nowMs) {
+public record RemoteLogFacts(
+        RemoteLogState remote,
+        LocalLogView local,
+        RemoteLogSettings settings,
+        boolean isThrottled,
+        boolean mayExpire,
+        long wallMs,
+        long nowMs) {
 
     /// Returns the id of the committed manifest. The remote log must not be empty.
     public ObjectId manifestId() {
@@ -20,7 +27,8 @@ public record RemoteLogFacts(RemoteLogState remote, LocalLogView local, RemoteLo
 
     /// Returns whether some offsets are in neither tier, although they were not deleted on request.
     public boolean hasGap() {
-        return !remote.isEmpty() && local.startOffset() > Math.max(remote.endOffset(), local.deletedEndOffset());
+        return !remote.isEmpty()
+                && local.startOffset() > Math.max(remote.endOffset(), local.deletedEndOffset());
     }
 
     /// Returns the offset at which the next upload starts. A new remote log omits expired segments.
@@ -30,7 +38,9 @@ public record RemoteLogFacts(RemoteLogState remote, LocalLogView local, RemoteLo
 
     /// Estimates the size of the decided records that wait for an upload.
     public long backlogBytes() {
-        return settings.isUploading() ? local.estimateBytes(uploadOffset(), local.stableOffset()) : 0;
+        return settings.isUploading()
+                ? local.estimateBytes(uploadOffset(), local.stableOffset())
+                : 0;
     }
 
     /// Returns the offset below which no record is readable, whatever its age.

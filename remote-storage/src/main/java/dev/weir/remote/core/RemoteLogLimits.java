@@ -8,16 +8,18 @@ import dev.weir.remote.format.ManifestPage;
 ///
 /// @param objectBytes the size at which a data object is complete; its last batch may exceed it
 /// @param objectsPerCommit the most entries that one version adds
-/// @param delayMs the unit of all delays. It is the shortest time between two uploads that only local
-///   retention asks for.
-public record RemoteLogLimits(int objectBytes, int chunkBytes, int pageEntries, int objectsPerCommit, long delayMs) {
+/// @param delayMs the unit of all delays. It is the shortest time between two uploads that only
+///   local retention asks for.
+public record RemoteLogLimits(
+        int objectBytes, int chunkBytes, int pageEntries, int objectsPerCommit, long delayMs) {
 
     /// The size of a data object on a node that has enough memory.
     public static final int MAX_OBJECT_BYTES = 32 << 20;
 
     /// Returns the limits of a node.
     public static RemoteLogLimits of(int objectBytes) {
-        return new RemoteLogLimits(objectBytes, DataObjectBuilder.CHUNK_BYTES, ManifestPage.MAX_ENTRIES, 4, 5_000);
+        return new RemoteLogLimits(
+                objectBytes, DataObjectBuilder.CHUNK_BYTES, ManifestPage.MAX_ENTRIES, 4, 5_000);
     }
 
     /// Returns how long objects that a commit has dropped remain for reads in progress.

@@ -1,27 +1,28 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.remote.core;
 
+import dev.weir.common.RemoteLogState;
+import dev.weir.remote.core.AdoptionRule.Verdict;
 import dev.weir.remote.format.DataEntry;
-import java.util.List;
-import java.util.stream.LongStream;
 import dev.weir.remote.format.Manifest;
 import dev.weir.remote.format.ManifestRange;
 import dev.weir.remote.format.ManifestTopic;
-import org.jspecify.annotations.Nullable;
 import dev.weir.remote.format.ObjectId;
 import dev.weir.remote.format.ObjectName;
-import java.util.Optional;
-import dev.weir.common.RemoteLogState;
 
-import dev.weir.remote.core.AdoptionRule.Verdict;
+import org.jspecify.annotations.Nullable;
+
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.LongStream;
 
 /// Decides, for one partition and one leader epoch, which [RemoteLogJob] runs next and which state
 /// the leader proposes to the controller. Not thread-safe.
 ///
 /// A version goes through three steps. Its data objects are uploaded, which gives a [Change]. Its
 /// manifest is written, which gives a proposal. Then the metadata shows a new version. Each step is
-/// retried with the same content, and both are discarded when the version changes. An epoch thus has
-/// at most one manifest for a version, and never reuses an uncommitted object for a later one.
+/// retried with the same content, and both are discarded when the version changes. An epoch thus
+/// has at most one manifest for a version, and never reuses an uncommitted object for a later one.
 public final class RemoteLogPlanner {
 
     /// Bounds the effect of a jump of the wall clock.
@@ -30,7 +31,8 @@ public final class RemoteLogPlanner {
     /// The difference between the committed manifest and the next one.
     ///
     /// @param id the next manifest
-    public record Change(ObjectId id, ManifestTopic topic, long startOffset, List<DataEntry> added) {}
+    public record Change(
+            ObjectId id, ManifestTopic topic, long startOffset, List<DataEntry> added) {}
 
     /// What retention needs to know of a manifest, which is too large to keep for every partition.
     ///
@@ -40,7 +42,11 @@ public final class RemoteLogPlanner {
 
     /// @param head null for an empty state and for an adoption
     /// @param dropped the objects that the commit turns into garbage; empty if they are not known
-    private record Proposal(RemoteLogState state, @Nullable Head head, Optional<List<ObjectName>> dropped, boolean isAdoption) {}
+    private record Proposal(
+            RemoteLogState state,
+            @Nullable Head head,
+            Optional<List<ObjectName>> dropped,
+            boolean isAdoption) {}
 
     private final RemoteLogLimits limits;
     private final UploadSchedule uploads;
@@ -80,7 +86,9 @@ public final class RemoteLogPlanner {
         }
         boolean mayUpdate = retryMs(updateFailure) <= nowMs;
         if (!isVerified || change != null) {
-            return mayUpdate ? Optional.of(isVerified ? RemoteLogJob.UPDATE : RemoteLogJob.VERIFY) : Optional.empty();
+            return mayUpdate
+                    ? Optional.of(isVerified ? RemoteLogJob.UPDATE : RemoteLogJob.VERIFY)
+                    : Optional.empty();
         }
         boolean isUploadDue = isUploadDue(facts);
         boolean isManifestDue = hasLeftovers || facts.hasGap() || isRetentionDue(facts);
@@ -90,7 +98,8 @@ public final class RemoteLogPlanner {
         boolean isUpdateDue = mayUpdate && (isManifestDue || (isUploadDue && !facts.isThrottled()));
         // Updates and cleanups take turns, so that neither starves the other.
         if (cleanupMs() <= nowMs && !(isUpdateDue && wasCleanupLast)) {
-            return Optional.of(cleanup.collectionMs() <= nowMs ? RemoteLogJob.COLLECT : RemoteLogJob.DELETE);
+            return Optional.of(
+                    cleanup.collectionMs() <= nowMs ? RemoteLogJob.COLLECT : RemoteLogJob.DELETE);
         }
         return isUpdateDue ? Optional.of(RemoteLogJob.UPDATE) : Optional.empty();
     }
@@ -102,7 +111,9 @@ public final class RemoteLogPlanner {
             return Optional.empty();
         }
         if (proposal == null) {
-            return mayEmpty(facts) ? Optional.of(RemoteLogState.empty(version + 1)) : Optional.empty();
+            return mayEmpty(facts)
+                    ? Optional.of(RemoteLogState.empty(version + 1))
+                    : Optional.empty();
         }
         // Records may have been deleted during the upload, and must not become readable again.
         var next = proposal.state();
@@ -110,35 +121,59 @@ public final class RemoteLogPlanner {
         if (remote.isEmpty() && !proposal.isAdoption()) {
             start = Math.max(start, facts.local().startOffset());
         }
-        return Optional.of(start >= next.endOffset() ? RemoteLogState.empty(next.version())
-                : new RemoteLogState(next.version(), next.manifestEpoch(), next.manifestRandom(), start, next.endOffset(), next.lastLeaderEpoch(), next.sizeBytes(), next.maxTimestampMs()));
+        return Optional.of(
+                start >= next.endOffset()
+                        ? RemoteLogState.empty(next.version())
+                        : new RemoteLogState(
+                                next.version(),
+                                next.manifestEpoch(),
+                                next.manifestRandom(),
+                                start,
+                                next.endOffset(),
+                                next.lastLeaderEpoch(),
+                                next.sizeBytes(),
+                                next.maxTimestampMs()));
     }
 
     /// Emptying the remote log needs no store, so that deleted and expired records leave the disks
     /// during an outage. It deletes no object, but waits for the verification if that is possible.
     private boolean mayEmpty(RemoteLogFacts facts) {
         boolean hasVerdict = isVerified || conflict != null;
-        if (facts.remote().isEmpty() || (!hasVerdict && (facts.hasGap() || facts.nowMs() - electedMs < 2 * limits.delayMs()))) {
+        if (facts.remote().isEmpty()
+                || (!hasVerdict
+                        && (facts.hasGap() || facts.nowMs() - electedMs < 2 * limits.delayMs()))) {
             return false;
         }
         if (facts.local().deletedEndOffset() >= facts.remote().endOffset() && !facts.hasGap()) {
             return true;
         }
-        return (conflict == null || !conflict.hasNewerHistory()) && RemoteRetention.blocksLocalRetention(facts);
+        return (conflict == null || !conflict.hasNewerHistory())
+                && RemoteRetention.blocksLocalRetention(facts);
     }
 
-    /// Returns the monotonic time at which a job or proposal can become due if the facts do not change.
+    /// Returns the monotonic time at which a job or proposal can become due if the facts do not
+    /// change.
     public long nextCheckMs(RemoteLogFacts facts) {
         long nowMs = facts.nowMs();
         var retention = facts.settings().totalRetention();
-        var timestamps = LongStream.concat(
-                LongStream.of(head == null ? -1 : head.first().retentionTimestampMs(), facts.remote().maxTimestampMs()),
-                facts.local().segments().stream().mapToLong(LocalLogView.Segment::maxTimestampMs));
+        var timestamps =
+                LongStream.concat(
+                        LongStream.of(
+                                head == null ? -1 : head.first().retentionTimestampMs(),
+                                facts.remote().maxTimestampMs()),
+                        facts.local().segments().stream()
+                                .mapToLong(LocalLogView.Segment::maxTimestampMs));
         long maxWaitMs = facts.mayExpire() ? MAX_CHECK_INTERVAL_MS : limits.delayMs();
         return LongStream.concat(
-                        timestamps.map(each -> nowMs + Math.min(retention.expiryMs(each) - facts.wallMs(), maxWaitMs)),
+                        timestamps.map(
+                                each ->
+                                        nowMs
+                                                + Math.min(
+                                                        retention.expiryMs(each) - facts.wallMs(),
+                                                        maxWaitMs)),
                         LongStream.of(uploads.dueMs(facts), retryMs(updateFailure), cleanupMs()))
-                .filter(each -> each > nowMs).reduce(nowMs + maxWaitMs, Math::min);
+                .filter(each -> each > nowMs)
+                .reduce(nowMs + maxWaitMs, Math::min);
     }
 
     /// Returns whether records should be uploaded now, apart from the rate limit and from failures.
@@ -147,11 +182,16 @@ public final class RemoteLogPlanner {
     }
 
     private boolean isRetentionDue(RemoteLogFacts facts) {
-        return !facts.remote().isEmpty() && (head == null || facts.hiddenEndOffset() > head.hiddenEndOffset() || RemoteRetention.isExpired(facts, head.first(), facts.remote().sizeBytes()));
+        return !facts.remote().isEmpty()
+                && (head == null
+                        || facts.hiddenEndOffset() > head.hiddenEndOffset()
+                        || RemoteRetention.isExpired(
+                                facts, head.first(), facts.remote().sizeBytes()));
     }
 
     private long cleanupMs() {
-        return Math.max(retryMs(cleanupFailure), Math.min(cleanup.collectionMs(), cleanup.deletionMs()));
+        return Math.max(
+                retryMs(cleanupFailure), Math.min(cleanup.collectionMs(), cleanup.deletionMs()));
     }
 
     private static long retryMs(@Nullable JobFailure failure) {
@@ -162,13 +202,20 @@ public final class RemoteLogPlanner {
         var remote = facts.remote();
         var proposed = proposal;
         head = null;
-        if (proposed != null && !remote.isEmpty() && remote.version() == proposed.state().version() && remote.manifestRandom() == proposed.state().manifestRandom()) {
+        if (proposed != null
+                && !remote.isEmpty()
+                && remote.version() == proposed.state().version()
+                && remote.manifestRandom() == proposed.state().manifestRandom()) {
             head = proposed.head();
-            proposed.dropped().ifPresentOrElse(names -> cleanup.onDropped(names, facts.nowMs()), () -> cleanup.collectSoon(facts.nowMs()));
+            proposed.dropped()
+                    .ifPresentOrElse(
+                            names -> cleanup.onDropped(names, facts.nowMs()),
+                            () -> cleanup.collectSoon(facts.nowMs()));
         } else {
             cleanup.collectSoon(facts.nowMs());
         }
-        if (hasLeftovers || lost.filter(each -> each.endOffset() <= remote.startOffset()).isPresent()) {
+        if (hasLeftovers
+                || lost.filter(each -> each.endOffset() <= remote.startOffset()).isPresent()) {
             cleanup.collectSoon(facts.nowMs());
         }
         if (!isVerified || remote.version() > version + 1) {
@@ -201,7 +248,12 @@ public final class RemoteLogPlanner {
     }
 
     public RemoteLogStatus status() {
-        return new RemoteLogStatus(isVerified, Optional.ofNullable(conflict).map(Verdict.Conflict::reason), Optional.ofNullable(updateFailure), Optional.ofNullable(cleanupFailure), lost);
+        return new RemoteLogStatus(
+                isVerified,
+                Optional.ofNullable(conflict).map(Verdict.Conflict::reason),
+                Optional.ofNullable(updateFailure),
+                Optional.ofNullable(cleanupFailure),
+                lost);
     }
 
     /// Records the result of comparing the store with the committed state.
@@ -239,7 +291,8 @@ public final class RemoteLogPlanner {
     /// Records that a manifest and all its objects are stored.
     ///
     /// @param dropped the objects that only the committed version refers to, if they are known
-    public void onManifestWritten(Manifest manifest, Head nextHead, Optional<List<ObjectName>> dropped) {
+    public void onManifestWritten(
+            Manifest manifest, Head nextHead, Optional<List<ObjectName>> dropped) {
         proposal = new Proposal(stateOf(manifest), nextHead, dropped, false);
     }
 
@@ -251,10 +304,12 @@ public final class RemoteLogPlanner {
     /// Records a complete collection.
     ///
     /// @param foundLeftovers whether there are objects for the next version
-    public void onCollected(int objectCount, boolean foundLeftovers, Optional<LostOffsets> unreadable, long nowMs) {
+    public void onCollected(
+            int objectCount, boolean foundLeftovers, Optional<LostOffsets> unreadable, long nowMs) {
         hasLeftovers = foundLeftovers;
         lost = unreadable;
-        cleanup.onCollected(objectCount, unreadable.filter(LostOffsets::isRecoverable).isPresent(), nowMs);
+        cleanup.onCollected(
+                objectCount, unreadable.filter(LostOffsets::isRecoverable).isPresent(), nowMs);
     }
 
     /// Records a failed request, which may leave an orphan.
@@ -266,14 +321,27 @@ public final class RemoteLogPlanner {
     public void onJobEnded(RemoteLogJob job, Optional<String> error, long nowMs) {
         wasCleanupLast = job.isCleanup();
         if (job.isCleanup()) {
-            cleanupFailure = error.map(reason -> JobFailure.after(cleanupFailure, reason, limits, nowMs)).orElse(null);
+            cleanupFailure =
+                    error.map(reason -> JobFailure.after(cleanupFailure, reason, limits, nowMs))
+                            .orElse(null);
         } else {
-            updateFailure = error.or(() -> status().conflict()).map(reason -> JobFailure.after(updateFailure, reason, limits, nowMs)).orElse(null);
+            updateFailure =
+                    error.or(() -> status().conflict())
+                            .map(reason -> JobFailure.after(updateFailure, reason, limits, nowMs))
+                            .orElse(null);
         }
     }
 
     private static RemoteLogState stateOf(Manifest manifest) {
         var id = manifest.id();
-        return new RemoteLogState(id.version(), id.leaderEpoch(), id.random(), manifest.startOffset(), manifest.endOffset(), manifest.lastLeaderEpoch(), manifest.sizeBytes(), manifest.maxTimestampMs());
+        return new RemoteLogState(
+                id.version(),
+                id.leaderEpoch(),
+                id.random(),
+                manifest.startOffset(),
+                manifest.endOffset(),
+                manifest.lastLeaderEpoch(),
+                manifest.sizeBytes(),
+                manifest.maxTimestampMs());
     }
 }

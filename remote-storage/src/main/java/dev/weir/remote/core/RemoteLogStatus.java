@@ -9,4 +9,9 @@ import java.util.Optional;
 /// @param conflict why the leader may change nothing
 /// @param updateFailure the failure that holds up uploads and retention
 /// @param cleanupFailure the failure that holds up the deletion of objects
-public record RemoteLogStatus(boolean isVerified, Optional<String> conflict, Optional<JobFailure> updateFailure, Optional<JobFailure> cleanupFailure, Optional<LostOffsets> lost) {}
+public record RemoteLogStatus(
+        boolean isVerified,
+        Optional<String> conflict,
+        Optional<JobFailure> updateFailure,
+        Optional<JobFailure> cleanupFailure,
+        Optional<LostOffsets> lost) {}

@@ -1,13 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.remote.core;
 
-import java.util.ArrayDeque;
-import java.util.function.Function;
 import dev.weir.remote.format.Manifest;
 import dev.weir.remote.format.ManifestPage;
 import dev.weir.remote.format.ManifestRange;
-import java.util.Optional;
 import dev.weir.remote.format.PageSummary;
+
+import java.util.ArrayDeque;
+import java.util.Optional;
+import java.util.function.Function;
 
 /// Applies the total retention to a remote log. Stateless.
 ///
@@ -21,7 +22,10 @@ public final class RemoteRetention {
     /// Returns the offset at which the committed manifest should start.
     ///
     /// @param pages reads a page. One that is missing or corrupt expires only as a whole.
-    public static long startOffset(RemoteLogFacts facts, Manifest manifest, Function<PageSummary, Optional<ManifestPage>> pages) {
+    public static long startOffset(
+            RemoteLogFacts facts,
+            Manifest manifest,
+            Function<PageSummary, Optional<ManifestPage>> pages) {
         var ranges = new ArrayDeque<>(manifest.ranges());
         long remainingBytes = manifest.sizeBytes();
         while (!ranges.isEmpty()) {
@@ -47,8 +51,12 @@ public final class RemoteRetention {
             return true;
         }
         var limit = facts.settings().totalRetention();
-        long laterBytes = remoteBytes - first.sizeBytes() + facts.local().minBytesFrom(facts.remote().endOffset());
-        return (limit.expiryMs(first.retentionTimestampMs()) <= facts.expiryWallMs() || limit.isReachedBy(laterBytes))
+        long laterBytes =
+                remoteBytes
+                        - first.sizeBytes()
+                        + facts.local().minBytesFrom(facts.remote().endOffset());
+        return (limit.expiryMs(first.retentionTimestampMs()) <= facts.expiryWallMs()
+                        || limit.isReachedBy(laterBytes))
                 && first.endOffset() <= facts.localRetainedOffset();
     }
 
@@ -57,7 +65,8 @@ public final class RemoteRetention {
     static boolean blocksLocalRetention(RemoteLogFacts facts) {
         var remote = facts.remote();
         var limit = facts.settings().totalRetention();
-        return facts.localRetainedOffset() > Math.max(remote.endOffset(), facts.local().startOffset())
+        return facts.localRetainedOffset()
+                        > Math.max(remote.endOffset(), facts.local().startOffset())
                 && (limit.expiryMs(Math.max(0, remote.maxTimestampMs())) <= facts.expiryWallMs()
                         || limit.isReachedBy(facts.local().minBytesFrom(remote.endOffset())));
     }

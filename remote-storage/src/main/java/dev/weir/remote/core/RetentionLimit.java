@@ -10,7 +10,9 @@ public record RetentionLimit(long ageMs, long bytes) {
     /// Returns the first wall-clock time at which records with this largest timestamp have expired,
     /// or [Long#MAX_VALUE] if they never expire.
     public long expiryMs(long timestampMs) {
-        return ageMs < 0 || timestampMs < 0 || timestampMs >= Long.MAX_VALUE - ageMs ? Long.MAX_VALUE : timestampMs + ageMs + 1;
+        return ageMs < 0 || timestampMs < 0 || timestampMs >= Long.MAX_VALUE - ageMs
+                ? Long.MAX_VALUE
+                : timestampMs + ageMs + 1;
     }
 
     /// Returns whether the oldest records may be deleted if `remainingBytes` follow them.
@@ -21,6 +23,7 @@ public record RetentionLimit(long ageMs, long bytes) {
     /// Returns whether these limits can delete a record that `other` keeps.
     boolean isStricterThan(RetentionLimit other) {
         // As an unsigned number, -1 is the largest.
-        return Long.compareUnsigned(ageMs, other.ageMs) < 0 || Long.compareUnsigned(bytes, other.bytes) < 0;
+        return Long.compareUnsigned(ageMs, other.ageMs) < 0
+                || Long.compareUnsigned(bytes, other.bytes) < 0;
     }
 }

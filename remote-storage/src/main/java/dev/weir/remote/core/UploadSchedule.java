@@ -16,6 +16,7 @@ final class UploadSchedule {
 
     /// The offsets between these two have no batches, because compaction removed them.
     private long emptyFromOffset = -1;
+
     private long emptyToOffset = -1;
 
     /// Records that the leader inherits count as waiting since their timestamp. Otherwise frequent
@@ -23,8 +24,19 @@ final class UploadSchedule {
     UploadSchedule(RemoteLogLimits limits, RemoteLogFacts facts) {
         this.limits = limits;
         long offset = facts.uploadOffset();
-        facts.local().segments().stream().filter(each -> each.endOffset() > offset).findFirst()
-                .ifPresent(first -> waitingSinceMs = OptionalLong.of(facts.nowMs() - Math.clamp(facts.wallMs() - first.maxTimestampMs(), 0, MAX_WAIT_MS)));
+        facts.local().segments().stream()
+                .filter(each -> each.endOffset() > offset)
+                .findFirst()
+                .ifPresent(
+                        first ->
+                                waitingSinceMs =
+                                        OptionalLong.of(
+                                                facts.nowMs()
+                                                        - Math.clamp(
+                                                                facts.wallMs()
+                                                                        - first.maxTimestampMs(),
+                                                                0,
+                                                                MAX_WAIT_MS)));
     }
 
     /// Returns the monotonic time at which an upload is due, or [Long#MAX_VALUE] without a backlog.
@@ -36,7 +48,8 @@ final class UploadSchedule {
             waitingSinceMs = OptionalLong.empty();
             return Long.MAX_VALUE;
         }
-        if (offset >= local.stableOffset() || (offset == emptyFromOffset && local.stableOffset() == emptyToOffset)) {
+        if (offset >= local.stableOffset()
+                || (offset == emptyFromOffset && local.stableOffset() == emptyToOffset)) {
             return Long.MAX_VALUE;
         }
         long sinceMs = waitingSinceMs.orElse(facts.nowMs());
@@ -45,10 +58,16 @@ final class UploadSchedule {
             return facts.nowMs();
         }
         var retention = settings.localRetention();
-        long retentionWaitMs = local.retainedStartOffset(retention, facts.expiryWallMs()) > offset ? 0
-                : retention.ageMs() < 0 ? MAX_WAIT_MS : Math.min(retention.ageMs(), MAX_WAIT_MS);
+        long retentionWaitMs =
+                local.retainedStartOffset(retention, facts.expiryWallMs()) > offset
+                        ? 0
+                        : retention.ageMs() < 0
+                                ? MAX_WAIT_MS
+                                : Math.min(retention.ageMs(), MAX_WAIT_MS);
         // Any topic's owner can set a tiny local retention, which must not flood the controller.
-        return Math.min(sinceMs + Math.min(settings.uploadIntervalMs(), MAX_WAIT_MS), Math.max(sinceMs + retentionWaitMs, lastUploadMs + limits.delayMs()));
+        return Math.min(
+                sinceMs + Math.min(settings.uploadIntervalMs(), MAX_WAIT_MS),
+                Math.max(sinceMs + retentionWaitMs, lastUploadMs + limits.delayMs()));
     }
 
     /// @param endOffset the end of the uploaded batches

@@ -2,14 +2,16 @@
 package dev.weir.remote.log;
 
 import dev.weir.remote.core.AdoptionRule;
-import java.nio.ByteBuffer;
 import dev.weir.remote.core.LocalLogView;
 import dev.weir.remote.format.Manifest;
 import dev.weir.remote.format.ObjectId;
+
+import java.nio.ByteBuffer;
 import java.util.Optional;
 
 /// Reads what the [AdoptionRule] asks for from the store and from the local log.
-record AdoptionEvidence(PartitionObjects objects, LocalLog log, LocalLogView view) implements AdoptionRule.Evidence {
+record AdoptionEvidence(PartitionObjects objects, LocalLog log, LocalLogView view)
+        implements AdoptionRule.Evidence {
 
     @Override
     public Optional<Manifest> manifest(ObjectId id) {
@@ -20,24 +22,37 @@ record AdoptionEvidence(PartitionObjects objects, LocalLog log, LocalLogView vie
     @Override
     public boolean matchesLocalLog(Manifest manifest) {
         long lastOffset = manifest.endOffset() - 1;
-        if (log.epochAt(lastOffset).orElse(manifest.lastLeaderEpoch()) != manifest.lastLeaderEpoch()) {
+        if (log.epochAt(lastOffset).orElse(manifest.lastLeaderEpoch())
+                != manifest.lastLeaderEpoch()) {
             return false;
         }
         if (lastOffset < Math.max(view.startOffset(), view.deletedEndOffset())) {
             return true;
         }
         if (lastOffset >= view.stableOffset()) {
-            throw new JobException("offset " + lastOffset + " cannot be compared with the store until it is committed");
+            throw new JobException(
+                    "offset "
+                            + lastOffset
+                            + " cannot be compared with the store until it is committed");
         }
         var entries = objects.entries(manifest.ranges().getLast());
-        return !entries.isEmpty() && (entries.getLast().isLost() || objects.lastChunk(entries.getLast()).filter(chunk -> endsWithLocalBatch(chunk.batches(), lastOffset)).isPresent());
+        return !entries.isEmpty()
+                && (entries.getLast().isLost()
+                        || objects.lastChunk(entries.getLast())
+                                .filter(chunk -> endsWithLocalBatch(chunk.batches(), lastOffset))
+                                .isPresent());
     }
 
     private boolean endsWithLocalBatch(ByteBuffer remote, long offset) {
         try {
             return switch (log.read(offset, 1)) {
-                case LocalLog.Read.Batches(var local, _) -> local.hasRemaining() && local.remaining() <= remote.limit()
-                        && local.equals(remote.slice(remote.limit() - local.remaining(), local.remaining()));
+                case LocalLog.Read.Batches(var local, _) ->
+                        local.hasRemaining()
+                                && local.remaining() <= remote.limit()
+                                && local.equals(
+                                        remote.slice(
+                                                remote.limit() - local.remaining(),
+                                                local.remaining()));
                 // The store has the only intact copy, and the epochs match.
                 case LocalLog.Read.Corrupt _ -> true;
                 case LocalLog.Read.Unavailable(var reason) -> throw new JobException(reason);

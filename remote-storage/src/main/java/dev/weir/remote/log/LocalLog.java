@@ -2,6 +2,7 @@
 package dev.weir.remote.log;
 
 import dev.weir.remote.format.AbortedRange;
+
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.OptionalInt;
@@ -12,14 +13,15 @@ public interface LocalLog {
     /// The result of a read.
     sealed interface Read {
 
-        /// Whole batches below the last stable offset. There are none if no batch follows the offset.
+        /// Whole batches below the last stable offset. There are none if no batch follows the
+        /// offset.
         ///
         /// @param bytes valid until [LocalLog#release]
         /// @param aborted the aborted transactions that have a batch in `bytes`
         record Batches(ByteBuffer bytes, List<AbortedRange> aborted) implements Read {}
 
-        /// No replica has an intact copy of the batch. A replica that is not in sync might have one,
-        /// so the result is [Unavailable] while there is such a replica.
+        /// No replica has an intact copy of the batch. A replica that is not in sync might have
+        /// one, so the result is [Unavailable] while there is such a replica.
         ///
         /// @param nextOffset the offset at which reading can resume
         record Corrupt(long nextOffset) implements Read {}
@@ -40,7 +42,8 @@ public interface LocalLog {
     /// Frees the reserved memory, and all batches that were read.
     default void release() {}
 
-    /// Returns whether the job should end early, because its turn is over or the leadership has ended.
+    /// Returns whether the job should end early, because its turn is over or the leadership has
+    /// ended.
     default boolean shouldYield() {
         return false;
     }

@@ -2,18 +2,19 @@
 package dev.weir.remote.log;
 
 import dev.weir.remote.core.GarbageRule;
-import java.util.List;
-import java.util.stream.LongStream;
 import dev.weir.remote.core.LostOffsets;
+import dev.weir.remote.core.RemoteLogFacts;
+import dev.weir.remote.core.RemoteLogPlanner;
 import dev.weir.remote.format.Manifest;
 import dev.weir.remote.format.ManifestRange;
 import dev.weir.remote.format.ObjectKind;
 import dev.weir.remote.format.ObjectName;
-import java.util.Optional;
 import dev.weir.remote.format.PageSummary;
+
+import java.util.List;
+import java.util.Optional;
 import java.util.function.Predicate;
-import dev.weir.remote.core.RemoteLogFacts;
-import dev.weir.remote.core.RemoteLogPlanner;
+import java.util.stream.LongStream;
 
 /// One pass over a partition's objects, which deletes garbage and finds missing objects. It deletes
 /// nothing if a page is unreadable. Not thread-safe.
@@ -43,12 +44,15 @@ final class OrphanCollection {
     boolean run() {
         var references = LongStream.builder();
         if (!facts.remote().isEmpty()) {
-            references.add(GarbageRule.hash(new ObjectName(ObjectKind.MANIFEST, facts.manifestId())));
+            references.add(
+                    GarbageRule.hash(new ObjectName(ObjectKind.MANIFEST, facts.manifestId())));
         }
-        boolean arePagesIntact = scan(name -> {
-            references.add(GarbageRule.hash(name));
-            return true;
-        });
+        boolean arePagesIntact =
+                scan(
+                        name -> {
+                            references.add(GarbageRule.hash(name));
+                            return true;
+                        });
         var rule = new GarbageRule(facts, references.build());
         objectCount = rule.referenceCount();
         if (!arePagesIntact) {
@@ -84,7 +88,8 @@ final class OrphanCollection {
         boolean arePagesIntact = true;
         for (var range : ranges) {
             var entries = objects.entries(range);
-            if (range instanceof PageSummary page && (entries.isEmpty() || !exists.test(page.object()))) {
+            if (range instanceof PageSummary page
+                    && (entries.isEmpty() || !exists.test(page.object()))) {
                 arePagesIntact = false;
                 addLost(page, objects.key(page.object()) + " is missing or corrupt", true);
             }
@@ -101,7 +106,8 @@ final class OrphanCollection {
     }
 
     private void addLost(ManifestRange range, String reason, boolean isRecoverable) {
-        var next = new LostOffsets(range.startOffset(), range.endOffset(), reason, 1, isRecoverable);
+        var next =
+                new LostOffsets(range.startOffset(), range.endOffset(), reason, 1, isRecoverable);
         lost = Optional.of(lost.map(earlier -> earlier.plus(next)).orElse(next));
     }
 }

@@ -1,26 +1,27 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.remote.log;
 
-import java.nio.ByteBuffer;
 import dev.weir.remote.format.Chunk;
 import dev.weir.remote.format.ChunkIndex;
-import java.util.function.Consumer;
 import dev.weir.remote.format.DataEntry;
 import dev.weir.remote.format.DataObject;
-import java.util.List;
 import dev.weir.remote.format.Manifest;
 import dev.weir.remote.format.ManifestPage;
 import dev.weir.remote.format.ManifestRange;
 import dev.weir.remote.format.ObjectId;
 import dev.weir.remote.format.ObjectKind;
 import dev.weir.remote.format.ObjectName;
-import dev.weir.remote.store.ObjectStore;
-import dev.weir.remote.store.ObjectStoreException;
-import java.util.Optional;
 import dev.weir.remote.format.PageSummary;
 import dev.weir.remote.format.PartitionKeys;
-import java.util.function.Predicate;
 import dev.weir.remote.format.RemoteFormatException;
+import dev.weir.remote.store.ObjectStore;
+import dev.weir.remote.store.ObjectStoreException;
+
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /// Reads and writes the objects of one partition during one job. It keeps the last page that it has
@@ -38,36 +39,63 @@ final class PartitionObjects {
 
     /// Returns a manifest, or empty if it is missing or corrupt.
     Optional<Manifest> manifest(ObjectId id) {
-        return ifIntact(() -> Manifest.decode(id, store.get(keys.key(ObjectKind.MANIFEST, id), Manifest.MAX_BYTES)));
+        return ifIntact(
+                () ->
+                        Manifest.decode(
+                                id,
+                                store.get(keys.key(ObjectKind.MANIFEST, id), Manifest.MAX_BYTES)));
     }
 
     /// Returns a page, or empty if it is missing or corrupt.
     Optional<ManifestPage> page(PageSummary summary) {
         if (lastPage.filter(page -> page.id().equals(summary.id())).isEmpty()) {
-            lastPage = ifIntact(() -> ManifestPage.decode(summary.id(), store.get(key(summary.object()), ManifestPage.MAX_BYTES)));
+            lastPage =
+                    ifIntact(
+                            () ->
+                                    ManifestPage.decode(
+                                            summary.id(),
+                                            store.get(
+                                                    key(summary.object()),
+                                                    ManifestPage.MAX_BYTES)));
         }
         return lastPage;
     }
 
-    /// Returns the unexpired entries of a range, or none if it is a page that is missing or corrupt.
+    /// Returns the unexpired entries of a range, or none if it is a page that is missing or
+    /// corrupt.
     List<DataEntry> entries(ManifestRange range) {
         return switch (range) {
             case DataEntry entry -> List.of(entry);
-            case PageSummary summary -> page(summary).map(page -> page.entriesFrom(summary.startOffset())).orElse(List.of());
+            case PageSummary summary ->
+                    page(summary)
+                            .map(page -> page.entriesFrom(summary.startOffset()))
+                            .orElse(List.of());
         };
     }
 
     /// Returns the last chunk of a data object, or empty if it is missing or corrupt.
     Optional<Chunk> lastChunk(DataEntry entry) {
         var key = keys.key(ObjectKind.DATA, entry.id());
-        return ifIntact(() -> {
-            var last = ChunkIndex.decode(entry, store.getRange(key, entry.indexPosition(), entry.indexBytes())).chunks().getLast();
-            return Chunk.decode(last, ByteBuffer.wrap(store.getRange(key, last.position(), last.lengthBytes())));
-        });
+        return ifIntact(
+                () -> {
+                    var last =
+                            ChunkIndex.decode(
+                                            entry,
+                                            store.getRange(
+                                                    key, entry.indexPosition(), entry.indexBytes()))
+                                    .chunks()
+                                    .getLast();
+                    return Chunk.decode(
+                            last,
+                            ByteBuffer.wrap(
+                                    store.getRange(key, last.position(), last.lengthBytes())));
+                });
     }
 
     void forEachManifest(Consumer<ObjectId> action) {
-        store.forEach(keys.prefix(ObjectKind.MANIFEST), object -> keys.parse(object.key()).map(ObjectName::id).ifPresent(action));
+        store.forEach(
+                keys.prefix(ObjectKind.MANIFEST),
+                object -> keys.parse(object.key()).map(ObjectName::id).ifPresent(action));
     }
 
     /// Lists the partition's objects until `visitor` returns false. Skips keys that are not Weir's.
@@ -93,7 +121,8 @@ final class PartitionObjects {
 
     /// Writes the manifest last, so that one in the store is complete.
     void put(Manifest.Paginated next) {
-        next.newPages().forEach(page -> store.put(keys.key(ObjectKind.PAGE, page.id()), page.encode()));
+        next.newPages()
+                .forEach(page -> store.put(keys.key(ObjectKind.PAGE, page.id()), page.encode()));
         store.put(keys.key(ObjectKind.MANIFEST, next.manifest().id()), next.manifest().encode());
     }
 
@@ -108,7 +137,9 @@ final class PartitionObjects {
     private static <T> Optional<T> ifIntact(Supplier<T> read) {
         try {
             return Optional.of(read.get());
-        } catch (ObjectStoreException.NotFound | ObjectStoreException.WrongSize | RemoteFormatException _) {
+        } catch (ObjectStoreException.NotFound
+                | ObjectStoreException.WrongSize
+                | RemoteFormatException e) {
             return Optional.empty();
         }
     }

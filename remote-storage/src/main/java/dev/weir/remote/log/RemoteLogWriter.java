@@ -1,35 +1,36 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.remote.log;
 
-import dev.weir.remote.core.AdoptionRule;
-import java.util.ArrayList;
-import java.util.function.Consumer;
-import dev.weir.remote.format.DataEntry;
-import java.util.function.Function;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import java.util.List;
+
+import dev.weir.common.RemoteLogState;
+import dev.weir.remote.core.AdoptionRule;
+import dev.weir.remote.core.AdoptionRule.Verdict;
+import dev.weir.remote.core.RemoteLogFacts;
+import dev.weir.remote.core.RemoteLogLimits;
+import dev.weir.remote.core.RemoteLogPlanner;
+import dev.weir.remote.core.RemoteLogPlanner.Change;
+import dev.weir.remote.core.RemoteLogPlanner.Head;
+import dev.weir.remote.core.RemoteLogStatus;
+import dev.weir.remote.core.RemoteRetention;
+import dev.weir.remote.format.DataEntry;
 import dev.weir.remote.format.Manifest;
 import dev.weir.remote.format.ManifestRange;
 import dev.weir.remote.format.ObjectId;
 import dev.weir.remote.format.ObjectKind;
 import dev.weir.remote.format.ObjectName;
-import dev.weir.remote.store.ObjectStore;
-import dev.weir.remote.store.ObjectStoreException;
-import java.util.Optional;
 import dev.weir.remote.format.PageSummary;
 import dev.weir.remote.format.PartitionKeys;
-import java.util.random.RandomGenerator;
-import dev.weir.remote.core.RemoteLogFacts;
-import dev.weir.remote.core.RemoteLogLimits;
-import dev.weir.remote.core.RemoteLogPlanner;
-import dev.weir.common.RemoteLogState;
-import dev.weir.remote.core.RemoteLogStatus;
-import dev.weir.remote.core.RemoteRetention;
-import java.util.TreeSet;
+import dev.weir.remote.store.ObjectStore;
+import dev.weir.remote.store.ObjectStoreException;
 
-import dev.weir.remote.core.AdoptionRule.Verdict;
-import dev.weir.remote.core.RemoteLogPlanner.Change;
-import dev.weir.remote.core.RemoteLogPlanner.Head;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.TreeSet;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.random.RandomGenerator;
 
 /// Maintains one partition's remote log during one leader epoch, by running the jobs that its
 /// [RemoteLogPlanner] chooses.
@@ -59,7 +60,12 @@ public final class RemoteLogWriter {
 
     /// @param random supplies the random parts of keys
     /// @param facts the first facts of the leader epoch
-    public RemoteLogWriter(PartitionKeys keys, int leaderEpoch, RemoteLogLimits limits, RandomGenerator random, RemoteLogFacts facts) {
+    public RemoteLogWriter(
+            PartitionKeys keys,
+            int leaderEpoch,
+            RemoteLogLimits limits,
+            RandomGenerator random,
+            RemoteLogFacts facts) {
         this.keys = keys;
         this.leaderEpoch = leaderEpoch;
         this.limits = limits;
@@ -106,7 +112,8 @@ public final class RemoteLogWriter {
             switch (job) {
                 case VERIFY -> verify(facts, objects, log, committed(facts, objects));
                 case UPDATE -> update(facts, objects, log);
-                case DELETE -> query(state -> state.takeDropped(facts.nowMs())).forEach(objects::delete);
+                case DELETE ->
+                        query(state -> state.takeDropped(facts.nowMs())).forEach(objects::delete);
                 case COLLECT -> collect(facts, objects, log);
             }
             error = Optional.empty();
@@ -132,15 +139,29 @@ public final class RemoteLogWriter {
     }
 
     /// Returns whether the committed state is the newest.
-    private boolean verify(RemoteLogFacts facts, PartitionObjects objects, LocalLog log, Optional<Manifest> committed) {
+    private boolean verify(
+            RemoteLogFacts facts,
+            PartitionObjects objects,
+            LocalLog log,
+            Optional<Manifest> committed) {
         long firstVersion = query(RemoteLogPlanner::firstVersion);
         var listed = new TreeSet<ObjectId>();
-        objects.forEachManifest(id -> {
-            if (id.version() > firstVersion && listed.add(id) && listed.size() > MAX_LISTED_MANIFESTS) {
-                listed.removeFirst();
-            }
-        });
-        var verdict = AdoptionRule.decide(facts, leaderEpoch, firstVersion, listed, facts.remote().isEmpty() || committed.isPresent(), new AdoptionEvidence(objects, log, facts.local()));
+        objects.forEachManifest(
+                id -> {
+                    if (id.version() > firstVersion
+                            && listed.add(id)
+                            && listed.size() > MAX_LISTED_MANIFESTS) {
+                        listed.removeFirst();
+                    }
+                });
+        var verdict =
+                AdoptionRule.decide(
+                        facts,
+                        leaderEpoch,
+                        firstVersion,
+                        listed,
+                        facts.remote().isEmpty() || committed.isPresent(),
+                        new AdoptionEvidence(objects, log, facts.local()));
         report(state -> state.onVerdict(verdict));
         return verdict instanceof Verdict.Current;
     }
@@ -157,9 +178,12 @@ public final class RemoteLogWriter {
 
     private void update(RemoteLogFacts facts, PartitionObjects objects, LocalLog log) {
         if (facts.local().diverges()) {
-            throw new JobException("the leader's log lacks the last uploaded record; restart this node or elect another leader");
+            throw new JobException(
+                    "the leader's log lacks the last uploaded record; restart this node or elect"
+                            + " another leader");
         }
-        // Reading the manifest again for each version also reveals another cluster that replaced it.
+        // Reading the manifest again for each version also reveals another cluster that replaced
+        // it.
         var committed = committed(facts, objects);
         if (!facts.remote().isEmpty() && committed.isEmpty()) {
             report(RemoteLogPlanner::onManifestUnreadable);
@@ -168,11 +192,21 @@ public final class RemoteLogWriter {
         if (query(RemoteLogPlanner::change).isEmpty()) {
             prepareChange(facts, objects, log, committed);
         }
-        query(RemoteLogPlanner::change).ifPresent(change -> writeManifest(objects, committed, change));
+        query(RemoteLogPlanner::change)
+                .ifPresent(change -> writeManifest(objects, committed, change));
     }
 
-    private void prepareChange(RemoteLogFacts facts, PartitionObjects objects, LocalLog log, Optional<Manifest> committed) {
-        long start = committed.map(manifest -> RemoteRetention.startOffset(facts, manifest, objects::page)).orElseGet(facts::uploadOffset);
+    private void prepareChange(
+            RemoteLogFacts facts,
+            PartitionObjects objects,
+            LocalLog log,
+            Optional<Manifest> committed) {
+        long start =
+                committed
+                        .map(
+                                manifest ->
+                                        RemoteRetention.startOffset(facts, manifest, objects::page))
+                        .orElseGet(facts::uploadOffset);
         if (committed.isPresent() && start >= facts.remote().endOffset()) {
             report(RemoteLogPlanner::onEmptied);
             return;
@@ -192,15 +226,29 @@ public final class RemoteLogWriter {
     }
 
     /// Uploads the records that are due. A failure ends the job only if there is nothing to commit.
-    private List<DataEntry> newEntries(RemoteLogFacts facts, PartitionObjects objects, LocalLog log, boolean expires) {
+    private List<DataEntry> newEntries(
+            RemoteLogFacts facts, PartitionObjects objects, LocalLog log, boolean expires) {
         if (facts.hasGap()) {
-            return List.of(RecordUploader.lostRange(facts, log, facts.remote().endOffset(), facts.local().startOffset()));
+            return List.of(
+                    RecordUploader.lostRange(
+                            facts, log, facts.remote().endOffset(), facts.local().startOffset()));
         }
         if (facts.isThrottled() || !isUploadDue(facts)) {
             return List.of();
         }
-        boolean isFailing = status().updateFailure().filter(each -> each.count() >= FAILURES_BEFORE_SMALL_OBJECTS).isPresent();
-        var result = uploader.upload(facts, objects, log, () -> nextId(facts), isFailing ? Math.min(limits.chunkBytes(), limits.objectBytes()) : limits.objectBytes());
+        boolean isFailing =
+                status().updateFailure()
+                        .filter(each -> each.count() >= FAILURES_BEFORE_SMALL_OBJECTS)
+                        .isPresent();
+        var result =
+                uploader.upload(
+                        facts,
+                        objects,
+                        log,
+                        () -> nextId(facts),
+                        isFailing
+                                ? Math.min(limits.chunkBytes(), limits.objectBytes())
+                                : limits.objectBytes());
         if (result.failure().isPresent() && result.entries().isEmpty() && !expires) {
             throw result.failure().get();
         }
@@ -210,12 +258,31 @@ public final class RemoteLogWriter {
     }
 
     /// Every attempt for a change writes the same bytes.
-    private void writeManifest(PartitionObjects objects, Optional<Manifest> committed, Change change) {
-        var next = committed.map(manifest -> manifest.next(change.id(), change.topic()))
-                .orElseGet(() -> Manifest.empty(change.id(), change.topic(), change.startOffset()))
-                .expire(change.startOffset(), page -> objects.page(page).orElseThrow(() -> new JobException("page " + page.id() + " is missing or corrupt")))
-                .append(change.added());
-        var dropped = committed.isPresent() ? dropped(objects, committed.get(), next.startOffset()) : Optional.of(List.<ObjectName>of());
+    private void writeManifest(
+            PartitionObjects objects, Optional<Manifest> committed, Change change) {
+        var next =
+                committed
+                        .map(manifest -> manifest.next(change.id(), change.topic()))
+                        .orElseGet(
+                                () ->
+                                        Manifest.empty(
+                                                change.id(), change.topic(), change.startOffset()))
+                        .expire(
+                                change.startOffset(),
+                                page ->
+                                        objects.page(page)
+                                                .orElseThrow(
+                                                        () ->
+                                                                new JobException(
+                                                                        "page "
+                                                                                + page.id()
+                                                                                + " is missing or"
+                                                                                + " corrupt")))
+                        .append(change.added());
+        var dropped =
+                committed.isPresent()
+                        ? dropped(objects, committed.get(), next.startOffset())
+                        : Optional.of(List.<ObjectName>of());
         var head = new Head(oldest(objects, next), next.startOffset());
         var paginated = next.paginate(limits.pageEntries());
         objects.put(paginated);
@@ -223,14 +290,17 @@ public final class RemoteLogWriter {
     }
 
     /// Returns a manifest and its objects below an offset, or empty if a collection must find them.
-    private Optional<List<ObjectName>> dropped(PartitionObjects objects, Manifest manifest, long startOffset) {
+    private Optional<List<ObjectName>> dropped(
+            PartitionObjects objects, Manifest manifest, long startOffset) {
         var names = new ArrayList<>(List.of(new ObjectName(ObjectKind.MANIFEST, manifest.id())));
         for (var range : manifest.ranges()) {
             if (range.startOffset() >= startOffset) {
                 break;
             }
             var entries = objects.entries(range);
-            entries.stream().filter(entry -> entry.endOffset() <= startOffset).forEach(entry -> entry.object().ifPresent(names::add));
+            entries.stream()
+                    .filter(entry -> entry.endOffset() <= startOffset)
+                    .forEach(entry -> entry.object().ifPresent(names::add));
             if (range instanceof PageSummary page && page.endOffset() <= startOffset) {
                 names.add(page.object());
             }

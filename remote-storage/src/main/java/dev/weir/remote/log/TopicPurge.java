@@ -1,17 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.remote.log;
 
-import java.util.ArrayList;
-import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.BooleanSupplier;
+import dev.weir.common.TopicIdPartition;
 import dev.weir.remote.format.ObjectKind;
 import dev.weir.remote.format.ObjectName;
-import dev.weir.remote.store.ObjectStore;
 import dev.weir.remote.format.PartitionKeys;
-import java.util.function.Predicate;
+import dev.weir.remote.store.ObjectStore;
 import dev.weir.remote.store.StoredObject;
-import dev.weir.common.TopicIdPartition;
+
+import java.util.ArrayList;
 import java.util.UUID;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
 
 /// Deletes the objects that a topic's tombstone covers. Blocks on the store.
 ///
@@ -20,7 +21,8 @@ import java.util.UUID;
 ///
 /// @param maxVersion the highest version to delete, inclusive
 /// @param deletedMs the wall-clock time at which the tombstone's delay began
-public record TopicPurge(ObjectStore store, UUID formationId, UUID topicId, long maxVersion, long deletedMs) {
+public record TopicPurge(
+        ObjectStore store, UUID formationId, UUID topicId, long maxVersion, long deletedMs) {
 
     /// Allows for late requests, and for the difference between the store's clock and the node's.
     private static final long LATE_WRITE_MS = 60 * 60_000;
@@ -41,16 +43,25 @@ public record TopicPurge(ObjectStore store, UUID formationId, UUID topicId, long
     /// @param mayContinue checked before each deletion
     /// @throws dev.weir.remote.store.ObjectStoreException if a request fails
     public Outcome run(BooleanSupplier mayContinue) {
-        var partitions = store.listDirectories(PartitionKeys.topicPrefix(formationId, topicId)).stream()
-                .filter(name -> name.matches("\\d{1,9}"))
-                .map(name -> new PartitionKeys(formationId, new TopicIdPartition(topicId, Integer.parseInt(name)))).toList();
+        var partitions =
+                store.listDirectories(PartitionKeys.topicPrefix(formationId, topicId)).stream()
+                        .filter(name -> name.matches("\\d{1,9}"))
+                        .map(
+                                name ->
+                                        new PartitionKeys(
+                                                formationId,
+                                                new TopicIdPartition(
+                                                        topicId, Integer.parseInt(name))))
+                        .toList();
         for (var keys : partitions) {
             var inUse = new ArrayList<String>();
-            store.forEach(keys.prefix(ObjectKind.MANIFEST), object -> {
-                if (inUse.isEmpty() && isInUse(keys, object)) {
-                    inUse.add(object.key());
-                }
-            });
+            store.forEach(
+                    keys.prefix(ObjectKind.MANIFEST),
+                    object -> {
+                        if (inUse.isEmpty() && isInUse(keys, object)) {
+                            inUse.add(object.key());
+                        }
+                    });
             if (!inUse.isEmpty()) {
                 return new Outcome.InUse(inUse.getFirst());
             }
@@ -58,19 +69,24 @@ public record TopicPurge(ObjectStore store, UUID formationId, UUID topicId, long
         var wasEmpty = new AtomicBoolean(true);
         for (var keys : partitions) {
             var objects = new PartitionObjects(store, keys);
-            Predicate<ObjectName> delete = name -> {
-                if (name.id().version() > maxVersion) {
-                    return true;
-                }
-                wasEmpty.set(false);
-                boolean isAllowed = mayContinue.getAsBoolean();
-                if (isAllowed) {
-                    objects.delete(name);
-                }
-                return isAllowed;
-            };
-            // Manifests go first, so that a restore never starts on a partition that is half deleted.
-            objects.forEachManifest(id -> { var _ = delete.test(new ObjectName(ObjectKind.MANIFEST, id)); });
+            Predicate<ObjectName> delete =
+                    name -> {
+                        if (name.id().version() > maxVersion) {
+                            return true;
+                        }
+                        wasEmpty.set(false);
+                        boolean isAllowed = mayContinue.getAsBoolean();
+                        if (isAllowed) {
+                            objects.delete(name);
+                        }
+                        return isAllowed;
+                    };
+            // Manifests go first, so that a restore never starts on a partition that is half
+            // deleted.
+            objects.forEachManifest(
+                    id -> {
+                        var _ = delete.test(new ObjectName(ObjectKind.MANIFEST, id));
+                    });
             if (!objects.listWhile(delete)) {
                 break;
             }
@@ -86,9 +102,15 @@ public record TopicPurge(ObjectStore store, UUID formationId, UUID topicId, long
         if (id.version() <= maxVersion) {
             return object.lastModifiedMs() - deletedMs > LATE_WRITE_MS;
         }
-        // If tiering was enabled again in this history, even the oldest object has a higher version.
+        // If tiering was enabled again in this history, even the oldest object has a higher
+        // version.
         var objects = new PartitionObjects(store, keys);
-        return objects.manifest(id).stream().flatMap(manifest -> manifest.ranges().stream()).flatMap(range -> objects.entries(range).stream())
-                .filter(entry -> !entry.isLost()).findFirst().filter(oldest -> oldest.id().version() <= maxVersion).isPresent();
+        return objects.manifest(id).stream()
+                .flatMap(manifest -> manifest.ranges().stream())
+                .flatMap(range -> objects.entries(range).stream())
+                .filter(entry -> !entry.isLost())
+                .findFirst()
+                .filter(oldest -> oldest.id().version() <= maxVersion)
+                .isPresent();
     }
 }
