@@ -100,6 +100,7 @@ import dev.weir.broker.service.produce.ProducerIdService;
 import dev.weir.broker.service.produce.encoding.JsonRecordEncoder;
 import dev.weir.broker.service.produce.validation.SchemaValidator;
 import dev.weir.broker.service.produce.wire.UpstreamProduceStream;
+import dev.weir.broker.service.remote.upload.RemoteLogService;
 import dev.weir.broker.service.schema.decode.SchemaDecoders;
 import dev.weir.broker.service.share.model.ShareCoordinator;
 import dev.weir.broker.service.share.model.ShareServices;
@@ -169,6 +170,7 @@ public final class ServiceWiring implements AutoCloseable {
     private final KafkaAdapterFactory kafkaFactory;
     private final NodeMetrics metrics;
     private final AuditTopic auditTopic;
+    private final RemoteLogService remoteLogs;
     private final TransactionWiring transactions;
     private final SchemaWiring schemas;
     private final ShareServices shares;
@@ -305,6 +307,8 @@ public final class ServiceWiring implements AutoCloseable {
         var reassignments = wireReassignments(submitter, clusterStatus.incidents());
         wireAdmin(submitter, clusterStatus.statusService(), reassignments);
 
+        remoteLogs = UploadWiring.create(dependencies);
+        subscribe(remoteLogs);
         var recentlyFenced = new RecentlyFencedNodes(Clock.SYSTEM);
         subscribe(recentlyFenced);
         kafkaFactory =
@@ -724,6 +728,7 @@ public final class ServiceWiring implements AutoCloseable {
         transactions.close();
         schemas.close();
         subscriptions.forEach(ImageSubscription::close);
+        remoteLogs.close();
         dependencies.node().remoteStorage().close();
         timers.close();
         workers.shutdown();

@@ -57,6 +57,7 @@ public record MemoryLimits(long heapBytes, long unitBytes) {
     private static final int RECEIVE_BUFFERS_DIVISOR = 2;
     private static final int UNAUTHENTICATED_DIVISOR = 32;
     private static final int OFFSET_MAP_DIVISOR = 8;
+    private static final int UPLOADS_DIVISOR = 8;
 
     /// Fits into the 256 MiB of a container that the launcher keeps free of heap.
     private static final long SMALL_OFFSET_MAP_BYTES = 64 << 20;
@@ -304,6 +305,7 @@ public record MemoryLimits(long heapBytes, long unitBytes) {
                 heap.addLowPriority("subscriptions", 2 * unitBytes),
                 heap.addLowPriority("fetch-sessions", limitForShare(unitBytes)),
                 heap.addOptional("slow-produce-requests", limitForShare(4 * unitBytes)),
+                direct.add("remote-uploads", heapBytes / UPLOADS_DIVISOR),
                 new GrpcReceiveBudgets(
                         direct.add("receive-buffers", heapBytes / RECEIVE_BUFFERS_DIVISOR),
                         direct.addOptional("grpc-windows", heapBytes / GRPC_BUFFERS_DIVISOR),

@@ -28,6 +28,7 @@ import java.util.stream.Stream;
 ///   compiled record filters, and for requests that wait at the schema registry
 /// @param fetchSessions the budget for Kafka's fetch sessions
 /// @param slowRequests the budget for Kafka Produce requests that arrive slowly
+/// @param uploads the budget for the batches that are being uploaded to the object store
 /// @param received the budgets for connections and their received but unprocessed bytes
 /// @param unauthenticated the budget for requests whose own login has not succeeded
 /// @param heap the parent of the budgets on the heap, from which features take a `HeapReservation`
@@ -41,6 +42,7 @@ public record NodeBudgets(
         MemoryBudget subscriptions,
         MemoryBudget fetchSessions,
         MemoryBudget slowRequests,
+        MemoryBudget uploads,
         GrpcReceiveBudgets received,
         MemoryBudget unauthenticated,
         ParentMemoryBudget heap,

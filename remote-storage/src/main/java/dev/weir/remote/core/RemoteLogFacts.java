@@ -22,7 +22,7 @@ public record RemoteLogFacts(
 
     /// Returns the id of the committed manifest. The remote log must not be empty.
     public ObjectId manifestId() {
-        return new ObjectId(remote.version(), remote.manifestEpoch(), remote.manifestRandom());
+        return ObjectId.manifestOf(remote);
     }
 
     /// Returns whether some offsets are in neither tier, although they were not deleted on request.

@@ -261,7 +261,7 @@ public final class RemoteLogPlanner {
         isVerified = verdict instanceof Verdict.Current;
         conflict = verdict instanceof Verdict.Conflict found ? found : null;
         if (verdict instanceof Verdict.Adopt(var manifest)) {
-            proposal = new Proposal(stateOf(manifest), null, Optional.empty(), true);
+            proposal = new Proposal(manifest.toState(), null, Optional.empty(), true);
         }
     }
 
@@ -293,7 +293,7 @@ public final class RemoteLogPlanner {
     /// @param dropped the objects that only the committed version refers to, if they are known
     public void onManifestWritten(
             Manifest manifest, Head nextHead, Optional<List<ObjectName>> dropped) {
-        proposal = new Proposal(stateOf(manifest), nextHead, dropped, false);
+        proposal = new Proposal(manifest.toState(), nextHead, dropped, false);
     }
 
     /// Records that the next version has no records.
@@ -330,18 +330,5 @@ public final class RemoteLogPlanner {
                             .map(reason -> JobFailure.after(updateFailure, reason, limits, nowMs))
                             .orElse(null);
         }
-    }
-
-    private static RemoteLogState stateOf(Manifest manifest) {
-        var id = manifest.id();
-        return new RemoteLogState(
-                id.version(),
-                id.leaderEpoch(),
-                id.random(),
-                manifest.startOffset(),
-                manifest.endOffset(),
-                manifest.lastLeaderEpoch(),
-                manifest.sizeBytes(),
-                manifest.maxTimestampMs());
     }
 }

@@ -229,9 +229,9 @@ public final class RemoteLogWriter {
     private List<DataEntry> newEntries(
             RemoteLogFacts facts, PartitionObjects objects, LocalLog log, boolean expires) {
         if (facts.hasGap()) {
-            return List.of(
-                    RecordUploader.lostRange(
-                            facts, log, facts.remote().endOffset(), facts.local().startOffset()));
+            long gapStart = facts.remote().endOffset();
+            long gapEnd = facts.local().startOffset();
+            return List.of(RecordUploader.lostRange(facts, log, gapStart, gapEnd));
         }
         if (facts.isThrottled() || !isUploadDue(facts)) {
             return List.of();

@@ -273,6 +273,32 @@ public enum NodeMetric {
             "counter",
             "Refused logins, by `mechanism` and `cause`. See Troubleshooting in"
                     + " `docs/guides/authentication.md`."),
+    REMOTE_LOG_SIZE(
+            "weir_remote_log_bytes",
+            "gauge",
+            "Size of the records in the object store, for the partitions that this node leads."),
+    REMOTE_LOCAL_SIZE(
+            "weir_remote_local_log_bytes",
+            "gauge",
+            "Size of the local logs of the tiered partitions that this node leads."),
+    REMOTE_UPLOAD_BACKLOG(
+            "weir_remote_upload_backlog_bytes",
+            "gauge",
+            "Estimated size of the records that wait for an upload, for the partitions that this"
+                    + " node leads."),
+    REMOTE_UPLOADED(
+            "weir_remote_uploaded_bytes_total",
+            "counter",
+            "Total size of the objects that this node has written to the object store."),
+    REMOTE_REQUESTS(
+            "weir_remote_requests_total",
+            "counter",
+            "Requests to the object store, by `operation`: `put`, `get`, `list`, `delete` or"
+                    + " `copy`."),
+    REMOTE_FAILURES(
+            "weir_remote_request_failures_total",
+            "counter",
+            "Requests that the object store did not answer, failed or denied, by `operation`."),
     REPLICATION_SENT(
             "weir_replication_sent_bytes_total",
             "counter",

@@ -166,6 +166,14 @@ public final class NodeMetrics implements RequestMeters, ReplicationLinkMeters, 
                 .register(registry);
     }
 
+    /// Like [#count(NodeMetric, LongSupplier)], for the series with one label.
+    public void count(NodeMetric metric, String label, String labelValue, LongSupplier value) {
+        FunctionCounter.builder(metric.meterName(), registry, _ -> (double) value.getAsLong())
+                .description(metric.description())
+                .tag(label, labelValue)
+                .register(registry);
+    }
+
     /// Registers a gauge whose set of series changes. Its rows are replaced in a [#beforeScrape]
     /// task.
     public MultiGauge multiGauge(NodeMetric metric) {

@@ -65,6 +65,12 @@ public enum HealthCode {
     RECORDS_QUARANTINED,
     COMPACTION_BEHIND,
 
+    // Uploads to the object store.
+    REMOTE_UPLOAD_STUCK,
+    REMOTE_LOG_CONFLICT,
+    REMOTE_RECORDS_LOST,
+    REMOTE_CLEANUP_STUCK,
+
     // Clients.
     CLIENT_AT_MEMORY_LIMIT,
     OWNER_AT_DISK_LIMIT,

@@ -16,6 +16,10 @@ public record NodeProblem(HealthCode code, Severity severity, String message, St
     public boolean mayNameTopics() {
         return code == HealthCode.METADATA_DIVERGED
                 || code == HealthCode.OWNER_AT_DISK_LIMIT
+                || code == HealthCode.REMOTE_UPLOAD_STUCK
+                || code == HealthCode.REMOTE_LOG_CONFLICT
+                || code == HealthCode.REMOTE_RECORDS_LOST
+                || code == HealthCode.REMOTE_CLEANUP_STUCK
                 || code == HealthCode.COMPACTION_BEHIND
                 || code == HealthCode.OTHER;
     }

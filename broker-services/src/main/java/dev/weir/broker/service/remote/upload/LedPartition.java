@@ -1,0 +1,247 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.service.remote.upload;
+
+import dev.weir.common.TopicIdPartition;
+import dev.weir.common.limits.ResourceOwner;
+import dev.weir.metadata.controller.core.RemoteLogCommit;
+import dev.weir.remote.core.RemoteLogFacts;
+import dev.weir.remote.format.PartitionKeys;
+import dev.weir.remote.log.RemoteLogWriter;
+import dev.weir.replica.Partition;
+import dev.weir.replica.TierStatus;
+
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+import java.security.SecureRandom;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import java.util.random.RandomGenerator;
+
+/// Connects the [RemoteLogWriter] of one leader epoch to its replica and to the upload threads.
+///
+/// Confined to the thread of the [RemoteLogManager], apart from the jobs that it starts.
+final class LedPartition {
+
+    private static final Logger LOG = LoggerFactory.getLogger(LedPartition.class);
+    private static final RandomGenerator RANDOM = new SecureRandom();
+
+    /// A job starts no further object after this time, so that other partitions get a turn.
+    private static final long TURN_MS = 5_000;
+
+    /// Limits the rate of requests that fail at once, however many partitions retry.
+    private static final long PAUSE_AFTER_FAILURE_MS = 50;
+
+    private static final long POLL_MS = 1_000;
+
+    /// The replica applies a commit shortly after the image has it.
+    private static final long APPLY_POLL_MS = 50;
+
+    /// The result of [#check].
+    ///
+    /// @param nextCheckMs the monotonic time by which the partition must be checked again
+    record Check(
+            PartitionReport report,
+            TierSizes sizes,
+            Optional<RemoteLogCommit> commit,
+            long nextCheckMs) {}
+
+    private record Observation(
+            Partition replica, TierStatus status, RemoteLogFacts facts, boolean isCurrent) {}
+
+    private final TopicIdPartition id;
+    private final int leaderEpoch;
+    private final ResourceOwner owner;
+    private final UploadDependencies node;
+    private final CopyRateLimiter rate;
+    private final Runnable onJobEnded;
+    private final UploadProgress progress = new UploadProgress();
+
+    private @Nullable RemoteLogWriter writer;
+    private boolean hasRequestedOpen;
+    private volatile boolean isBusy;
+    private volatile boolean isClosed;
+    private volatile OptionalLong jobStartMs = OptionalLong.empty();
+    private volatile long lastTurnMs = Long.MIN_VALUE;
+
+    /// @param onJobEnded called on an upload thread
+    LedPartition(
+            TopicIdPartition id,
+            int leaderEpoch,
+            ResourceOwner owner,
+            UploadDependencies node,
+            CopyRateLimiter rate,
+            Runnable onJobEnded) {
+        this.id = id;
+        this.leaderEpoch = leaderEpoch;
+        this.owner = owner;
+        this.node = node;
+        this.rate = rate;
+        this.onJobEnded = onJobEnded;
+    }
+
+    int leaderEpoch() {
+        return leaderEpoch;
+    }
+
+    /// Returns when a job last started within the rate limit.
+    long lastTurnMs() {
+        return lastTurnMs;
+    }
+
+    void close() {
+        isClosed = true;
+    }
+
+    /// Starts the job that is due, if none is running.
+    Check check() {
+        var seen = observe().orElse(null);
+        if (seen == null) {
+            openLog();
+            return new Check(
+                    PartitionReport.NONE,
+                    TierSizes.ZERO,
+                    Optional.empty(),
+                    node.clock().monotonicMs() + POLL_MS);
+        }
+        var facts = seen.facts();
+        if (writer == null) {
+            writer =
+                    new RemoteLogWriter(
+                            new PartitionKeys(node.storage().formationId(), id),
+                            leaderEpoch,
+                            node.limits(),
+                            RANDOM,
+                            facts);
+        }
+        var current = writer;
+        if (!isBusy && seen.isCurrent() && current.hasJob(facts)) {
+            isBusy = true;
+            node.storage().uploadExecutor(owner).execute(() -> runJob(current));
+        }
+        long nowMs = facts.nowMs();
+        long version = facts.remote().version();
+        var commit =
+                current.proposal(facts)
+                        .filter(_ -> seen.isCurrent())
+                        .map(next -> new RemoteLogCommit(id, leaderEpoch, version, next));
+        var status = current.status();
+        boolean isWaiting = !status.isVerified() || current.isUploadDue(facts);
+        var stall =
+                progress.update(
+                        version,
+                        facts.backlogBytes(),
+                        isWaiting,
+                        commit.isPresent(),
+                        nowMs - jobStartMs.orElse(nowMs),
+                        nowMs);
+        long nextMs = current.nextCheckMs(facts);
+        if (!seen.isCurrent()) {
+            nextMs = nowMs + APPLY_POLL_MS;
+        } else if (isBusy || isWaiting || commit.isPresent()) {
+            // Partitions that wait for the rate limit are checked together, so that they take
+            // turns.
+            nextMs = Math.min(nextMs, (Math.floorDiv(nowMs, POLL_MS) + 1) * POLL_MS);
+        }
+        var name = facts.settings().topic().name() + "-" + id.partition();
+        return new Check(
+                PartitionReport.of(name, status, stall, nowMs),
+                new TierSizes(
+                        seen.replica().openLogBytes(),
+                        facts.remote().sizeBytes(),
+                        facts.backlogBytes()),
+                commit,
+                nextMs);
+    }
+
+    /// A sole replica opens its log on first use, but its records must be uploaded and expire
+    /// anyway.
+    private void openLog() {
+        if (!hasRequestedOpen) {
+            hasRequestedOpen = node.partitions().find(id).map(Partition::segments).isPresent();
+        }
+    }
+
+    /// Returns empty unless the replica leads in this epoch, and the topic is tiered.
+    private Optional<Observation> observe() {
+        var replica = node.partitions().find(id).orElse(null);
+        var status = replica == null ? null : replica.tierStatus().orElse(null);
+        var configs = node.configs();
+        var state = configs.image().topics().partition(id).orElse(null);
+        if (isClosed
+                || replica == null
+                || status == null
+                || state == null
+                || status.leaderEpoch() != leaderEpoch
+                || state.leaderEpoch() != leaderEpoch) {
+            return Optional.empty();
+        }
+        var clock = node.clock();
+        return ReplicaFacts.settings(configs, id.topicId())
+                .map(
+                        settings ->
+                                new RemoteLogFacts(
+                                        status.remote(),
+                                        ReplicaFacts.localLog(status),
+                                        settings,
+                                        rate.delayMs() > 0,
+                                        clock.mayExpire().getAsBoolean(),
+                                        clock.wallMs(),
+                                        clock.monotonicMs()))
+                .map(
+                        facts ->
+                                new Observation(
+                                        replica,
+                                        status,
+                                        facts,
+                                        state.remoteLog().equals(status.remote())));
+    }
+
+    private void runJob(RemoteLogWriter current) {
+        try {
+            observe()
+                    .filter(Observation::isCurrent)
+                    .flatMap(seen -> runJob(current, seen))
+                    .filter(_ -> !isClosed)
+                    .ifPresent(
+                            error -> {
+                                LOG.atWarn()
+                                        .addKeyValue("partition", id)
+                                        .log(
+                                                "Failed to update the remote log, and will retry:"
+                                                        + " {}",
+                                                error);
+                                LockSupport.parkNanos(
+                                        TimeUnit.MILLISECONDS.toNanos(PAUSE_AFTER_FAILURE_MS));
+                            });
+        } catch (RuntimeException e) {
+            LOG.atError()
+                    .addKeyValue("partition", id)
+                    .setCause(e)
+                    .log("Failed to update the remote log because of an internal error");
+        } finally {
+            jobStartMs = OptionalLong.empty();
+            isBusy = false;
+            onJobEnded.run();
+        }
+    }
+
+    private Optional<String> runJob(RemoteLogWriter current, Observation seen) {
+        long startMs = seen.facts().nowMs();
+        jobStartMs = OptionalLong.of(startMs);
+        if (!seen.facts().isThrottled()) {
+            lastTurnMs = startMs;
+        }
+        var log =
+                new ReplicaLocalLog(
+                        seen.replica(),
+                        seen.status(),
+                        node.memory(),
+                        rate,
+                        () -> isClosed || node.clock().monotonicMs() - startMs >= TURN_MS);
+        return current.runNextJob(seen.facts(), node.storage().store(), log);
+    }
+}

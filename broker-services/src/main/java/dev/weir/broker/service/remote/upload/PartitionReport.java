@@ -1,0 +1,51 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.service.remote.upload;
+
+import dev.weir.remote.core.JobFailure;
+import dev.weir.remote.core.LostOffsets;
+import dev.weir.remote.core.RemoteLogStatus;
+
+import java.util.Optional;
+
+/// The problems of one remote log. Immutable.
+///
+/// @param name the topic's name and the partition's number
+/// @param stuck why uploads make no progress
+/// @param conflict why the leader may not change the remote log
+/// @param cleanupError why objects cannot be deleted
+record PartitionReport(
+        String name,
+        Optional<String> stuck,
+        Optional<String> conflict,
+        Optional<String> cleanupError,
+        Optional<LostOffsets> lost) {
+
+    static final PartitionReport NONE =
+            new PartitionReport(
+                    "", Optional.empty(), Optional.empty(), Optional.empty(), Optional.empty());
+
+    /// Stores fail single requests routinely, and a deposed leader briefly sees a conflict.
+    private static final long MIN_FAILURE_MS = 5_000;
+
+    /// @param stall the result of [UploadProgress#update]
+    static PartitionReport of(
+            String name, RemoteLogStatus status, Optional<String> stall, long nowMs) {
+        var error = lasting(status.updateFailure(), nowMs);
+        return new PartitionReport(
+                name,
+                error.or(() -> stall),
+                status.conflict().filter(_ -> error.isPresent()),
+                lasting(status.cleanupFailure(), nowMs),
+                status.lost());
+    }
+
+    /// Returns the reason of a failure that has lasted long enough to be reported.
+    static Optional<String> lasting(Optional<JobFailure> failure, long nowMs) {
+        return failure.filter(each -> nowMs - each.sinceMs() >= MIN_FAILURE_MS)
+                .map(JobFailure::reason);
+    }
+
+    boolean hasProblem() {
+        return stuck.isPresent() || cleanupError.isPresent() || lost.isPresent();
+    }
+}

@@ -1,0 +1,109 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.service.remote.upload;
+
+import dev.weir.broker.foundation.problem.core.HealthCode;
+import dev.weir.broker.foundation.problem.core.NodeProblem;
+import dev.weir.broker.foundation.problem.core.Severity;
+import dev.weir.common.text.DisplayText;
+import dev.weir.remote.core.LostOffsets;
+
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.stream.Stream;
+
+/// Builds a node's health findings about its remote logs. Each names one partition, and counts the
+/// others. Stateless.
+final class RemoteLogProblems {
+
+    private RemoteLogProblems() {}
+
+    /// @param backlogBytes the backlog of all partitions that the node leads
+    /// @param diskTrend when the disk will be full
+    /// @param purgeError why a tombstone's objects cannot be deleted
+    static List<NodeProblem> of(
+            Collection<PartitionReport> reports,
+            long backlogBytes,
+            String diskTrend,
+            Optional<String> purgeError) {
+        var backlog =
+                "; %s wait for upload, and %s"
+                        .formatted(DisplayText.bytes(backlogBytes), diskTrend);
+        var conflict =
+                describe(reports, PartitionReport::conflict)
+                        .map(
+                                text ->
+                                        new NodeProblem(
+                                                HealthCode.REMOTE_LOG_CONFLICT,
+                                                Severity.BROKEN,
+                                                "the object store contradicts the metadata of "
+                                                        + text
+                                                        + backlog,
+                                                "Uploads and deletions of the partition have"
+                                                    + " stopped. If this cluster runs from copied"
+                                                    + " disks, stop it. Otherwise follow"
+                                                    + " WeirRemoteLogConflict in"
+                                                    + " docs/guides/runbook.md."));
+        var stuck =
+                describe(reports, each -> each.stuck().filter(_ -> each.conflict().isEmpty()))
+                        .map(
+                                text ->
+                                        new NodeProblem(
+                                                HealthCode.REMOTE_UPLOAD_STUCK,
+                                                Severity.DEGRADED,
+                                                "uploads are stuck for " + text + backlog,
+                                                "Check the object store, the node's credentials and"
+                                                    + " remote.log.manager.copy.max.bytes.per.second."
+                                                    + " Records stay on the disks until uploads"
+                                                    + " resume, which needs no restart."));
+        var lost =
+                describe(reports, each -> each.lost().map(RemoteLogProblems::describe))
+                        .map(
+                                text ->
+                                        new NodeProblem(
+                                                HealthCode.REMOTE_RECORDS_LOST,
+                                                Severity.DEGRADED,
+                                                "the object store lacks records of " + text,
+                                                "Put missing objects back, and check the bucket's"
+                                                    + " lifecycle rules. Otherwise move consumers"
+                                                    + " past these offsets. The finding ends when"
+                                                    + " the offsets expire or are deleted."));
+        var cleanup =
+                describe(reports, PartitionReport::cleanupError)
+                        .or(() -> purgeError)
+                        .map(
+                                text ->
+                                        new NodeProblem(
+                                                HealthCode.REMOTE_CLEANUP_STUCK,
+                                                Severity.DEGRADED,
+                                                "cannot clean up the objects of " + text,
+                                                "Check the object store, and that the node may list"
+                                                        + " and delete objects. See"
+                                                        + " WeirRemoteCleanupStuck in"
+                                                        + " docs/guides/runbook.md."));
+        return Stream.of(conflict, stuck, lost, cleanup).flatMap(Optional::stream).toList();
+    }
+
+    private static Optional<String> describe(
+            Collection<PartitionReport> reports,
+            Function<PartitionReport, Optional<String>> reason) {
+        var affected = reports.stream().filter(each -> reason.apply(each).isPresent()).toList();
+        var others = affected.size() > 1 ? " (and " + (affected.size() - 1) + " more)" : "";
+        return affected.stream()
+                .min(Comparator.comparing(PartitionReport::name))
+                .map(first -> first.name() + others + ": " + reason.apply(first).orElseThrow());
+    }
+
+    private static String describe(LostOffsets lost) {
+        return "offsets %d to %d cannot be read because %s%s"
+                .formatted(
+                        lost.startOffset(),
+                        lost.endOffset() - 1,
+                        lost.reason(),
+                        lost.rangeCount() > 1
+                                ? " (the first of " + lost.rangeCount() + " ranges)"
+                                : "");
+    }
+}
