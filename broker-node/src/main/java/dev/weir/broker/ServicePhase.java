@@ -60,6 +60,7 @@ record ServicePhase(ServiceWiring wiring, RetentionWarningMonitor retention) {
                         ComponentConfigs.limits(node.config()), node.budgets(), dependencies);
         node.shutdown().add(Component.SERVICES, services::close);
         storage.transactionChannel().connect(services.transactionChannel());
+        storage.remoteReader().setDelegate(services.remoteReader());
         node.audit().start(services.auditWriter());
         node.problems().addSource(node.audit()::problem);
         node.problems()

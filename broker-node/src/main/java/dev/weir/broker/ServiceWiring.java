@@ -16,6 +16,7 @@ import dev.weir.broker.foundation.limits.quota.QuotaEnforcer;
 import dev.weir.broker.foundation.limits.request.RequestResources;
 import dev.weir.broker.foundation.metadata.MetadataSource;
 import dev.weir.broker.foundation.metadata.ProducerIdAllocator;
+import dev.weir.broker.foundation.metrics.NodeMetric;
 import dev.weir.broker.foundation.metrics.NodeMetrics;
 import dev.weir.broker.foundation.net.ClientConnectionRegistry;
 import dev.weir.broker.foundation.net.EventLoops;
@@ -100,6 +101,7 @@ import dev.weir.broker.service.produce.ProducerIdService;
 import dev.weir.broker.service.produce.encoding.JsonRecordEncoder;
 import dev.weir.broker.service.produce.validation.SchemaValidator;
 import dev.weir.broker.service.produce.wire.UpstreamProduceStream;
+import dev.weir.broker.service.remote.read.RemoteReadService;
 import dev.weir.broker.service.remote.upload.RemoteLogService;
 import dev.weir.broker.service.schema.decode.SchemaDecoders;
 import dev.weir.broker.service.share.model.ShareCoordinator;
@@ -111,6 +113,7 @@ import dev.weir.mailbox.NamedThreadFactory;
 import dev.weir.mailbox.StreamTimer;
 import dev.weir.metadata.watch.ImageListener;
 import dev.weir.metadata.watch.ImageSubscription;
+import dev.weir.replica.RemoteReader;
 import dev.weir.replica.TransactionChannel;
 import dev.weir.replica.storage.DataDirectories;
 import dev.weir.replica.storage.PartitionRegistry;
@@ -173,6 +176,7 @@ public final class ServiceWiring implements AutoCloseable {
     private final RemoteLogService remoteLogs;
     private final TransactionWiring transactions;
     private final SchemaWiring schemas;
+    private final RemoteReadService remoteReads;
     private final ShareServices shares;
     private final ShareCoordinator shareCoordinator;
 
@@ -287,6 +291,7 @@ public final class ServiceWiring implements AutoCloseable {
         var produce = wireProduce(producerIds);
 
         var fetch = wireFetch();
+        remoteReads = wireRemoteReads();
 
         var metadataPeers = new MetadataPeers(peers);
         var quorum =
@@ -371,6 +376,27 @@ public final class ServiceWiring implements AutoCloseable {
     SchemaDecoders decoders() {
         return new SchemaDecoders(
                 schemas.resolver(), () -> dependencies.metadata().image().featureLevel());
+    }
+
+    private RemoteReadService wireRemoteReads() {
+        var node = dependencies.node();
+        var reads =
+                new RemoteReadService(
+                        node.remoteStorage(),
+                        () -> configs.resolver(dependencies.metadata().image()),
+                        budgets.remoteReads(),
+                        timers);
+        node.problems().addSource(reads::problem);
+        metrics.gauge(
+                NodeMetric.REMOTE_CACHE_BYTES,
+                () -> (double) budgets.remoteReads().chunks().usedBytes());
+        metrics.gauge(NodeMetric.REMOTE_QUEUED_DOWNLOADS, reads::queuedDownloads);
+        return reads;
+    }
+
+    /// Returns the reader of the remote tier, for the node's replicas.
+    RemoteReader remoteReader() {
+        return remoteReads;
     }
 
     private FetchService wireFetch() {
@@ -729,6 +755,7 @@ public final class ServiceWiring implements AutoCloseable {
         schemas.close();
         subscriptions.forEach(ImageSubscription::close);
         remoteLogs.close();
+        remoteReads.close();
         dependencies.node().remoteStorage().close();
         timers.close();
         workers.shutdown();

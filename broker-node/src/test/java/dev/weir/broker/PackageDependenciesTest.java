@@ -95,7 +95,7 @@ class PackageDependenciesTest {
                     "health: admin explain group metadata problem security status",
                     "reassignment: admin error explain metadata net security status GRPC",
                     // Parts of the node that only the root package uses.
-                    "broker.memory: config coordinator group grpc limits net",
+                    "broker.memory: config remote coordinator group grpc limits net",
                     "monitoring: console error limits metrics security",
                     // Protocol adapters.
                     "grpc: schema share connection admin audit catalog config consume coordinator"

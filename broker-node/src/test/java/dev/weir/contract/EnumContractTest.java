@@ -47,6 +47,7 @@ class EnumContractTest {
                     "FailoverBenchPlan.Victim",
                     "MessageIndexes.Counting",
                     "RefusalCause",
+                    "RemotePart.Kind",
                     "SegmentRecoveryPolicy.Rule",
                     "ShareGroupSnapshot.Limit",
                     "ShareProblemTracker.Kind",

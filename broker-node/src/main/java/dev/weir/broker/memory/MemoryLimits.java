@@ -19,6 +19,7 @@ import dev.weir.broker.service.coordinator.runtime.core.ShardMemoryLimit;
 import dev.weir.broker.service.group.GroupCoordinator;
 import dev.weir.broker.service.group.core.GroupMemoryBudget;
 import dev.weir.broker.service.group.core.NodeGroupMemory;
+import dev.weir.broker.service.remote.read.RemoteReadBudgets;
 import dev.weir.log.producer.ProducerStateBudget;
 import dev.weir.replica.core.ReplicationLane;
 import dev.weir.replica.core.TransactionalProducerIds;
@@ -58,6 +59,9 @@ public record MemoryLimits(long heapBytes, long unitBytes) {
     private static final int UNAUTHENTICATED_DIVISOR = 32;
     private static final int OFFSET_MAP_DIVISOR = 8;
     private static final int UPLOADS_DIVISOR = 8;
+    private static final int REMOTE_CHUNKS_DIVISOR = 6;
+    private static final int REMOTE_INDEXES_DIVISOR = 48;
+    private static final int REMOTE_QUEUE_DIVISOR = 32;
 
     /// Fits into the 256 MiB of a container that the launcher keeps free of heap.
     private static final long SMALL_OFFSET_MAP_BYTES = 64 << 20;
@@ -304,6 +308,10 @@ public record MemoryLimits(long heapBytes, long unitBytes) {
                 heap.addLowPriority("consume-streams", limitForShare(unitBytes / 2)),
                 heap.addLowPriority("subscriptions", 2 * unitBytes),
                 heap.addLowPriority("fetch-sessions", limitForShare(unitBytes)),
+                new RemoteReadBudgets(
+                        direct.addOptional("remote-chunks", heapBytes / REMOTE_CHUNKS_DIVISOR),
+                        heap.addOptional("remote-indexes", heapBytes / REMOTE_INDEXES_DIVISOR),
+                        heap.addLowPriority("remote-read-queue", heapBytes / REMOTE_QUEUE_DIVISOR)),
                 heap.addOptional("slow-produce-requests", limitForShare(4 * unitBytes)),
                 direct.add("remote-uploads", heapBytes / UPLOADS_DIVISOR),
                 new GrpcReceiveBudgets(

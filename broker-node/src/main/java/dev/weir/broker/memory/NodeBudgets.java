@@ -7,6 +7,7 @@ import dev.weir.broker.foundation.limits.memory.MemoryBudget;
 import dev.weir.broker.foundation.limits.memory.ParentMemoryBudget;
 import dev.weir.broker.grpc.GrpcReceiveBudgets;
 import dev.weir.broker.grpc.GrpcServer;
+import dev.weir.broker.service.remote.read.RemoteReadBudgets;
 
 import java.util.function.IntConsumer;
 import java.util.function.ToLongFunction;
@@ -27,6 +28,7 @@ import java.util.stream.Stream;
 /// @param subscriptions the budget for tracking the partitions that fetch streams subscribe to, for
 ///   compiled record filters, and for requests that wait at the schema registry
 /// @param fetchSessions the budget for Kafka's fetch sessions
+/// @param remoteReads the budgets for reading tiered storage
 /// @param slowRequests the budget for Kafka Produce requests that arrive slowly
 /// @param uploads the budget for the batches that are being uploaded to the object store
 /// @param received the budgets for connections and their received but unprocessed bytes
@@ -41,6 +43,7 @@ public record NodeBudgets(
         MemoryBudget consumeStreams,
         MemoryBudget subscriptions,
         MemoryBudget fetchSessions,
+        RemoteReadBudgets remoteReads,
         MemoryBudget slowRequests,
         MemoryBudget uploads,
         GrpcReceiveBudgets received,

@@ -7,11 +7,13 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.weir.broker.TestCluster;
 import dev.weir.client.ConfigResource;
+import dev.weir.client.ConsumerRecord;
 import dev.weir.client.NewTopic;
 import dev.weir.client.Reader;
 import dev.weir.client.ReaderConfig;
 import dev.weir.client.StartPosition;
 import dev.weir.client.WeirClient;
+import dev.weir.remote.store.S3Server;
 import dev.weir.testkit.Await;
 
 import org.apache.kafka.clients.admin.Admin;
@@ -192,9 +194,11 @@ public final class TieredCluster implements AutoCloseable {
     public static List<String> poll(Reader reader, int count) {
         return collect(
                 count,
-                values ->
-                        reader.poll(POLL_TIMEOUT)
-                                .forEach(record -> values.add(new String(record.value(), UTF_8))));
+                values -> reader.poll(POLL_TIMEOUT).forEach(record -> values.add(text(record))));
+    }
+
+    public static String text(ConsumerRecord record) {
+        return new String(record.record().valueBytes(), UTF_8);
     }
 
     /// Repeats an action until it has added at least `count` values.

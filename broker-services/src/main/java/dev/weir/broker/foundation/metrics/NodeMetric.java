@@ -528,6 +528,15 @@ public enum NodeMetric {
                 + " begins when pauses take half of the node's time, and lasts until the node has"
                 + " recovered. Meanwhile, its leaderships move to healthy nodes where possible."),
 
+    REMOTE_CACHE_BYTES(
+            "weir_remote_cache_bytes",
+            "gauge",
+            "Memory of the records from tiered storage that are cached or being downloaded."),
+    REMOTE_QUEUED_DOWNLOADS(
+            "weir_remote_queued_downloads",
+            "gauge",
+            "Downloads from tiered storage that wait for a thread, for the cache or for the rate"
+                    + " limit."),
     LOGGING_DROPPED(
             "weir_logging_dropped_lines_total",
             "counter",

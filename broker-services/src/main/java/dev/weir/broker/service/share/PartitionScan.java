@@ -170,9 +170,12 @@ final class PartitionScan {
     }
 
     /// Gives a group that has scanned nothing yet a batch to compare after a quorum recovery. If
-    /// that batch cannot be read, the next scan tries again.
+    /// that batch cannot be read, the next scan tries again. It does not wait for a download, which
+    /// would delay the local records that follow.
     private LogVersion withBatchBefore(long offset, LogVersion version) {
-        if (offset > 0 && fetch(offset - 1, false) instanceof FetchOutcome.Data data) {
+        if (offset > 0
+                && fetch(params(offset - 1, false).forStream(owner))
+                        instanceof FetchOutcome.Data data) {
             var batch = takeFirstBatch(data);
             requireEpoch(version.leaderEpoch(), data.leaderEpoch());
             return version.withLastBatch(batch);
@@ -231,18 +234,19 @@ final class PartitionScan {
         throw new ApiException(errors.of(outcome));
     }
 
+    private FetchParams params(long offset, boolean mayWait) {
+        return new FetchParams(offset, MAX_READ_BYTES, knownEpoch, mayWait, query.isolation())
+                .forOwner(owner);
+    }
+
     private FetchOutcome fetch(long offset, boolean mayWait) {
+        return fetch(params(offset, mayWait));
+    }
+
+    private FetchOutcome fetch(FetchParams params) {
+        boolean mayWait = params.waitForData();
         var response = new CompletableFuture<FetchOutcome>();
-        var pending =
-                replica.fetch(
-                        new FetchParams(
-                                        offset,
-                                        MAX_READ_BYTES,
-                                        knownEpoch,
-                                        mayWait,
-                                        query.isolation())
-                                .forOwner(owner),
-                        response::complete);
+        var pending = replica.fetch(params, response::complete);
         BlockingSteps.awaitAny(
                 BlockingSteps.nowMs() + (mayWait ? query.maxWaitMs() : TIMEOUT_MS),
                 response,
@@ -252,7 +256,7 @@ final class PartitionScan {
         }
         // After a wait, the group still needs the current log start offset.
         return mayWait && !result.isDone()
-                ? fetch(offset, false)
+                ? fetch(params.offset(), false)
                 : new FetchOutcome.Overloaded("time to read the log");
     }
 

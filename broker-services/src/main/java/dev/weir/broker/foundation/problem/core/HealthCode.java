@@ -64,6 +64,7 @@ public enum HealthCode {
     ORPHANED_PARTITIONS,
     RECORDS_QUARANTINED,
     COMPACTION_BEHIND,
+    REMOTE_READ_FAILING,
 
     // Uploads to the object store.
     REMOTE_UPLOAD_STUCK,

@@ -20,6 +20,7 @@ public record NodeProblem(HealthCode code, Severity severity, String message, St
                 || code == HealthCode.REMOTE_LOG_CONFLICT
                 || code == HealthCode.REMOTE_RECORDS_LOST
                 || code == HealthCode.REMOTE_CLEANUP_STUCK
+                || code == HealthCode.REMOTE_READ_FAILING
                 || code == HealthCode.COMPACTION_BEHIND
                 || code == HealthCode.OTHER;
     }

@@ -39,7 +39,7 @@ record RemotePart(
         return new RemotePart(
                 partition,
                 Kind.MANIFEST,
-                new ObjectId(log.version(), log.manifestEpoch(), log.manifestRandom()),
+                ObjectId.manifestOf(log),
                 log.startOffset(),
                 log.endOffset(),
                 null);
