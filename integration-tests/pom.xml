@@ -218,6 +218,10 @@
         </dependency>
         <dependency>
           <groupId>dev.weir</groupId>
+          <artifactId>remote-storage</artifactId>
+        </dependency>
+        <dependency>
+          <groupId>dev.weir</groupId>
           <artifactId>cli</artifactId>
         </dependency>
         <dependency>

@@ -37,6 +37,7 @@ class EnumContractTest {
                     "Finding.Measure",
                     "KafkaApi",
                     "MetadataRecordType",
+                    "ObjectKind",
                     "ReplicationLane",
                     "SchemaOption",
                     // These are used only within one process, or in its output.

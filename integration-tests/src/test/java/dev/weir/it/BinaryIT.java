@@ -66,6 +66,7 @@ class BinaryIT {
                 .content()
                 .contains("kafka-clients-", "Apache Kafka")
                 .contains("logback-core-", "Eclipse Public License - v 2.0")
+                .contains("sdk-core-", "AWS SDK for Java")
                 .contains("zstd-jni-", "For Zstandard software");
     }
 

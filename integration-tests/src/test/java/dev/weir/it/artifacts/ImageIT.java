@@ -77,7 +77,7 @@ class ImageIT {
         assertThat(config.getAsJsonObject("Volumes").keySet()).containsOnly("/var/lib/weir");
         assertThat(config.getAsJsonObject("ExposedPorts").keySet())
                 .containsOnly("9400/tcp", "9401/tcp", "9402/tcp", "9403/tcp", "9404/tcp");
-        assertThat(addedBytes).isLessThanOrEqualTo(140_000_000);
+        assertThat(addedBytes).isLessThanOrEqualTo(150_000_000);
         assertThat(ShellCommand.run("find", image.root().toString(), "-name", "libjvm.so"))
                 .hasLineCount(1);
     }

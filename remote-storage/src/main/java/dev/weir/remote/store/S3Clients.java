@@ -5,7 +5,12 @@ import software.amazon.awssdk.auth.credentials.AwsCredentialsProvider;
 import software.amazon.awssdk.core.checksums.RequestChecksumCalculation;
 import software.amazon.awssdk.core.checksums.ResponseChecksumValidation;
 import software.amazon.awssdk.core.exception.SdkClientException;
+import software.amazon.awssdk.core.interceptor.Context;
+import software.amazon.awssdk.core.interceptor.ExecutionAttributes;
+import software.amazon.awssdk.core.interceptor.ExecutionInterceptor;
 import software.amazon.awssdk.core.retry.RetryMode;
+import software.amazon.awssdk.core.sync.RequestBody;
+import software.amazon.awssdk.http.SdkHttpRequest;
 import software.amazon.awssdk.http.urlconnection.UrlConnectionHttpClient;
 import software.amazon.awssdk.regions.Region;
 import software.amazon.awssdk.regions.providers.AwsProfileRegionProvider;
@@ -19,7 +24,7 @@ import java.time.Duration;
 final class S3Clients {
 
     private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(5);
-    private static final Duration READ_TIMEOUT = Duration.ofSeconds(30);
+    private static final Duration READ_TIMEOUT = Duration.ofSeconds(20);
 
     /// A larger request waits for `100 Continue`. Otherwise, a server that rejects it closes the
     /// connection during the upload, and the status is lost.
@@ -57,9 +62,30 @@ final class S3Clients {
                                         s3.chunkedEncodingEnabled(false)
                                                 .expectContinueThresholdInBytes(
                                                         EXPECT_CONTINUE_BYTES))
-                        .overrideConfiguration(client -> client.retryStrategy(RetryMode.STANDARD));
+                        .overrideConfiguration(
+                                client ->
+                                        client.retryStrategy(RetryMode.STANDARD)
+                                                .addExecutionInterceptor(
+                                                        new SmallRequestInterceptor()));
         location.endpoint().ifPresent(builder::endpointOverride);
         return builder.build();
+    }
+
+    /// Removes `Expect` from small requests, to which the SDK adds it if it may follow a redirect.
+    /// With that header, the JDK discards the body of an error response, and thus its error code.
+    private static final class SmallRequestInterceptor implements ExecutionInterceptor {
+        @Override
+        public SdkHttpRequest modifyHttpRequest(
+                Context.ModifyHttpRequest context, ExecutionAttributes attributes) {
+            var isSmall =
+                    context.requestBody()
+                            .flatMap(RequestBody::optionalContentLength)
+                            .filter(bytes -> bytes < EXPECT_CONTINUE_BYTES)
+                            .isPresent();
+            return isSmall
+                    ? context.httpRequest().toBuilder().removeHeader("Expect").build()
+                    : context.httpRequest();
+        }
     }
 
     /// Unlike the SDK's default, this does not ask EC2's metadata service, which takes seconds to

@@ -103,7 +103,10 @@ final class S3ObjectStore implements ObjectStore {
                         () -> new BufferStream(content), sizeBytes, "application/octet-stream");
         try {
             requireField(
-                    client.putObject(request, body).eTag(), "an ETag", StoreOperation.PUT, key);
+                    InterruptibleCall.run(() -> client.putObject(request, body)).eTag(),
+                    "an ETag",
+                    StoreOperation.PUT,
+                    key);
             return true;
         } catch (RuntimeException e) {
             if (!replaces && hasStatus(e, 412)) {
@@ -202,15 +205,15 @@ final class S3ObjectStore implements ObjectStore {
     /// Reads the body inside the SDK's call, so that the timeout and the retries cover it.
     private <T> T download(
             GetObjectRequest request, ResponseTransformer<GetObjectResponse, T> reader) {
-        return client.getObject(
-                request,
+        ResponseTransformer<GetObjectResponse, T> retrying =
                 (response, body) -> {
                     try {
                         return reader.transform(response, body);
                     } catch (IOException e) {
                         throw RetryableException.create("cannot read the response", e);
                     }
-                });
+                };
+        return client.getObject(request, retrying);
     }
 
     @Override

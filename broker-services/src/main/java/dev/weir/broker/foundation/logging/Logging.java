@@ -34,6 +34,7 @@ import java.nio.file.NoSuchFileException;
 import java.util.List;
 import java.util.Map;
 import java.util.logging.LogManager;
+import java.util.stream.Stream;
 
 /// Configures the process's log output. It must be called once at startup, before anything logs.
 ///
@@ -62,10 +63,11 @@ public final class Logging {
                     "org.apache.ratis.thirdparty",
                     Level.ERROR);
 
-    /// At DEBUG these print HTTP/2 frames, which contain passwords and tokens, so they never go
-    /// below INFO.
-    private static final List<String> FRAME_LOGGERS =
+    /// At DEBUG these print HTTP/2 frames or signed requests, which contain passwords and tokens,
+    /// so they and the loggers below them never go below INFO.
+    private static final List<String> SENSITIVE_LOGGERS =
             List.of(
+                    "software.amazon.awssdk",
                     "io.grpc.netty.NettyServerHandler",
                     "io.grpc.netty.NettyClientHandler",
                     "org.apache.ratis.thirdparty.io.grpc.netty.NettyServerHandler",
@@ -197,8 +199,10 @@ public final class Logging {
         }
         levels.forEach(
                 (name, configured) -> context.getLogger(name).setLevel(toLogback(configured)));
-        for (var name : FRAME_LOGGERS) {
-            if (context.getLogger(name).isDebugEnabled()) {
+        for (var name :
+                Stream.concat(SENSITIVE_LOGGERS.stream(), levels.keySet().stream()).toList()) {
+            if (SENSITIVE_LOGGERS.stream().anyMatch(name::startsWith)
+                    && context.getLogger(name).isDebugEnabled()) {
                 context.getLogger(name).setLevel(Level.INFO);
             }
         }

@@ -124,6 +124,21 @@ class LoggingTest {
     }
 
     @Test
+    void signedS3RequestsAreNotLoggedAtAnyLevel() {
+        Logging.start(
+                LoggingLevel.DEBUG,
+                Map.of("software.amazon.awssdk.http", LoggingLevel.TRACE),
+                LoggingFormat.TEXT,
+                out);
+
+        LoggerFactory.getLogger("software.amazon.awssdk.http.Signer").debug("token: secret");
+        LoggerFactory.getLogger("software.amazon.awssdk.request").debug("key: secret");
+        LoggerFactory.getLogger("software.amazon.awssdk.request").warn("harmless");
+
+        assertThat(text()).contains("harmless").doesNotContain("secret");
+    }
+
+    @Test
     void rateLimitsRepeatedWarnings() {
         var nowNs = new AtomicLong();
         var repeats = new LogRateLimiter(Clock.of(nowNs::get, () -> 0));
