@@ -11,6 +11,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.weir.api.v1.FetchServiceGrpc;
 import dev.weir.api.v1.FindingCode;
 import dev.weir.api.v1.ReadRequest;
+import dev.weir.api.v1.RecordFilter;
 import dev.weir.api.v1.SearchRequest;
 import dev.weir.api.v1.TopicRef;
 import dev.weir.client.ConsumerConfig;
@@ -111,7 +112,7 @@ class RemoteReadersTest {
                             fetch.search(
                                             search.setOldestFirst(true)
                                                     .setSinceMs(1)
-                                                    .setFilter("b")
+                                                    .setRecordFilter(RecordFilter.newBuilder().setRegex("b"))
                                                     .build())
                                     .getRecordsCount())
                     .isOne();
