@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.it.tiered;
 
+import io.grpc.protobuf.StatusProto;
+
 import static dev.weir.it.tiered.TieredCluster.POLL_TIMEOUT;
 import static dev.weir.it.tiered.TieredCluster.collect;
 import static dev.weir.it.tiered.TieredCluster.poll;
@@ -162,7 +164,7 @@ class RemoteReadFaultsTest {
                 assertThat(consumer.poll(POLL_TIMEOUT)).isEmpty();
                 assertThat(reader.poll(POLL_TIMEOUT)).isEmpty();
                 assertThatThrownBy(this::readFirst)
-                        .hasMessageStartingWith("UNAVAILABLE")
+                        .hasMessageStartingWith("UNAVAILABLE").satisfies(error -> assertThat(StatusProto.fromThrowable(error).toString()).contains("REMOTE_STORAGE_UNAVAILABLE"))
                         .hasMessageNotContaining(S3Server.BUCKET);
             }
             await("the finding")

@@ -1,6 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.it.tiered;
 
+import java.time.Duration;
+
+import dev.weir.api.v1.SearchGroupsRequest;
+
+import dev.weir.api.v1.ClusterStatusServiceGrpc;
+
 import static dev.weir.it.tiered.TieredCluster.POLL_TIMEOUT;
 import static dev.weir.it.tiered.TieredCluster.collect;
 import static dev.weir.it.tiered.TieredCluster.poll;
@@ -227,7 +233,22 @@ class RemoteReadersTest {
                 .contains(FindingCode.FINDING_CODE_RECORD_ABORTED.name());
     }
 
-    private static List<Long> boundaries(String topic) throws Exception {
+    @Test
+void reportsTheTimeLagOfAGroupInTheRemoteTier() throws Exception {
+long ageMs = Duration.ofDays(1).toMillis();
+tiered.createTopic("lag", 1);
+produceAt("lag", System.currentTimeMillis() - ageMs);
+tiered.awaitOnlyRemote("lag", 0, 1);
+tiered.produce("lag", List.of("new"));
+var admin = tiered.client.admin();
+admin.alterGroupOffsets("lagging", Map.of(admin.partitionsFor("lag").getFirst(), 0L));
+
+var status = ClusterStatusServiceGrpc.newBlockingStub(tiered.cluster.channel(1));
+var search = SearchGroupsRequest.newBuilder().setNameContains("lagging").build();
+await("the time lag").untilAsserted(() -> assertThat(status.searchGroups(search).getGroupsList()).anyMatch(group -> group.getLagMs() >= ageMs));
+}
+
+private static List<Long> boundaries(String topic) throws Exception {
         var offsets = new ArrayList<Long>();
         for (var spec :
                 List.of(
