@@ -52,6 +52,7 @@ class EnumContractTest {
                     "SegmentRecoveryPolicy.Rule",
                     "ShareGroupSnapshot.Limit",
                     "ShareProblemTracker.Kind",
+                    "StoreOperation",
                     "TemporalType",
                     "TransactionState.Phase");
 

@@ -28,6 +28,7 @@ public interface RemoteReader {
     ///
     /// @param leaderEpoch the epoch in which this node leads the partition
     /// @param endOffset no returned batch extends beyond it
+    /// @param localStartOffset the reader continues in the local log from there
     /// @param minTimestampMs `Long.MIN_VALUE` for any batch
     /// @param maxBytes the first batch is returned even if it is larger
     /// @param isStreaming as in [FetchParams]
@@ -38,6 +39,7 @@ public interface RemoteReader {
             RemoteLogState remoteLog,
             long offset,
             long endOffset,
+            long localStartOffset,
             long minTimestampMs,
             int maxBytes,
             boolean isStreaming,

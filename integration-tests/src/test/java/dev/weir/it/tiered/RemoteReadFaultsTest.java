@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.it.tiered;
 
-import io.grpc.protobuf.StatusProto;
-
 import static dev.weir.it.tiered.TieredCluster.POLL_TIMEOUT;
 import static dev.weir.it.tiered.TieredCluster.collect;
 import static dev.weir.it.tiered.TieredCluster.poll;
@@ -20,6 +18,8 @@ import dev.weir.client.StartPosition;
 import dev.weir.remote.store.S3FaultProxy;
 import dev.weir.remote.store.S3Server;
 import dev.weir.remote.store.StoreOperation;
+
+import io.grpc.protobuf.StatusProto;
 
 import org.apache.kafka.clients.admin.AlterConfigOp;
 import org.apache.kafka.clients.admin.ConfigEntry;
@@ -164,7 +164,11 @@ class RemoteReadFaultsTest {
                 assertThat(consumer.poll(POLL_TIMEOUT)).isEmpty();
                 assertThat(reader.poll(POLL_TIMEOUT)).isEmpty();
                 assertThatThrownBy(this::readFirst)
-                        .hasMessageStartingWith("UNAVAILABLE").satisfies(error -> assertThat(StatusProto.fromThrowable(error).toString()).contains("REMOTE_STORAGE_UNAVAILABLE"))
+                        .hasMessageStartingWith("UNAVAILABLE")
+                        .satisfies(
+                                error ->
+                                        assertThat(StatusProto.fromThrowable(error).toString())
+                                                .contains("REMOTE_STORAGE_UNAVAILABLE"))
                         .hasMessageNotContaining(S3Server.BUCKET);
             }
             await("the finding")

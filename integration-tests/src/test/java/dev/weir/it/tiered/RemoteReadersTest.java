@@ -1,12 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.it.tiered;
 
-import java.time.Duration;
-
-import dev.weir.api.v1.SearchGroupsRequest;
-
-import dev.weir.api.v1.ClusterStatusServiceGrpc;
-
 import static dev.weir.it.tiered.TieredCluster.POLL_TIMEOUT;
 import static dev.weir.it.tiered.TieredCluster.collect;
 import static dev.weir.it.tiered.TieredCluster.poll;
@@ -14,10 +8,12 @@ import static dev.weir.testkit.Await.await;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.weir.api.v1.ClusterStatusServiceGrpc;
 import dev.weir.api.v1.FetchServiceGrpc;
 import dev.weir.api.v1.FindingCode;
 import dev.weir.api.v1.ReadRequest;
 import dev.weir.api.v1.RecordFilter;
+import dev.weir.api.v1.SearchGroupsRequest;
 import dev.weir.api.v1.SearchRequest;
 import dev.weir.api.v1.TopicRef;
 import dev.weir.client.ConsumerConfig;
@@ -42,6 +38,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -118,7 +115,8 @@ class RemoteReadersTest {
                             fetch.search(
                                             search.setOldestFirst(true)
                                                     .setSinceMs(1)
-                                                    .setRecordFilter(RecordFilter.newBuilder().setRegex("b"))
+                                                    .setRecordFilter(
+                                                            RecordFilter.newBuilder().setRegex("b"))
                                                     .build())
                                     .getRecordsCount())
                     .isOne();
@@ -234,21 +232,25 @@ class RemoteReadersTest {
     }
 
     @Test
-void reportsTheTimeLagOfAGroupInTheRemoteTier() throws Exception {
-long ageMs = Duration.ofDays(1).toMillis();
-tiered.createTopic("lag", 1);
-produceAt("lag", System.currentTimeMillis() - ageMs);
-tiered.awaitOnlyRemote("lag", 0, 1);
-tiered.produce("lag", List.of("new"));
-var admin = tiered.client.admin();
-admin.alterGroupOffsets("lagging", Map.of(admin.partitionsFor("lag").getFirst(), 0L));
+    void reportsTheTimeLagOfAGroupInTheRemoteTier() throws Exception {
+        long ageMs = Duration.ofDays(1).toMillis();
+        tiered.createTopic("lag", 1);
+        produceAt("lag", System.currentTimeMillis() - ageMs);
+        tiered.awaitOnlyRemote("lag", 0, 1);
+        tiered.produce("lag", List.of("new"));
+        var admin = tiered.client.admin();
+        admin.alterGroupOffsets("lagging", Map.of(admin.partitionsFor("lag").getFirst(), 0L));
 
-var status = ClusterStatusServiceGrpc.newBlockingStub(tiered.cluster.channel(1));
-var search = SearchGroupsRequest.newBuilder().setNameContains("lagging").build();
-await("the time lag").untilAsserted(() -> assertThat(status.searchGroups(search).getGroupsList()).anyMatch(group -> group.getLagMs() >= ageMs));
-}
+        var status = ClusterStatusServiceGrpc.newBlockingStub(tiered.cluster.channel(1));
+        var search = SearchGroupsRequest.newBuilder().setNameContains("lagging").build();
+        await("the time lag")
+                .untilAsserted(
+                        () ->
+                                assertThat(status.searchGroups(search).getGroupsList())
+                                        .anyMatch(group -> group.getLagMs() >= ageMs));
+    }
 
-private static List<Long> boundaries(String topic) throws Exception {
+    private static List<Long> boundaries(String topic) throws Exception {
         var offsets = new ArrayList<Long>();
         for (var spec :
                 List.of(

@@ -236,6 +236,7 @@ final class PartitionReader {
                             state.remote(),
                             fromOffset,
                             endOffset,
+                            log.logStartOffset(),
                             Long.MIN_VALUE,
                             command.maxBytes(),
                             command.isStreaming(),

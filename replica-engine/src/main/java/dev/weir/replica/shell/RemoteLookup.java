@@ -137,6 +137,7 @@ record RemoteLookup(
                 state.remote(),
                 Math.max(offset, state.remote().startOffset()),
                 endOffset,
+                endOffset,
                 minTimestampMs,
                 1,
                 false,

@@ -52,6 +52,9 @@ class ErrorsDocTest {
 
     static {
         UNREACHABLE_ON_ONE_NODE.put(
+                ErrorReason.REMOTE_STORAGE_UNAVAILABLE,
+                "requires an object store that fails; see RemoteReadFaultsTest");
+        UNREACHABLE_ON_ONE_NODE.put(
                 ErrorReason.QUOTA_EXCEEDED,
                 "ClientQuotasTest covers it on a cluster, together with forwarding");
         UNREACHABLE_ON_ONE_NODE.put(

@@ -33,7 +33,7 @@ record ReadAhead(DownloadScheduler downloads, PartLocator locator) {
         long aheadBytes = 0;
         for (int i = 0; i < MAX_PARTS && aheadBytes < windowBytes; i++) {
             var next = locator.locate(request, offset);
-            if (next == null) {
+            if (next == null || offset >= request.localStartOffset()) {
                 return;
             }
             var parts = List.of(next.part());
@@ -64,6 +64,7 @@ record ReadAhead(DownloadScheduler downloads, PartLocator locator) {
         while (chunks.size() < MAX_PARTS && sizeBytes(chunks) < targetBytes) {
             var next = locator.locate(request, chunks.getLast().endOffset());
             if (next == null
+                    || next.offset() >= request.localStartOffset()
                     || next.entry() != null
                     || !next.part().isChunk()
                     || !next.part().id().equals(first.id())) {

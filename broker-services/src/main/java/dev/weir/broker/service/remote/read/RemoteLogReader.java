@@ -116,7 +116,10 @@ final class RemoteLogReader implements RemoteReader, AutoCloseable {
                             request,
                             slice -> {
                                 // A stream is about to read the rest of the chunk.
-                                if (!request.isStreaming() || slice.nextOffset() == endOffset) {
+                                if (!request.isStreaming()
+                                        || slice.nextOffset()
+                                                >= Math.min(
+                                                        endOffset, request.localStartOffset())) {
                                     downloads.onUsed(entry);
                                 }
                             });

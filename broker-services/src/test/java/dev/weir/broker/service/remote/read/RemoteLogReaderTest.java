@@ -131,6 +131,15 @@ class RemoteLogReaderTest {
     }
 
     @Test
+    void doesNotReadAheadIntoTheLocalLog() {
+        log.upload(1, 40).localStartOffset = 10;
+        LongStream.range(0, 10)
+                .forEach(offset -> send(node.finish(log.read(offset, Long.MIN_VALUE, 1 << 20))));
+        assertThat(node.budgets.chunks().usedBytes())
+                .isLessThanOrEqualTo(10L * RemoteReadFixture.CHUNK_BYTES);
+    }
+
+    @Test
     void listsAbortedTransactionsOfTheFirstOfManyObjectsWithoutFurtherRequests() {
         log.upload(List.of(batch(0, 0, 1)), List.of(new AbortedRange(7, 0, 5_000)));
         LongStream.range(1, 1_000)

@@ -55,6 +55,7 @@ final class RemoteReadFixture implements RemoteReadEnvironment {
         Manifest manifest = Manifest.empty(newId(), new ManifestTopic("t", 1, Map.of()), 0);
         ResourceOwner owner = ALICE;
         int leaderEpoch;
+        long localStartOffset = Long.MAX_VALUE;
 
         /// Returns the current version of this log, as another user reads it.
         Log readBy(ResourceOwner user) {
@@ -122,6 +123,7 @@ final class RemoteReadFixture implements RemoteReadEnvironment {
                     state,
                     offset,
                     Long.MAX_VALUE,
+                    localStartOffset,
                     minTimestampMs,
                     maxBytes,
                     true,
