@@ -11,6 +11,7 @@ import static dev.weir.broker.foundation.security.tls.Http2Peer.healthCheck;
 import static dev.weir.testkit.Await.await;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIOException;
 
 import dev.weir.broker.AuthenticationFixture;
 import dev.weir.broker.foundation.limits.memory.MemoryBudget;
@@ -201,9 +202,14 @@ class SharedConnectionTest {
     @Test
     void endlessResetsCloseTheConnectionDespiteAnOpenCall() throws Exception {
         try (var peer = new Http2Peer(proxy, fixture.port())) {
-            var _ = startHealthCheck(peer);
+            int open = startHealthCheck(peer);
 
-            peer.flood(1, _ -> resets(15_000));
+            assertThatIOException()
+                    .isThrownBy(
+                            () -> {
+                                peer.write(resets(15_000));
+                                assertCompletes(peer, open);
+                            });
         }
         assertThat(fixture.metric("weir_connections_refused_total", "reset_flood")).isPositive();
     }
