@@ -3,6 +3,7 @@ package dev.weir.broker;
 
 import dev.weir.broker.cluster.routing.LeaderRouter;
 import dev.weir.broker.foundation.config.BrokerConfigKey;
+import dev.weir.broker.foundation.limits.memory.HeapScale;
 import dev.weir.broker.foundation.net.PeerClient;
 import dev.weir.broker.memory.MemoryLimits;
 import dev.weir.broker.memory.NodeBudgets;
@@ -14,6 +15,7 @@ import dev.weir.broker.service.schema.external.ExternalSchemaLoader;
 import dev.weir.broker.service.schema.model.SchemaLoader;
 import dev.weir.broker.service.schema.model.SchemaResolver;
 import dev.weir.broker.service.schema.model.SchemaService;
+import dev.weir.broker.service.schema.model.SchemaWorkMemory;
 import dev.weir.common.TopicIdPartition;
 
 import java.util.Optional;
@@ -42,6 +44,12 @@ final class SchemaWiring implements AutoCloseable {
         Optional<SchemaLoader> external =
                 Optional.ofNullable(dependencies.config().find(BrokerConfigKey.SCHEMA_REGISTRY_URL))
                         .map(url -> new ExternalSchemaLoader(url.reveal()));
+        var workLimits =
+                new SchemaWorkMemory.Limits(
+                        budgets.heap(),
+                        budgets.schemaWork(),
+                        MemoryLimits.of(dependencies.config()).maxRequestBytes(),
+                        HeapScale.of(1));
         registry =
                 new SchemaRegistry(
                         new SchemaRegistry.Dependencies(
@@ -53,6 +61,7 @@ final class SchemaWiring implements AutoCloseable {
                                 dependencies.access(),
                                 dependencies.node().audit(),
                                 budgets.subscriptions(),
+                                workLimits,
                                 MemoryLimits.forSchemaShard(),
                                 MemoryLimits.schemaCacheBytes(),
                                 external),

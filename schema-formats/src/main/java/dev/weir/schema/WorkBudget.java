@@ -32,7 +32,7 @@ public final class WorkBudget {
     }
 
     /// Makes [#spend] call `listener` before it spends more than `firstSteps` in total, and again
-    /// whenever the total has doubled.
+    /// whenever the total has grown by a sixteenth.
     ///
     /// @param listener gets the total that can be spent before its next call; may throw to abort
     ///   the operation
@@ -69,7 +69,7 @@ public final class WorkBudget {
                 throw new ExceededException(limitSteps);
             }
             long totalSteps = spentSteps + steps;
-            checkpointSteps = totalSteps + Math.min(totalSteps, limitSteps - totalSteps);
+            checkpointSteps = totalSteps + Math.min(totalSteps / 16, limitSteps - totalSteps);
             try {
                 onCheckpoint.accept(checkpointSteps);
             } catch (RuntimeException e) {

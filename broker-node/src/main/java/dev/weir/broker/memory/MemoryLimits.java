@@ -162,13 +162,13 @@ public record MemoryLimits(long heapBytes, long unitBytes) {
         return shardLimit(TRANSACTIONS_DIVISOR * TransactionalProducerIds.SHARD_COUNT);
     }
 
-    /// Returns the limit for the schema registry's state on its coordinator. It is not reserved,
-    /// because a registry is usually empty or small.
+    /// Returns the limit for the schema registry's state on its coordinator. Its actual size is a
+    /// [HeapReservation].
     public static ShardMemoryLimit forSchemaShard() {
         return shardLimit(SCHEMAS_DIVISOR);
     }
 
-    /// Returns the limit for a node's cache of schemas, which is part of [Share#NODE].
+    /// Returns the limit for a node's cache of schemas. Its actual size is a [HeapReservation].
     public static long schemaCacheBytes() {
         return Runtime.getRuntime().maxMemory() / SCHEMA_CACHE_DIVISOR;
     }
@@ -323,6 +323,7 @@ public record MemoryLimits(long heapBytes, long unitBytes) {
                         heap.addLowPriority("connections", parentBytes(heapShares()))),
                 heap.addLowPriority(
                         "unauthenticated-requests", heapBytes / UNAUTHENTICATED_DIVISOR),
+                heap.add("schema-work", parentBytes(heapShares())),
                 heap.parent,
                 replicas -> replicaMemory.resize(replicaBytes(replicas)));
     }

@@ -33,6 +33,7 @@ import java.util.stream.Stream;
 /// @param uploads the budget for the batches that are being uploaded to the object store
 /// @param received the budgets for connections and their received but unprocessed bytes
 /// @param unauthenticated the budget for requests whose own login has not succeeded
+/// @param schemaWork the memory for parsing schemas, and for validating and converting records
 /// @param heap the parent of the budgets on the heap, from which features take a `HeapReservation`
 /// @param onReplicaCount called with the node's number of partition replicas; reduces the budgets
 ///   by the memory that those replicas need
@@ -48,6 +49,7 @@ public record NodeBudgets(
         MemoryBudget uploads,
         GrpcReceiveBudgets received,
         MemoryBudget unauthenticated,
+        MemoryBudget schemaWork,
         ParentMemoryBudget heap,
         IntConsumer onReplicaCount) {
 

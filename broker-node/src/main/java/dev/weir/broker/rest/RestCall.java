@@ -136,7 +136,12 @@ record RestCall(
                         ? CompletableFuture.completedFuture(cached)
                         : resolver.load(caller, key);
         return resolved.thenApplyAsync(
-                found -> found.orElseThrow(RestCall::justDeleted).parsed().serializedText(),
+                found -> {
+                    try (var permit = resolver.workMemory().open(caller)) {
+                        return permit.use(found.orElseThrow(RestCall::justDeleted))
+                                .serializedText();
+                    }
+                },
                 resolver.executor(caller));
     }
 

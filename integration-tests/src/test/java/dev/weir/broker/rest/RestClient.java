@@ -22,24 +22,24 @@ import java.util.stream.Stream;
 
 /// Calls the schema registry's REST API over one socket, so that tests control every byte and know
 /// that the connection is reused. Single quotes in bodies and schemas stand for double quotes.
-final class RestClient implements AutoCloseable {
+public final class RestClient implements AutoCloseable {
 
     private final Socket socket;
     private final InputStream input;
     private String headers = "";
 
-    record Response(int status, String headers, String body) {
+    public record Response(int status, String headers, String body) {
         JsonObject json() {
             return JsonParser.parseString(ok()).getAsJsonObject();
         }
 
         /// Returns the body of a response that must be successful.
-        String ok() {
+        public String ok() {
             assertThat(status).as(body).isEqualTo(200);
             return body;
         }
 
-        int id() {
+        public int id() {
             return json().get("id").getAsInt();
         }
 
@@ -54,7 +54,7 @@ final class RestClient implements AutoCloseable {
         }
     }
 
-    RestClient(Socket socket) throws IOException {
+    public RestClient(Socket socket) throws IOException {
         this.socket = socket;
         this.input = new BufferedInputStream(socket.getInputStream());
         socket.setSoTimeout(60_000);
@@ -66,7 +66,7 @@ final class RestClient implements AutoCloseable {
     }
 
     /// Returns the body of a registration. Each of `members` has the form `'name':value`.
-    static String schema(String type, String text, String... members) {
+    public static String schema(String type, String text, String... members) {
         return "{'schemaType':'%s','schema':%s%s}"
                 .formatted(
                         type,
@@ -82,15 +82,15 @@ final class RestClient implements AutoCloseable {
         return this;
     }
 
-    Response get(String path) throws IOException {
+    public Response get(String path) throws IOException {
         return call("GET " + path, "");
     }
 
-    Response register(String subject, String body) throws IOException {
+    public Response register(String subject, String body) throws IOException {
         return call("POST /subjects/" + subject + "/versions", body);
     }
 
-    Response call(String methodAndPath, String body) throws IOException {
+    public Response call(String methodAndPath, String body) throws IOException {
         write(request(methodAndPath, body));
         return read();
     }

@@ -50,13 +50,8 @@ public final class BoundedJson {
     /// The deepest nesting of a schema's text. One level of types takes up to four levels of JSON.
     public static final int MAX_SCHEMA_DEPTH = 4 * SchemaLimits.MAX_DEPTH + 4;
 
-    /// The most heap that the tree of a schema may take. It is the same on every node.
+    /// The most heap that a tree may take, whatever the budget. It is the same on every node.
     private static final long MAX_TREE_BYTES = 48L << 20;
-
-    /// The most heap that the tree of data may take, whatever the budget, which grows with the
-    /// input.
-    private static final long MAX_DATA_TREE_BYTES =
-            Math.min(MAX_TREE_BYTES, Runtime.getRuntime().maxMemory() / 5);
 
     private static final int BYTES_PER_STEP = 8;
     private static final int VALUE_BYTES = 32;
@@ -87,20 +82,15 @@ public final class BoundedJson {
 
     private final JsonParser parser;
     private final int maxDepth;
-    private final long maxTreeBytes;
     private final boolean allowsDuplicates;
     private final WorkBudget budget;
     private long treeBytes;
 
     private BoundedJson(
-            JsonParser parser,
-            int maxDepth,
-            long maxTreeBytes,
-            boolean allowsDuplicates,
-            WorkBudget budget) {
+            JsonParser parser, int maxDepth, boolean allowsDuplicates, WorkBudget budget) {
+
         this.parser = parser;
         this.maxDepth = maxDepth;
-        this.maxTreeBytes = maxTreeBytes;
         this.allowsDuplicates = allowsDuplicates;
         this.budget = budget;
     }
@@ -110,12 +100,7 @@ public final class BoundedJson {
             throws InvalidSchemaException {
         try {
             budget.spend(text.length() / BYTES_PER_STEP);
-            return readTree(
-                    new StringReader(text),
-                    MAX_SCHEMA_DEPTH,
-                    MAX_TREE_BYTES,
-                    budget,
-                    List.of(leniencies));
+            return readTree(new StringReader(text), MAX_SCHEMA_DEPTH, budget, List.of(leniencies));
         } catch (InvalidDataException e) {
             throw new InvalidSchemaException(String.valueOf(e.getMessage()));
         }
@@ -129,8 +114,7 @@ public final class BoundedJson {
             String text, int maxDepth, WorkBudget budget, Leniency... leniencies)
             throws InvalidDataException {
         budget.spend(text.length() / BYTES_PER_STEP);
-        return readTree(
-                new StringReader(text), maxDepth, MAX_DATA_TREE_BYTES, budget, List.of(leniencies));
+        return readTree(new StringReader(text), maxDepth, budget, List.of(leniencies));
     }
 
     /// Reads UTF-8 from the buffer's position to its limit, and leaves the position unchanged.
@@ -145,22 +129,17 @@ public final class BoundedJson {
                 new InputStreamReader(
                         new ByteBufferBackedInputStream(utf8.duplicate()),
                         StandardCharsets.UTF_8.newDecoder());
-        return readTree(text, maxDepth, MAX_DATA_TREE_BYTES, budget, List.of(leniencies));
+        return readTree(text, maxDepth, budget, List.of(leniencies));
     }
 
     private static JsonNode readTree(
-            Reader text,
-            int maxDepth,
-            long maxTreeBytes,
-            WorkBudget budget,
-            List<Leniency> leniencies)
+            Reader text, int maxDepth, WorkBudget budget, List<Leniency> leniencies)
             throws InvalidDataException {
         try (JsonParser parser = FACTORY.createParser(text)) {
             parser.configure(
                     JsonParser.Feature.ALLOW_COMMENTS, leniencies.contains(Leniency.COMMENTS));
             boolean allowsDuplicates = leniencies.contains(Leniency.DUPLICATE_PROPERTIES);
-            return new BoundedJson(parser, maxDepth, maxTreeBytes, allowsDuplicates, budget)
-                    .document();
+            return new BoundedJson(parser, maxDepth, allowsDuplicates, budget).document();
         } catch (CharacterCodingException e) {
             throw new InvalidDataException("invalid JSON: the text is not valid UTF-8");
         } catch (IOException e) {
@@ -263,10 +242,10 @@ public final class BoundedJson {
     private void reserve(long sizeBytes) throws InvalidDataException {
         budget.spend(Math.ceilDiv(sizeBytes, BYTES_PER_STEP));
         treeBytes += sizeBytes;
-        if (treeBytes > maxTreeBytes) {
+        if (treeBytes > MAX_TREE_BYTES) {
             throw new InvalidDataException(
                     "the JSON needs more than "
-                            + (maxTreeBytes >> 20)
+                            + (MAX_TREE_BYTES >> 20)
                             + " MiB of memory to be read; split it into smaller documents");
         }
     }

@@ -159,6 +159,9 @@ final class ConsumeFilter implements AutoCloseable {
         private long skippedBytes;
         private long steps;
 
+        /// The result for the last record that was ready.
+        private @Nullable DecodedParts selected;
+
         MatchSelector(RecordMatcher matcher, String topic) {
             this.matcher = matcher;
             this.filterScope = decoders.groupFilterScope(matcher.usedParts(), topic);
@@ -168,13 +171,27 @@ final class ConsumeFilter implements AutoCloseable {
         public boolean isReady(Record record) {
             return steps < MAX_STEPS_PER_DELIVERY
                     && decoder.isReady(record, filterScope)
-                    && decoder.isReady(record, deliveryScope);
+                    && decoder.isReady(record, deliveryScope)
+                    && tryEvaluate(record);
+        }
+
+        /// Returns false if memory is short. The stream then waits as it does for a schema.
+        private boolean tryEvaluate(Record record) {
+            try {
+                selected = accepts(record) ? decoder.decode(record, deliveryScope) : null;
+                return true;
+            } catch (ApiException e) {
+                if (!decoder.lookups().hasMissing()) {
+                    throw e;
+                }
+                return false;
+            } finally {
+                steps += decoder.takeSteps();
+            }
         }
 
         @Override
         public @Nullable DecodedParts select(Record record) {
-            var selected = accepts(record) ? decoder.decode(record, deliveryScope) : null;
-            steps += decoder.takeSteps();
             return selected;
         }
 

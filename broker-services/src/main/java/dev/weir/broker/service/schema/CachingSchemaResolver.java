@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.service.schema;
 
-import dev.weir.broker.foundation.error.ApiException;
 import dev.weir.broker.foundation.security.Authorizer.Operation;
 import dev.weir.broker.foundation.security.RequestContext;
 import dev.weir.broker.service.schema.model.RegisteredSchema;
@@ -11,10 +10,10 @@ import dev.weir.broker.service.schema.model.SchemaLoader;
 import dev.weir.broker.service.schema.model.SchemaLoader.Loaded;
 import dev.weir.broker.service.schema.model.SchemaResolver;
 import dev.weir.broker.service.schema.model.SchemaVersion;
+import dev.weir.broker.service.schema.model.SchemaWorkMemory;
 import dev.weir.broker.service.schema.state.SchemaErrors;
 import dev.weir.broker.service.schema.state.SchemaSizes;
 import dev.weir.broker.service.schema.state.SubjectVersion;
-import dev.weir.schema.ParsedSchema;
 
 import org.jspecify.annotations.Nullable;
 
@@ -23,7 +22,6 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -44,22 +42,19 @@ final class CachingSchemaResolver implements SchemaResolver {
     private static final int VERSIONS_DIVISOR = 8;
 
     /// A schema as of one load.
-    private static final class CachedSchema {
+    private final class CachedSchema {
         final Loaded loaded;
         final long textBytes;
 
         /// Shared with the earlier and later loads that have the same text.
         final SoftParsedSchema parsed;
 
-        /// Keeps the parsed schema in memory if it fits into the cache. Shared like [#parsed].
-        final AtomicReference<@Nullable ParsedSchema> retained;
-
         final Optional<ResolvedSchema.Content> content;
 
         /// The only reference to this entry that a waiting call may hold; see [ResolvedSchema].
         final SoftReference<CachedSchema> reference = new SoftReference<>(this);
 
-        CachedSchema(Loaded loaded, @Nullable CachedSchema previous) {
+        CachedSchema(SchemaKey key, Loaded loaded, @Nullable CachedSchema previous) {
             if (previous != null
                     && previous.loaded.source().equals(loaded.source())
                     && previous.loaded.schema().equals(loaded.schema())) {
@@ -71,10 +66,8 @@ final class CachingSchemaResolver implements SchemaResolver {
                                 loaded.subjects(),
                                 loaded.aliases());
                 parsed = previous.parsed;
-                retained = previous.retained;
             } else {
-                parsed = new SoftParsedSchema(loaded.source());
-                retained = new AtomicReference<@Nullable ParsedSchema>();
+                parsed = newParsedForm(key, loaded);
                 this.loaded = loaded;
             }
             content =
@@ -97,12 +90,17 @@ final class CachingSchemaResolver implements SchemaResolver {
             var soft = reference;
             return new ResolvedSchema(
                     loaded.schema().id(),
-                    () -> Optional.ofNullable(soft.get()).flatMap(entry -> entry.content));
+                    () ->
+                            Optional.ofNullable(soft.get())
+                                    .flatMap(CachedSchema::contentUnlessReclaimed));
+        }
+
+        Optional<ResolvedSchema.Content> contentUnlessReclaimed() {
+            return parsed.hasResult() ? content : Optional.empty();
         }
 
         long sizeBytes() {
-            var schema = retained.get();
-            return ENTRY_BYTES + textBytes + (schema == null ? 0 : schema.memoryBytes());
+            return ENTRY_BYTES + textBytes + parsed.retainedBytes();
         }
     }
 
@@ -111,6 +109,7 @@ final class CachingSchemaResolver implements SchemaResolver {
     private final SubjectAccess access;
     private final Function<RequestContext, Executor> executors;
     private final SchemaRegistryMonitor monitor;
+    private final SchemaWorkMemory workMemory;
     private final OwnerTaskLimiter lookups = new OwnerTaskLimiter(MAX_LOADS_PER_OWNER);
     private final RefreshingCache<SchemaKey, CachedSchema> schemas;
     private final RefreshingCache<SubjectVersion, Integer> ids;
@@ -121,27 +120,35 @@ final class CachingSchemaResolver implements SchemaResolver {
             SchemaLoader loader,
             SubjectAccess access,
             Function<RequestContext, Executor> executors,
-            SchemaRegistryMonitor monitor) {
+            SchemaRegistryMonitor monitor,
+            SchemaWorkMemory workMemory) {
         this.node = node;
         this.loader = loader;
         this.access = access;
         this.executors = executors;
         this.monitor = monitor;
+        this.workMemory = workMemory;
         var clock = node.leaders().clock();
         long idBytes = node.cacheBytes() / VERSIONS_DIVISOR;
         schemas =
                 new RefreshingCache<>(
-                        node.cacheBytes() - idBytes, clock, this::fetch, CachedSchema::sizeBytes);
+                        node.cacheBytes() - idBytes,
+                        node.heap(),
+                        clock,
+                        this::fetch,
+                        CachedSchema::sizeBytes);
         long aliasBytes = idBytes / 4;
         aliasTargets =
                 new RefreshingCache<>(
                         aliasBytes,
+                        node.heap(),
                         clock,
                         loader::findAliasTarget,
                         target -> ENTRY_BYTES + SchemaSizes.heapBytes(target));
         ids =
                 new RefreshingCache<>(
                         idBytes - aliasBytes,
+                        node.heap(),
                         clock,
                         key -> loader.findId(key.subject(), key.version()),
                         _ -> ENTRY_BYTES);
@@ -149,7 +156,7 @@ final class CachingSchemaResolver implements SchemaResolver {
 
     private CompletableFuture<Optional<CachedSchema>> fetch(SchemaKey key) {
         return loader.load(key)
-                .thenApply(found -> found.map(each -> toEntry(each, schemas.peek(key))))
+                .thenApply(found -> found.map(each -> toEntry(key, each, schemas.peek(key))))
                 .whenComplete(
                         (_, failure) -> {
                             if (failure != null) {
@@ -159,10 +166,21 @@ final class CachingSchemaResolver implements SchemaResolver {
     }
 
     /// Keeps an unchanged entry, so that a refresh does not evict it from the calls that use it.
-    private static CachedSchema toEntry(Loaded loaded, @Nullable CachedSchema previous) {
+    private CachedSchema toEntry(SchemaKey key, Loaded loaded, @Nullable CachedSchema previous) {
         return previous != null && previous.loaded.equals(loaded)
                 ? previous
-                : new CachedSchema(loaded, previous);
+                : new CachedSchema(key, loaded, previous);
+    }
+
+    private SoftParsedSchema newParsedForm(SchemaKey key, Loaded loaded) {
+        int id = loaded.schema().id();
+        return new SoftParsedSchema(
+                loaded.source(),
+                form -> {
+                    var entry = schemas.peek(key);
+                    return entry != null && entry.parsed.equals(form);
+                },
+                () -> monitor.onHeapTooSmall("schema " + id));
     }
 
     /// Returns the text of a schema if it is cached and the caller may see it, and otherwise null.
@@ -233,14 +251,7 @@ final class CachingSchemaResolver implements SchemaResolver {
     @Override
     public @Nullable ResolvedSchema cached(SchemaKey key) {
         var entry = schemas.get(key);
-        return entry == null || entry.parsed.peek() == null ? null : use(entry);
-    }
-
-    private ResolvedSchema use(CachedSchema entry) {
-        if (entry.parsed.peek() instanceof UnparsableSchema schema && schema.needsMoreHeap()) {
-            monitor.onHeapTooSmall(entry.loaded.schema().id());
-        }
-        return entry.resolved();
+        return entry == null || !entry.parsed.isAvailable() ? null : entry.resolved();
     }
 
     @Override
@@ -254,7 +265,8 @@ final class CachingSchemaResolver implements SchemaResolver {
 
     @Override
     public @Nullable ResolvedSchema cachedFor(SchemaKey key, String subject) {
-        var schema = cached(key);
+        var entry = schemas.get(key);
+        var schema = entry == null || !entry.parsed.hasResult() ? null : entry.resolved();
         var target = aliasTargets.get(subject);
         return schema == null || target == null ? schema : schema.withAlias(subject, target);
     }
@@ -280,25 +292,24 @@ final class CachingSchemaResolver implements SchemaResolver {
 
     private CompletableFuture<Optional<ResolvedSchema>> resolve(
             RequestContext caller, SchemaKey key, Optional<CachedSchema> found) {
-        return found.isPresent() && found.get().parsed.peek() == null
-                ? onPool(caller, found.get().reference, entry -> Optional.of(parse(key, entry)))
-                : CompletableFuture.completedFuture(found.map(entry -> parse(key, entry)));
+        if (found.isEmpty() || found.get().parsed.isAvailable()) {
+            return CompletableFuture.completedFuture(found.map(entry -> retain(key, entry)));
+        }
+        return onPool(
+                caller,
+                found.get().reference,
+                entry -> {
+                    entry.parsed.parse(workMemory, caller, node.leaders().clock());
+                    return Optional.of(retain(key, entry));
+                });
     }
 
-    private ResolvedSchema parse(SchemaKey key, CachedSchema entry) {
-        ParsedSchema schema;
-        try {
-            schema = entry.parsed.get();
-        } catch (ApiException e) {
-            monitor.onHeapTooSmall(entry.loaded.schema().id());
-            throw e;
-        }
+    private ResolvedSchema retain(SchemaKey key, CachedSchema entry) {
         // A larger schema would evict all others, or even its own text.
-        if (entry.textBytes + schema.memoryBytes() <= node.cacheBytes() / 2
-                && entry.retained.compareAndSet(null, schema)) {
+        if (entry.parsed.tryRetain(schemas.limitBytes() / 2 - entry.textBytes)) {
             schemas.resize(key);
         }
-        return use(entry);
+        return entry.resolved();
     }
 
     @Override
@@ -347,7 +358,7 @@ final class CachingSchemaResolver implements SchemaResolver {
     private CompletableFuture<Optional<ResolvedSchema>> loadInSubject(
             RequestContext caller, SchemaKey key, String subject) {
         var schema = cachedFor(key, subject);
-        return schema != null && schema.isIn(subject)
+        return schema != null && schema.isParsed() && schema.isIn(subject)
                 ? CompletableFuture.completedFuture(Optional.of(schema))
                 : loadFor(caller, key, subject);
     }
@@ -392,5 +403,10 @@ final class CachingSchemaResolver implements SchemaResolver {
     @Override
     public Executor executor(RequestContext caller) {
         return executors.apply(caller);
+    }
+
+    @Override
+    public SchemaWorkMemory workMemory() {
+        return workMemory;
     }
 }

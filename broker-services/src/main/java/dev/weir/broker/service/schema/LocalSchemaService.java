@@ -15,6 +15,7 @@ import dev.weir.broker.service.schema.model.SchemaRegistration;
 import dev.weir.broker.service.schema.model.SchemaService;
 import dev.weir.broker.service.schema.model.SchemaSettings;
 import dev.weir.broker.service.schema.model.SchemaVersion;
+import dev.weir.broker.service.schema.model.SchemaWorkMemory;
 import dev.weir.broker.service.schema.model.SubjectSummary;
 import dev.weir.broker.service.schema.model.VersionQuery;
 import dev.weir.broker.service.schema.state.CompatibilityScope;
@@ -74,6 +75,7 @@ final class LocalSchemaService implements SchemaService {
     private final SchemaRegistry.Dependencies node;
     private final SchemaStore store;
     private final SubjectAccess access;
+    private final SchemaWorkMemory workMemory;
     private final Function<RequestContext, Executor> executors;
     private final OwnerTaskLimiter analyses = new OwnerTaskLimiter(MAX_ANALYSES_PER_OWNER);
 
@@ -81,11 +83,13 @@ final class LocalSchemaService implements SchemaService {
             SchemaRegistry.Dependencies node,
             SchemaStore store,
             SubjectAccess access,
-            Function<RequestContext, Executor> executors) {
+            Function<RequestContext, Executor> executors,
+            SchemaWorkMemory workMemory) {
         this.node = node;
         this.store = store;
         this.access = access;
         this.executors = executors;
+        this.workMemory = workMemory;
     }
 
     @Override
@@ -163,9 +167,13 @@ final class LocalSchemaService implements SchemaService {
         }
         if (origin.isEmpty()) {
             // Printing can take a schema beyond a limit, and every node must be able to parse it.
-            var _ =
-                    SchemaAnalyzer.parse(
-                            analysis.source, ParseCapacity.ofCluster(node.metadata().image()));
+            try (var permit = workMemory.open(caller)) {
+                var _ =
+                        SchemaAnalyzer.parse(
+                                analysis.source,
+                                ParseCapacity.ofCluster(node.metadata().image()),
+                                permit);
+            }
         }
         // The canonical text can be much longer than the request's.
         long storedBytes = SchemaSizes.heapBytes(analysis.candidate.definition());
@@ -212,19 +220,25 @@ final class LocalSchemaService implements SchemaService {
         var definition = reader.resolveReferences(given, allowsDeleted);
         var source = source(caller, reader, definition);
         SchemaCandidate candidate;
-        try {
+        try (var permit = workMemory.open(caller)) {
             candidate =
                     candidate(
                             reader,
                             definition,
-                            SchemaAnalyzer.parse(source, ParseCapacity.LOCAL),
+                            SchemaAnalyzer.parse(source, ParseCapacity.FULL, permit),
                             form);
         } catch (ApiException e) {
             if (e.error().reason() == ErrorReason.SCHEMA_REGISTRY_UNAVAILABLE) {
                 throw e;
             }
-            candidate =
-                    candidate(reader, definition, SchemaAnalyzer.unparsable(source), Form.AS_GIVEN);
+            try (var permit = workMemory.open(caller)) {
+                candidate =
+                        candidate(
+                                reader,
+                                definition,
+                                SchemaAnalyzer.unparsable(source, permit),
+                                Form.AS_GIVEN);
+            }
             if (!allowsUnparsable.test(candidate)) {
                 throw e;
             }
@@ -268,9 +282,16 @@ final class LocalSchemaService implements SchemaService {
         compareRemaining(
                 caller,
                 versions.iterator(),
-                version ->
-                        SchemaAnalyzer.compare(
-                                source, reader.source(version), version.key().version(), scope),
+                version -> {
+                    try (var permit = workMemory.open(caller)) {
+                        return SchemaAnalyzer.compare(
+                                source,
+                                reader.source(version),
+                                version.key().version(),
+                                scope,
+                                permit);
+                    }
+                },
                 result);
         return result;
     }

@@ -9,23 +9,20 @@ import dev.weir.schema.WorkBudget;
 /// The work on one schema for which a node has enough heap.
 ///
 /// The limit that makes a schema invalid, [WorkBudget#SCHEMA_STEPS], is the same on every node, and
-/// fits into a heap of 256 MB. A node with less must stop earlier, and then reports its lack of
-/// memory instead of a verdict. Every node validates and decodes records, so the registry accepts a
-/// new schema only within the capacity of the cluster's smallest node.
+/// fits into a heap of 256 MB. A node with less can lack the memory for a valid schema. Every node
+/// validates and decodes records, so the registry accepts a new schema only within the capacity of
+/// the cluster's smallest node.
 ///
 /// @param node names the node in errors
 /// @param steps at most [WorkBudget#SCHEMA_STEPS]
 record ParseCapacity(String node, long steps) {
 
-    static final ParseCapacity LOCAL =
-            ofHeap("the registry's coordinator", Runtime.getRuntime().maxMemory());
+    static final ParseCapacity FULL = new ParseCapacity("any node", WorkBudget.SCHEMA_STEPS);
 
     /// The heap that an idle node needs.
     private static final long BASE_BYTES = 32L << 20;
 
-    /// A comparison holds two parsed schemas and its own data, each typically with 4 bytes for a
-    /// step. This keeps them at about half of the remaining heap. `SchemaMemoryPermit` checks that
-    /// the memory is actually free.
+    /// A step is charged 8 bytes, and one operation can get about a third of the remaining heap.
     private static final int HEAP_BYTES_PER_STEP = 24;
 
     /// A low estimate: with the default settings, a heap of 256 MB allows 5,000 replicas.
@@ -44,7 +41,7 @@ record ParseCapacity(String node, long steps) {
 
     /// Returns the capacity of the smallest registered node.
     static ParseCapacity ofCluster(ClusterImage image) {
-        var smallest = LOCAL;
+        var smallest = FULL;
         for (var broker : image.brokers().all()) {
             var capacity =
                     ofNode(

@@ -5,6 +5,8 @@ import static java.util.Objects.requireNonNull;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 
+import dev.weir.broker.foundation.limits.memory.HeapReservation;
+import dev.weir.broker.foundation.limits.memory.ParentMemoryBudget;
 import dev.weir.common.limits.FairShare;
 import dev.weir.common.limits.ResourceOwner;
 import dev.weir.time.Clock;
@@ -55,6 +57,7 @@ final class RefreshingCache<K, V> {
         }
     }
 
+    private final HeapReservation reservation;
     private final Clock clock;
     private final Function<K, CompletableFuture<Optional<V>>> loader;
     private final ToLongFunction<V> sizeBytes;
@@ -71,9 +74,11 @@ final class RefreshingCache<K, V> {
     @GuardedBy("this")
     private final Map<K, Load> loads = new HashMap<>();
 
+    /// @param heap provides the memory for the entries, as they are added
     /// @param loader must complete within a bounded time; empty means that the key does not exist
     RefreshingCache(
             long maxBytes,
+            ParentMemoryBudget heap,
             Clock clock,
             Function<K, CompletableFuture<Optional<V>>> loader,
             ToLongFunction<V> sizeBytes) {
@@ -81,6 +86,13 @@ final class RefreshingCache<K, V> {
         this.loader = loader;
         this.sizeBytes = sizeBytes;
         memory = new FairShare(maxBytes);
+        reservation = new HeapReservation(heap);
+    }
+
+    /// Returns the current size limit. The cache leaves half of the heap that it could reserve to
+    /// state that cannot be evicted, but may always have a quarter of its maximum size.
+    synchronized long limitBytes() {
+        return Math.clamp(reservation.maxBytes() / 2, memory.limit() / 4, memory.limit());
     }
 
     /// Returns the cached value or null, and refreshes an old one.
@@ -198,7 +210,8 @@ final class RefreshingCache<K, V> {
     @GuardedBy("this")
     private void put(K key, V value, ResourceOwner owner, long checkedAtMs) {
         long bytes = sizeBytes.applyAsLong(value);
-        if (bytes > memory.limit()) {
+        long limitBytes = limitBytes();
+        if (bytes > limitBytes) {
             remove(key);
             return;
         }
@@ -214,16 +227,18 @@ final class RefreshingCache<K, V> {
                                 new AtomicLong(checkedAtMs + REFRESH_MS))));
         memory.add(owner, bytes);
         keysByOwner.computeIfAbsent(owner, _ -> new LinkedHashSet<>()).add(key);
-        while (memory.used() > memory.limit()) {
+        while (memory.used() > limitBytes) {
             remove(
                     requireNonNull(keysByOwner.get(memory.largestOwners(1).getFirst().owner()))
                             .getFirst());
         }
+        reservation.resize(memory.used());
     }
 
     @GuardedBy("this")
     private void remove(K key) {
         release(key, entries.remove(key));
+        reservation.resize(memory.used());
     }
 
     @GuardedBy("this")

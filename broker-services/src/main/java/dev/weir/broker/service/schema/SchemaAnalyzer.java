@@ -32,14 +32,9 @@ final class SchemaAnalyzer {
 
     private SchemaAnalyzer() {}
 
-    /// @throws ApiException `INVALID_SCHEMA`, or the error of [ParseCapacity#exceeded]
-    static ParsedSchema parse(SchemaSource source, ParseCapacity capacity) {
-        try (var permit = new SchemaMemoryPermit()) {
-            return parse(source, capacity, permit);
-        }
-    }
-
-    private static ParsedSchema parse(
+    /// @throws ApiException `INVALID_SCHEMA`, the error of [ParseCapacity#exceeded], or the
+    ///   permit's retriable error
+    static ParsedSchema parse(
             SchemaSource source, ParseCapacity capacity, SchemaMemoryPermit permit) {
         try {
             return SchemaParser.parse(source, permit.attach(new WorkBudget(capacity.steps())));
@@ -51,83 +46,63 @@ final class SchemaAnalyzer {
     }
 
     /// Like [#parse], but returns an [UnparsableSchema] instead of refusing the schema. It still
-    /// fails with a retriable error while the heap is too full.
-    static ParsedSchema parseStored(SchemaSource source) {
-        return parseStored(source, ParseCapacity.LOCAL.steps());
-    }
-
-    static ParsedSchema parseStored(SchemaSource source, long maxSteps) {
-        var budget = new WorkBudget(maxSteps);
-        try (var permit = new SchemaMemoryPermit()) {
-            return SchemaParser.parse(source, permit.attach(budget));
+    /// fails with a retriable error if memory is short.
+    static ParsedSchema parseStored(SchemaSource source, SchemaMemoryPermit permit) {
+        try {
+            return SchemaParser.parse(source, budget(permit));
         } catch (InvalidSchemaException | WorkBudget.ExceededException _) {
-            return unparsable(
-                    source, budget.spentSteps() == maxSteps && maxSteps < WorkBudget.SCHEMA_STEPS);
+            return unparsable(source, permit);
         }
     }
 
     /// Returns the substitute for a schema that [#parse] has refused.
-    static ParsedSchema unparsable(SchemaSource source) {
-        return unparsable(source, false);
-    }
-
-    private static ParsedSchema unparsable(SchemaSource source, boolean needsMoreHeap) {
-        try (var permit = new SchemaMemoryPermit()) {
-            return new UnparsableSchema(
-                    source.type(),
-                    SchemaParser.withoutLayout(source.text(), budget(permit)),
-                    needsMoreHeap);
-        }
+    static ParsedSchema unparsable(SchemaSource source, SchemaMemoryPermit permit) {
+        return new UnparsableSchema(
+                source.type(), SchemaParser.withoutLayout(source.text(), budget(permit)));
     }
 
     private static WorkBudget budget(SchemaMemoryPermit permit) {
-        return permit.attach(new WorkBudget(ParseCapacity.LOCAL.steps()));
+        return permit.attach(new WorkBudget(WorkBudget.SCHEMA_STEPS));
     }
 
     /// Returns the reasons why `next` cannot follow `earlier`, which is the given version.
     ///
     /// Both are parsed again for each comparison, so a waiting request holds only text.
     static List<Conflict> compare(
-            SchemaSource next, SchemaSource earlier, int version, CompatibilityScope scope) {
+            SchemaSource next,
+            SchemaSource earlier,
+            int version,
+            CompatibilityScope scope,
+            SchemaMemoryPermit permit) {
         if (next.type() != earlier.type()) {
             return incomparable(
                     version,
                     "SCHEMA_TYPE_CHANGED",
                     "The type changes from " + earlier.type() + " to " + next.type() + ".");
         }
-        try (var permit = new SchemaMemoryPermit()) {
-            ParsedSchema old;
-            try {
-                old = parse(earlier, ParseCapacity.LOCAL, permit);
-            } catch (ApiException e) {
-                if (e.error().reason() != ErrorReason.INVALID_SCHEMA) {
-                    throw e;
-                }
-                return incomparable(
-                        version, "EARLIER_VERSION_INVALID", "That version cannot be parsed.");
+        ParsedSchema old;
+        try {
+            old = parse(earlier, ParseCapacity.FULL, permit);
+        } catch (ApiException e) {
+            if (e.error().reason() != ErrorReason.INVALID_SCHEMA) {
+                throw e;
             }
-            var added = parse(next, ParseCapacity.LOCAL, permit);
-            var conflicts = new ArrayList<Conflict>();
-            if (scope.isBackward()) {
-                conflicts.addAll(
-                        check(
-                                added,
-                                old,
-                                version,
-                                "The new schema is the reader's. ",
-                                budget(permit)));
-            }
-            if (scope.isForward()) {
-                conflicts.addAll(
-                        check(
-                                old,
-                                added,
-                                version,
-                                "The new schema is the writer's. ",
-                                budget(permit)));
-            }
-            return conflicts;
+            return incomparable(
+                    version, "EARLIER_VERSION_INVALID", "That version cannot be parsed.");
         }
+        permit.keep(old.memoryBytes());
+        var added = parse(next, ParseCapacity.FULL, permit);
+        permit.keep(added.memoryBytes());
+        var conflicts = new ArrayList<Conflict>();
+        if (scope.isBackward()) {
+            conflicts.addAll(
+                    check(added, old, version, "The new schema is the reader's. ", budget(permit)));
+        }
+        if (scope.isForward()) {
+            conflicts.addAll(
+                    check(old, added, version, "The new schema is the writer's. ", budget(permit)));
+        }
+        return conflicts;
     }
 
     private static List<Conflict> check(
@@ -148,7 +123,7 @@ final class SchemaAnalyzer {
                     .map(each -> new Conflict(version, each))
                     .toList();
         } catch (WorkBudget.ExceededException _) {
-            throw ParseCapacity.LOCAL.exceeded("compare with version " + version);
+            throw ParseCapacity.FULL.exceeded("compare with version " + version);
         }
     }
 

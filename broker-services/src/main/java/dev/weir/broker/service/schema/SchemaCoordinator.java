@@ -9,6 +9,7 @@ import dev.weir.broker.foundation.error.ApiError;
 import dev.weir.broker.foundation.error.ApiException;
 import dev.weir.broker.foundation.error.ControllerErrors;
 import dev.weir.broker.foundation.error.ErrorReason;
+import dev.weir.broker.foundation.limits.memory.HeapReservation;
 import dev.weir.broker.foundation.security.AuditEvent;
 import dev.weir.broker.foundation.security.RequestContext;
 import dev.weir.broker.service.coordinator.runtime.CoordinatorListener;
@@ -135,6 +136,7 @@ final class SchemaCoordinator implements SchemaStore, ImageListener, AutoCloseab
                                             id,
                                             epoch,
                                             node::maxBytes,
+                                            new HeapReservation(node.heap()),
                                             allocator),
                             _ -> {},
                             SWEEP_INTERVAL_MS);

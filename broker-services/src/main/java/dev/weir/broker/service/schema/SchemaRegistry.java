@@ -5,6 +5,7 @@ import dev.weir.broker.cluster.routing.LeaderRouter;
 import dev.weir.broker.foundation.limits.ResourceUsageRegistry;
 import dev.weir.broker.foundation.limits.memory.HeapScale;
 import dev.weir.broker.foundation.limits.memory.MemoryBudget;
+import dev.weir.broker.foundation.limits.memory.ParentMemoryBudget;
 import dev.weir.broker.foundation.limits.request.FairThreadPool;
 import dev.weir.broker.foundation.metadata.MetadataSource;
 import dev.weir.broker.foundation.metrics.NodeMetrics;
@@ -18,6 +19,7 @@ import dev.weir.broker.service.coordinator.runtime.core.ShardMemoryLimit;
 import dev.weir.broker.service.schema.model.SchemaLoader;
 import dev.weir.broker.service.schema.model.SchemaResolver;
 import dev.weir.broker.service.schema.model.SchemaService;
+import dev.weir.broker.service.schema.model.SchemaWorkMemory;
 import dev.weir.broker.service.schema.state.SchemaErrors;
 import dev.weir.common.validation.TopicNameValidator;
 import dev.weir.metadata.controller.core.SchemaRegistryConfig;
@@ -38,6 +40,8 @@ public final class SchemaRegistry implements AutoCloseable {
     /// The node components and limits that the registry uses.
     ///
     /// @param memory is charged for the requests that wait at the coordinator
+    /// @param workLimits the memory for work; its parent also provides that for the state and the
+    ///   cache
     /// @param shardLimit the heap for the coordinator's state
     /// @param cacheBytes the heap for this node's cache
     /// @param externalLoader present if another registry replaces the built-in one
@@ -50,9 +54,14 @@ public final class SchemaRegistry implements AutoCloseable {
             AccessControl access,
             AuditLog audit,
             MemoryBudget memory,
+            SchemaWorkMemory.Limits workLimits,
             ShardMemoryLimit shardLimit,
             long cacheBytes,
             Optional<SchemaLoader> externalLoader) {
+
+        ParentMemoryBudget heap() {
+            return workLimits.heap();
+        }
 
         int nodeId() {
             return leaders.nodeId();
@@ -93,14 +102,19 @@ public final class SchemaRegistry implements AutoCloseable {
         Function<RequestContext, Executor> executors = caller -> pool.forOwner(caller.owner());
         var access = new SubjectAccess(node.access());
         monitor = new SchemaRegistryMonitor(node, metrics, resources);
+        var workMemory =
+                new SchemaWorkMemory(
+                        node.workLimits(),
+                        owner -> monitor.onHeapTooSmall("a schema or record of " + owner));
         coordinator = new SchemaCoordinator(node, monitor);
         var router =
                 new SchemaRouter(
                         node,
                         coordinator,
-                        store -> new LocalSchemaService(node, store, access, executors));
+                        store ->
+                                new LocalSchemaService(node, store, access, executors, workMemory));
         var loader = node.externalLoader().orElse(new BuiltInSchemaLoader(node, router));
-        resolver = new CachingSchemaResolver(node, loader, access, executors, monitor);
+        resolver = new CachingSchemaResolver(node, loader, access, executors, monitor, workMemory);
         service = new RoutingSchemaService(node, access, router, resolver);
         subscription = node.metadata().subscribe(coordinator);
     }

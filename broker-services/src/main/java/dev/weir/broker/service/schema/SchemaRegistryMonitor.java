@@ -66,10 +66,15 @@ final class SchemaRegistryMonitor {
         }
     }
 
-    void onHeapTooSmall(int schemaId) {
+    /// @param what such as `schema 7`
+    void onHeapTooSmall(String what) {
         failures.onFailure(
-                "the heap is too small to parse schema " + schemaId + ", which clients use",
-                "Increase WEIR_HEAP, to at least 256m.");
+                "requests fail because the node has too little heap for "
+                        + what
+                        + "; increase WEIR_HEAP",
+                "Increase WEIR_HEAP: 256m can parse every schema, and 512m can compare the largest"
+                        + " ones. A node with many partitions or connections needs more; see 'weir"
+                        + " cluster usage'.");
     }
 
     Optional<NodeProblem> problem() {
@@ -91,6 +96,13 @@ final class SchemaRegistryMonitor {
                         .mapToLong(owner -> current.limitBytesFor(owner, maxBytes))
                         .min()
                         .orElse(maxBytes);
+        if (current.totalBytes() > 0) {
+            // Partition replicas can leave less heap than the configured limit.
+            limitBytes =
+                    Math.min(
+                            limitBytes,
+                            Math.max(1, current.totalBytes() + node.heap().reservableBytes()));
+        }
         return new LimitUsage(
                 RESOURCE,
                 LimitUsage.Unit.BYTES,

@@ -2,7 +2,6 @@
 package dev.weir.broker.service.schema;
 
 import dev.weir.broker.service.schema.model.SchemaError;
-import dev.weir.broker.service.schema.state.SchemaErrors;
 import dev.weir.schema.Incompatibility;
 import dev.weir.schema.InvalidDataException;
 import dev.weir.schema.ParsedSchema;
@@ -15,11 +14,7 @@ import java.util.List;
 /// Substitutes for a stored schema that this node cannot parse, such as one that was imported from
 /// a more lenient registry. Its clients can still find it, and its id passes a topic's validation.
 /// Only the operations that need its structure fail.
-///
-/// @param needsMoreHeap whether a node with a larger heap may be able to parse it. A produced
-///   record then gets a retriable error, because it may be valid
-record UnparsableSchema(SchemaType type, String canonicalText, boolean needsMoreHeap)
-        implements ParsedSchema {
+record UnparsableSchema(SchemaType type, String canonicalText) implements ParsedSchema {
 
     /// Omits the parser's message, which can quote a schema that the caller may not see.
     private static final String MESSAGE =
@@ -47,13 +42,11 @@ record UnparsableSchema(SchemaType type, String canonicalText, boolean needsMore
 
     @Override
     public List<String> recordNames(ByteBuffer payload) throws InvalidDataException {
-        requireEnoughHeap();
         throw new InvalidDataException(MESSAGE);
     }
 
     @Override
     public void validate(ByteBuffer payload, WorkBudget budget) throws InvalidDataException {
-        requireEnoughHeap();
         throw new InvalidDataException(MESSAGE);
     }
 
@@ -66,14 +59,6 @@ record UnparsableSchema(SchemaType type, String canonicalText, boolean needsMore
     @Override
     public byte[] fromJson(String json, String messageType, int maxBytes, WorkBudget budget)
             throws InvalidDataException {
-        requireEnoughHeap();
         throw new InvalidDataException(MESSAGE);
-    }
-
-    private void requireEnoughHeap() {
-        if (needsMoreHeap) {
-            throw SchemaErrors.unavailable(
-                    "this node's heap is too small to parse the schema; increase WEIR_HEAP");
-        }
     }
 }

@@ -201,6 +201,21 @@ class ConsumeFilterTest {
     }
 
     @Test
+    @Tag("long")
+    void lackOfMemoryDelaysTheStreamWithoutSkippingARecord() {
+        var freeMemory = fixture.schemas.registerWithoutFreeMemory(1, "t-value");
+        appendBytes(number(1, 1), number(1, 2));
+
+        fixture.start(options(), P0);
+        await("a retry").until(() -> fixture.schemas.loads.get() > 1);
+        assertThat(fixture.deliveries).isEmpty();
+
+        freeMemory.run();
+        await("a delivery").until(() -> !fixture.deliveries.isEmpty());
+        assertThat(fixture.deliveries).containsExactly("1: t-0 [0]");
+    }
+
+    @Test
     void schemaThatWasUnknownIsLookedUpAgainForNewerRecords() {
         appendBytes(number(1, 2));
         fixture.start(options(), P0);

@@ -7,6 +7,8 @@ import dev.weir.broker.foundation.security.RequestContext;
 import dev.weir.broker.service.schema.model.ResolvedSchema;
 import dev.weir.broker.service.schema.model.SchemaKey;
 import dev.weir.broker.service.schema.model.SchemaResolver;
+import dev.weir.broker.service.schema.model.SchemaWorkMemory;
+import dev.weir.broker.service.schema.model.TestWorkMemory;
 import dev.weir.schema.InvalidSchemaException;
 import dev.weir.schema.SchemaSource;
 import dev.weir.schema.SchemaType;
@@ -36,6 +38,7 @@ public final class ManualSchemaResolver implements SchemaResolver {
     private final Map<String, ResolvedSchema> cachedLatest = new HashMap<>();
     private final Queue<Runnable> tasks = new ConcurrentLinkedQueue<>();
     private CompletableFuture<Void> response = CompletableFuture.completedFuture(null);
+    private final SchemaWorkMemory workMemory = TestWorkMemory.ofHeap(1L << 30);
     private boolean hasCache = true;
 
     /// Registers an Avro schema without caching it. Its GUID is `new UUID(0, id)`.
@@ -118,5 +121,10 @@ public final class ManualSchemaResolver implements SchemaResolver {
     @Override
     public Executor executor(RequestContext caller) {
         return tasks::add;
+    }
+
+    @Override
+    public SchemaWorkMemory workMemory() {
+        return workMemory;
     }
 }

@@ -4,7 +4,10 @@ package dev.weir.broker.service.schema;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.weir.broker.foundation.security.TestCallers;
 import dev.weir.broker.service.schema.model.SchemaService;
+import dev.weir.broker.service.schema.model.TestWorkMemory;
+import dev.weir.schema.ParsedSchema;
 import dev.weir.schema.SchemaSource;
 import dev.weir.schema.SchemaType;
 import dev.weir.schema.WorkBudget;
@@ -34,8 +37,8 @@ class LargeSchemasTest {
                 .isEqualTo(ParseCapacity.ofHeap("node 1", 8L << 30))
                 .isEqualTo(ParseCapacity.ofNode(1, 5_000));
 
-        var older = SchemaAnalyzer.parse(largest(type, 1), capacity);
-        var schema = SchemaAnalyzer.parse(largest(type, 0), capacity);
+        var older = parse(largest(type, 1), capacity);
+        var schema = parse(largest(type, 0), capacity);
 
         assertThat(schema.canonicalText().length())
                 .isBetween(900_000, SchemaService.MAX_SCHEMA_BYTES);
@@ -54,9 +57,15 @@ class LargeSchemasTest {
     void smallNodeCausesAMemoryErrorInsteadOfAVerdict() {
         var capacity = ParseCapacity.ofNode(2, 1_000);
 
-        assertThatThrownBy(() -> SchemaAnalyzer.parse(largest(SchemaType.AVRO, 0), capacity))
+        assertThatThrownBy(() -> parse(largest(SchemaType.AVRO, 0), capacity))
                 .hasMessageContainingAll("node 2", "WEIR_HEAP")
                 .hasMessageNotContaining("Invalid");
+    }
+
+    private static ParsedSchema parse(SchemaSource source, ParseCapacity capacity) {
+        try (var permit = TestWorkMemory.ofHeap(HEAP_BYTES).open(TestCallers.ANONYMOUS)) {
+            return SchemaAnalyzer.parse(source, capacity, permit);
+        }
     }
 
     private static SchemaSource largest(SchemaType type, int omitted) {

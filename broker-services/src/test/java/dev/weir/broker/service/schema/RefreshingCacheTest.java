@@ -3,6 +3,8 @@ package dev.weir.broker.service.schema;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.weir.broker.foundation.limits.memory.HeapReservation;
+import dev.weir.broker.foundation.limits.memory.ParentMemoryBudget;
 import dev.weir.broker.service.schema.state.SchemaErrors;
 import dev.weir.common.limits.ResourceOwner;
 import dev.weir.time.Clock;
@@ -24,13 +26,31 @@ class RefreshingCacheTest {
     private final LinkedBlockingQueue<CompletableFuture<Optional<String>>> requests =
             new LinkedBlockingQueue<>();
     private final AtomicLong nowNs = new AtomicLong();
+    private final ParentMemoryBudget heap = new ParentMemoryBudget(80);
     private final RefreshingCache<Integer, String> cache =
-            new RefreshingCache<>(10, Clock.of(nowNs::get, () -> 0), _ -> send(), String::length);
+            new RefreshingCache<>(
+                    10, heap, Clock.of(nowNs::get, () -> 0), _ -> send(), String::length);
 
     private CompletableFuture<Optional<String>> send() {
         var request = new CompletableFuture<Optional<String>>();
         requests.add(request);
         return request;
+    }
+
+    @Test
+    void entriesAreReservedAndYieldToOtherReservations() {
+        assertThat(heap.unreservedBytes()).isEqualTo(80);
+        put(ALICE, 1);
+        put(ALICE, 2);
+        int entryBytes = cache.peek(1).length();
+        assertThat(heap.unreservedBytes()).isEqualTo(80 - 2 * entryBytes);
+
+        new HeapReservation(heap).resize(70 - 2 * entryBytes);
+        put(ALICE, 3);
+
+        assertThat(cache.peek(1)).isNull();
+        cache.invalidate((_, _) -> true);
+        assertThat(heap.reservableBytes()).isEqualTo(2 * entryBytes);
     }
 
     @Test

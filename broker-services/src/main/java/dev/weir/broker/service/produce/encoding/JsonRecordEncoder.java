@@ -14,7 +14,6 @@ import dev.weir.broker.service.schema.model.ResolvedSchema;
 import dev.weir.broker.service.schema.model.SchemaEnvelope;
 import dev.weir.broker.service.schema.model.SchemaError;
 import dev.weir.broker.service.schema.model.SchemaKey;
-import dev.weir.broker.service.schema.model.SchemaMemoryPermit;
 import dev.weir.broker.service.schema.model.SchemaResolver;
 import dev.weir.broker.service.schema.model.SchemaVersion;
 import dev.weir.common.security.QuotaKey;
@@ -203,9 +202,10 @@ public final class JsonRecordEncoder {
             }
             var part = selected.get();
             int id = part.schema.id();
-            var schema = part.schema.parsed();
-            var budget = WorkBudget.forEncoding(json.remaining(), schema);
-            try (var permit = new SchemaMemoryPermit()) {
+            try (var permit = resolver.workMemory().open(caller)) {
+                var schema = permit.use(part.schema);
+                var budget = WorkBudget.forEncoding(json.remaining(), schema);
+                permit.keep((long) Character.BYTES * json.remaining());
                 var text = StandardCharsets.UTF_8.newDecoder().decode(json.duplicate()).toString();
                 var payload =
                         schema.fromJson(

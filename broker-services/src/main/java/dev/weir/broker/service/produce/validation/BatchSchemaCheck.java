@@ -3,8 +3,6 @@ package dev.weir.broker.service.produce.validation;
 
 import dev.weir.broker.foundation.error.ApiException;
 import dev.weir.broker.foundation.error.PartitionErrors;
-import dev.weir.broker.service.schema.model.ResolvedSchema;
-import dev.weir.broker.service.schema.model.SchemaMemoryPermit;
 import dev.weir.record.BatchValidationResult;
 import dev.weir.record.BatchValidator;
 import dev.weir.record.Compression;
@@ -13,6 +11,7 @@ import dev.weir.record.RecordFormatException;
 import dev.weir.record.RecordScanner;
 import dev.weir.replica.core.ProduceOutcome;
 import dev.weir.schema.InvalidDataException;
+import dev.weir.schema.SchemaType;
 import dev.weir.schema.WorkBudget;
 
 import java.nio.ByteBuffer;
@@ -184,18 +183,20 @@ public final class BatchSchemaCheck {
         if (payload == null) {
             return new Progress.NeedsSchema(matcher);
         }
-        return matcher.rule().checksPayload()
-                ? checkPayload(part, matcher.schema(), payload, isInline)
-                : VALID;
+        return matcher.rule().checksPayload() ? checkPayload(matcher, payload, isInline) : VALID;
     }
 
-    private Progress checkPayload(
-            RecordPart part, ResolvedSchema schema, ByteBuffer payload, boolean isInline) {
+    private Progress checkPayload(SchemaMatcher matcher, ByteBuffer payload, boolean isInline) {
+        var part = matcher.rule().part();
+        var schema = matcher.schema();
         int sizeBytes = payload.remaining();
         var budget =
                 isInline ? new WorkBudget(Math.max(0, sliceSteps)) : WorkBudget.forData(sizeBytes);
-        try (var permit = isInline ? null : new SchemaMemoryPermit()) {
-            schema.parsed().validate(payload, permit == null ? budget : permit.attach(budget));
+        try (var permit = matcher.openPermit()) {
+            var parsed = permit.use(schema);
+            // Avro and Protobuf are validated in place, and inline work is too small to be charged.
+            boolean isCharged = !isInline && parsed.type() == SchemaType.JSON;
+            parsed.validate(payload, isCharged ? permit.attach(budget) : budget);
             return VALID;
         } catch (InvalidDataException e) {
             return invalid(part, "does not match schema " + schema.id() + ": " + e.getMessage());

@@ -5,6 +5,7 @@ import dev.weir.broker.foundation.security.RequestContext;
 import dev.weir.broker.service.schema.model.ResolvedSchema;
 import dev.weir.broker.service.schema.model.SchemaEnvelope;
 import dev.weir.broker.service.schema.model.SchemaKey;
+import dev.weir.broker.service.schema.model.SchemaMemoryPermit;
 import dev.weir.broker.service.schema.model.SchemaResolver;
 import dev.weir.record.RecordHeader;
 import dev.weir.schema.InvalidDataException;
@@ -14,6 +15,7 @@ import org.jspecify.annotations.Nullable;
 
 import java.lang.ref.SoftReference;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -60,6 +62,12 @@ final class SchemaMatcher {
     /// The last record name whose subject contains `schema`; empty if subjects do not depend on it.
     private @Nullable String acceptedName;
 
+    /// The subjects with a record name that have been looked up as aliases for the current record.
+    private final List<String> triedSubjects = new ArrayList<>();
+
+    /// The next such subject to look up.
+    private @Nullable String untriedSubject;
+
     private long spentSteps;
 
     SchemaMatcher(ValidationRule rule, SchemaResolver resolver, RequestContext caller) {
@@ -85,21 +93,23 @@ final class SchemaMatcher {
                         && key instanceof SchemaKey.Id(int id)
                         && SchemaEnvelope.trySkipPrefix(data, id);
         var payload = isSameId ? data : select(data, header);
+        untriedSubject = null;
         if (!tryAuthorize(isInline)) {
             return null;
         }
         var found = schema;
         if (found == null || !isInSubject(found, payload)) {
-            if (!isLoaded) {
+            if (!isLoaded || untriedSubject != null) {
                 return null;
             }
             throw new InvalidDataException(
                     "names schema %s, which is not registered in %s"
                             .formatted(describeKey(), rule.describeSubject()));
         }
+        triedSubjects.clear();
         int extraHeaderBytes = payload.remaining() - data.remaining();
         if (extraHeaderBytes > 0
-                && !(found.parsed().type() == SchemaType.PROTOBUF
+                && !(found.form().type() == SchemaType.PROTOBUF
                         && startsWithMessageIndexes(payload, extraHeaderBytes))) {
             throw new InvalidDataException(
                     "has unexpected bytes in its header " + rule.part().headerName());
@@ -115,15 +125,23 @@ final class SchemaMatcher {
     /// Starts to load the schema that [#match] lacked. The result must be passed to [#onLoaded].
     CompletableFuture<Optional<ResolvedSchema>> load() {
         var missing = Objects.requireNonNull(key);
-        return rule.appendsRecordName()
+        var subject = rule.appendsRecordName() ? untriedSubject : rule.subject();
+        return subject == null
                 ? resolver.load(caller, missing)
-                : resolver.loadFor(caller, missing, rule.subject());
+                : resolver.loadFor(caller, missing, subject);
+    }
+
+    SchemaMemoryPermit openPermit() {
+        return resolver.workMemory().open(caller);
     }
 
     void onLoaded(Optional<ResolvedSchema> result) {
         result.ifPresent(found -> loadResults().put(Objects.requireNonNull(key), found));
         use(result.orElse(null));
         isLoaded = true;
+        if (untriedSubject != null) {
+            triedSubjects.add(untriedSubject);
+        }
     }
 
     private Map<SchemaKey, ResolvedSchema> loadResults() {
@@ -142,6 +160,7 @@ final class SchemaMatcher {
         }
         use(null);
         isLoaded = false;
+        triedSubjects.clear();
         return true;
     }
 
@@ -167,9 +186,15 @@ final class SchemaMatcher {
             key = envelope.schema();
             var earlier = loaded == null ? null : loadResults().get(envelope.schema());
             isLoaded = earlier != null && earlier.content().get().isPresent();
-            use(isLoaded ? earlier : resolver.cachedFor(envelope.schema(), rule.subject()));
+            use(isLoaded ? earlier : cached(envelope.schema()));
         }
         return envelope.payload();
+    }
+
+    private @Nullable ResolvedSchema cached(SchemaKey wanted) {
+        var found = resolver.cachedFor(wanted, rule.subject());
+        boolean needsStructure = rule.checksPayload() || rule.appendsRecordName();
+        return found != null && needsStructure && !found.isParsed() ? null : found;
     }
 
     private void use(@Nullable ResolvedSchema found) {
@@ -213,7 +238,14 @@ final class SchemaMatcher {
             return true;
         }
         spentSteps += name.length();
-        boolean isContained = found.isIn(rule.subject().concat(name));
+        var subject = rule.subject().concat(name);
+        boolean isContained = found.isIn(subject);
+        if (!isContained && rule.appendsRecordName() && !triedSubjects.contains(subject)) {
+            // An external registry's aliases can only be looked up by name.
+            var aliased = resolver.cachedFor(Objects.requireNonNull(key), subject);
+            isContained = aliased != null && aliased.isIn(subject);
+            untriedSubject = subject;
+        }
         acceptedName = isContained ? name : null;
         return isContained;
     }

@@ -2,9 +2,10 @@
 package dev.weir.broker.service.schema.decode;
 
 import dev.weir.broker.foundation.error.ApiException;
+import dev.weir.broker.service.schema.model.ResolvedSchema;
 import dev.weir.broker.service.schema.model.SchemaEnvelope;
 import dev.weir.broker.service.schema.model.SchemaKey;
-import dev.weir.broker.service.schema.model.SchemaMemoryPermit;
+import dev.weir.broker.service.schema.model.SchemaWorkMemory;
 import dev.weir.record.Record;
 import dev.weir.schema.InvalidDataException;
 import dev.weir.schema.WorkBudget;
@@ -51,7 +52,7 @@ public final class SchemaDecoder {
     /// Decodes the record for which [#isReady] has just returned true.
     ///
     /// @throws ApiException a retriable error if the JVM has reclaimed the schema since then, or if
-    ///   the heap is too full
+    ///   memory is short. A stream can then stop before the record, as if it were not ready
     public DecodedParts decode(Record record, DecodeScope scope) {
         var key = decodePart(key(record, scope), MAX_KEY_BYTES);
         var value = decodePart(value(record, scope), MAX_VALUE_BYTES);
@@ -112,7 +113,16 @@ public final class SchemaDecoder {
                     ? null
                     : unknownSchemaError(part.query.key());
         }
-        var type = schema.parsed().type();
+        try {
+            return toJson(part, schema, maxBytes);
+        } catch (ApiException e) {
+            lookups.onRefused(part.query, e);
+            throw e;
+        }
+    }
+
+    private DecodedData toJson(Part part, ResolvedSchema schema, int maxBytes) {
+        var type = schema.form().type();
         int sizeBytes = part.payload.remaining();
         if (sizeBytes > maxBytes) {
             return DecodedData.ofError(
@@ -120,14 +130,27 @@ public final class SchemaDecoder {
                     type,
                     "the data has more than " + maxBytes + " bytes; decode it in the client");
         }
-        var budget = WorkBudget.forData(sizeBytes);
-        try (var permit = new SchemaMemoryPermit()) {
-            var json = schema.parsed().toJson(part.payload, maxBytes, permit.attach(budget));
-            return new DecodedData(schema.id(), type, json, "", false).limitTo(maxBytes);
-        } catch (InvalidDataException | WorkBudget.ExceededException e) {
-            return DecodedData.ofError(schema.id(), type, String.valueOf(e.getMessage()));
-        } finally {
-            steps += budget.spentSteps();
+        try (var permit = lookups.openPermit()) {
+            var parsed = permit.use(schema);
+            var budget = permit.attach(WorkBudget.forData(sizeBytes));
+            try {
+                var json = parsed.toJson(part.payload, maxBytes, budget);
+                return new DecodedData(schema.id(), type, json, "", false).limitTo(maxBytes);
+            } catch (InvalidDataException | WorkBudget.ExceededException e) {
+                return DecodedData.ofError(schema.id(), type, String.valueOf(e.getMessage()));
+            } catch (ApiException e) {
+                if (!SchemaWorkMemory.isOversized(e)) {
+                    throw e;
+                }
+                // One producer's record must not stop all readers for good.
+                return DecodedData.ofError(
+                        schema.id(),
+                        type,
+                        "the node has too little heap for this data; decode it in the client, or"
+                                + " increase WEIR_HEAP");
+            } finally {
+                steps += budget.spentSteps();
+            }
         }
     }
 

@@ -8,6 +8,7 @@ import dev.weir.broker.foundation.error.Failures;
 import dev.weir.broker.foundation.security.RequestContext;
 import dev.weir.broker.service.schema.model.ResolvedSchema;
 import dev.weir.broker.service.schema.model.SchemaKey;
+import dev.weir.broker.service.schema.model.SchemaMemoryPermit;
 import dev.weir.broker.service.schema.model.SchemaResolver;
 import dev.weir.time.Clock;
 
@@ -93,13 +94,16 @@ public final class SchemaLookups {
     boolean tryFind(Query query) {
         collectLoad();
         var known = found.get(query);
-        if (known != null && known.content().get().isPresent()) {
+        if (known != null && known.isParsed()) {
             return true;
         }
         found.remove(query);
-        var cached = resolver.cached(query.key);
+        var cached =
+                query.subject == null
+                        ? resolver.cached(query.key)
+                        : resolver.cachedFor(query.key, query.subject);
         // The cached subjects can be out of date, so only a load proves that a schema is unusable.
-        if (cached != null && isUsable(query, cached).orElse(false)) {
+        if (cached != null && cached.isParsed() && isUsable(query, cached).orElse(false)) {
             remember(query, cached);
         } else if (unusable.contains(query) || needsNoLoad(query)) {
             remember(query, null);
@@ -113,6 +117,16 @@ public final class SchemaLookups {
     /// Returns the schema after [#tryFind], or null if it is unknown, hidden or cannot be parsed.
     @Nullable ResolvedSchema get(Query query) {
         return found.get(query);
+    }
+
+    SchemaMemoryPermit openPermit() {
+        return resolver.workMemory().open(caller);
+    }
+
+    /// Treats a lack of memory for a record like a failed load of its schema.
+    void onRefused(Query query, ApiException refusal) {
+        missing = query;
+        load = CompletableFuture.failedFuture(refusal);
     }
 
     /// Returns whether a load has confirmed that the cluster has no registry.
@@ -140,18 +154,28 @@ public final class SchemaLookups {
     public CompletableFuture<?> loadMissing() {
         var query = Objects.requireNonNull(missing);
         long startMs = Clock.SYSTEM.monotonicMs();
+        var loaded =
+                query.subject == null
+                        ? resolver.load(caller, query.key)
+                        : resolver.loadFor(caller, query.key, query.subject);
         var started =
-                resolver.load(caller, query.key)
-                        .handle(
-                                (schema, cause) ->
-                                        cause == null
-                                                ? onLoaded(query, schema, startMs)
-                                                : onFailed(query, cause, startMs));
+                loaded.handle(
+                        (schema, cause) ->
+                                cause == null
+                                        ? onLoaded(query, schema, startMs)
+                                        : onFailed(query, cause, startMs));
         load = started;
         return started;
     }
 
     private LoadResult onLoaded(Query query, Optional<ResolvedSchema> schema, long startMs) {
+        if (schema.isPresent()
+                && !schema.get().isParsed()
+                && isUsable(query, schema.get()).orElse(false)) {
+            // Fails the load with the reason, so that the reader waits instead of blaming the
+            // record.
+            var _ = schema.get().parsed();
+        }
         var state =
                 schema.isPresent() || resolver.isInUse()
                         ? RegistryPresence.MAY_EXIST

@@ -27,6 +27,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /// Reads schemas from an external registry with Confluent's REST API, for a node that has
@@ -38,6 +39,8 @@ public final class ExternalSchemaLoader implements SchemaLoader {
 
     /// Shorter than the cache's timeout, so that the caller's error names the external registry.
     private static final long TIMEOUT_MS = 4_500;
+
+    private static final Pattern POSSIBLE_ALIAS = Pattern.compile("(?!\\.+$)\\P{Cntrl}{1,512}");
 
     private final URI url;
     private final long timeoutMs;
@@ -65,6 +68,11 @@ public final class ExternalSchemaLoader implements SchemaLoader {
 
     @Override
     public CompletableFuture<Optional<String>> findAliasTarget(String subject) {
+        // The subject can contain any title of a JSON schema. An HTTP error would be retried
+        // forever.
+        if (!POSSIBLE_ALIAS.matcher(subject).matches()) {
+            return CompletableFuture.completedFuture(Optional.empty());
+        }
         return start(
                 http ->
                         http.getIfPermitted("config/" + encode(subject))

@@ -27,12 +27,11 @@ public record ResolvedSchema(int id, Supplier<Optional<Content>> content) {
     /// @param subjects includes those in which the schema is soft-deleted; not filtered for any
     ///   caller
     /// @param aliases the aliases of those subjects, which give no permission to see the schema
-    public record Content(
-            Supplier<ParsedSchema> parser, Set<String> subjects, Set<String> aliases) {}
+    public record Content(ParsedForm form, Set<String> subjects, Set<String> aliases) {}
 
     /// Creates a schema that is never reclaimed.
     public ResolvedSchema(int id, ParsedSchema parsed, Set<String> subjects) {
-        this(id, () -> Optional.of(new Content(() -> parsed, subjects, Set.of())));
+        this(id, () -> Optional.of(new Content(new ParsedForm.Fixed(parsed), subjects, Set.of())));
     }
 
     /// Returns a copy that cannot be reclaimed, or nothing if this schema already was. Callers must
@@ -44,9 +43,22 @@ public record ResolvedSchema(int id, Supplier<Optional<Content>> content) {
 
     /// Returns the parsed schema, which callers must not keep while they wait.
     ///
-    /// @throws ApiException the error of [#reclaimed]
+    /// @throws ApiException the error of [#reclaimed] or of [ParsedForm#parsed]
     public ParsedSchema parsed() {
-        return content.get().orElseThrow(ResolvedSchema::reclaimed).parser().get();
+        return form().parsed();
+    }
+
+    /// Returns [Content#form].
+    ///
+    /// @throws ApiException the error of [#reclaimed]
+    public ParsedForm form() {
+        return content.get().orElseThrow(ResolvedSchema::reclaimed).form();
+    }
+
+    /// Returns whether [#parsed] would succeed now.
+    public boolean isParsed() {
+        var current = content.get();
+        return current.isPresent() && current.get().form().isAvailable();
     }
 
     /// Returns [Content#subjects].
@@ -69,7 +81,7 @@ public record ResolvedSchema(int id, Supplier<Optional<Content>> content) {
         UnaryOperator<Content> addAlias =
                 each ->
                         each.subjects().contains(target)
-                                ? new Content(each.parser(), each.subjects(), Set.of(alias))
+                                ? new Content(each.form(), each.subjects(), Set.of(alias))
                                 : each;
         return new ResolvedSchema(id, () -> content.get().map(addAlias));
     }

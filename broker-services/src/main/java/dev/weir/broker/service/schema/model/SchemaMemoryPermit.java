@@ -1,87 +1,103 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.service.schema.model;
 
-import dev.weir.broker.foundation.error.ApiError;
 import dev.weir.broker.foundation.error.ApiException;
-import dev.weir.broker.foundation.error.ErrorReason;
-import dev.weir.broker.foundation.limits.memory.HeapScale;
+import dev.weir.broker.foundation.security.RequestContext;
+import dev.weir.schema.ParsedSchema;
 import dev.weir.schema.WorkBudget;
 
+import org.jspecify.annotations.Nullable;
+
 import java.util.concurrent.Semaphore;
-import java.util.function.LongPredicate;
 
-/// Limits how many large operations on schemas or records run at once in this process.
+/// Holds the [SchemaWorkMemory] of one operation until it is closed.
 ///
-/// Parsing a schema or converting a record can take tens of megabytes, and several thread pools do
-/// it. An operation whose [WorkBudget] shows that it may hold more than 2 MB therefore blocks until
-/// it has a permit, of which there is one for every 512 MiB of heap. Smaller operations never wait.
+/// An operation of up to 256 KiB is not charged, because the number of threads limits such work.
+/// Above 2 MB, it first blocks until it is one of the few large operations that may run at once.
+/// They would otherwise grow side by side until all of them are refused.
 ///
-/// No part of the heap is reserved for these operations, so they may use only what the node's other
-/// work leaves free. A large operation checks that each time before it grows, and otherwise fails
-/// with the retriable `SCHEMA_REGISTRY_UNAVAILABLE`.
+/// A lack of memory is an [ApiException] with the retriable `SCHEMA_REGISTRY_UNAVAILABLE`.
 ///
-/// An instance belongs to one operation, which must not start another one after it has spent steps.
-/// Not thread-safe. An event loop may use it only with a budget below [#LARGE_STEPS].
+/// Not thread-safe. A thread may have only one open permit, and an event loop may only call [#use].
 public final class SchemaMemoryPermit implements AutoCloseable {
-    static final long LARGE_STEPS = 250_000;
 
+    private static final long UNCHARGED_BYTES = 256 << 10;
     private static final int BYTES_PER_STEP = 8;
 
-    /// The most heap that the work of one budget holds. The budget of a large record has more
-    /// steps, but its JSON tree has a separate limit.
-    private static final long MAX_BUDGET_BYTES =
-            Math.min(
-                    BYTES_PER_STEP * WorkBudget.SCHEMA_STEPS, Runtime.getRuntime().maxMemory() / 4);
+    private final SchemaWorkMemory memory;
+    private final Semaphore largeOperations;
+    private final RequestContext caller;
 
-    private static final int PERMIT_COUNT = HeapScale.of(1);
-    private static final Semaphore PROCESS_PERMITS = new Semaphore(PERMIT_COUNT, true);
+    private SchemaWorkMemory.@Nullable Charge charge;
+    private @Nullable ParsedSchema chargedSchema;
+    private long keptBytes;
+    private boolean isLarge;
 
-    private final Semaphore permits;
-    private final LongPredicate hasFreeBytes;
-    private boolean isHeld;
-
-    public SchemaMemoryPermit() {
-        // The other holders of a permit count on the same free memory.
-        this(
-                PROCESS_PERMITS,
-                bytes -> FreeHeap.has(bytes * (PERMIT_COUNT - PROCESS_PERMITS.availablePermits())));
+    SchemaMemoryPermit(SchemaWorkMemory memory, Semaphore largeOperations, RequestContext caller) {
+        this.memory = memory;
+        this.largeOperations = largeOperations;
+        this.caller = caller;
     }
 
-    SchemaMemoryPermit(Semaphore permits, LongPredicate hasFreeBytes) {
-        this.permits = permits;
-        this.hasFreeBytes = hasFreeBytes;
-    }
-
-    /// Makes a budget acquire the permit when the operation becomes large, and returns that budget.
-    /// Spending from it then throws an [ApiException] if the heap is too full.
+    /// Charges the steps of a budget before they are spent, and returns that budget. It reuses the
+    /// memory of earlier budgets, whose work must have ended.
     public WorkBudget attach(WorkBudget budget) {
-        budget.setCheckpoints(LARGE_STEPS, this::admit);
+        // The budget of a large record has more steps, but its JSON has a separate limit.
+        budget.setCheckpoints(
+                Math.max(0, UNCHARGED_BYTES - keptBytes) / BYTES_PER_STEP,
+                steps ->
+                        hold(
+                                keptBytes
+                                        + BYTES_PER_STEP
+                                                * Math.min(steps, WorkBudget.SCHEMA_STEPS)));
         return budget;
     }
 
-    private void admit(long totalSteps) {
-        if (!isHeld) {
-            permits.acquireUninterruptibly();
-            isHeld = true;
+    /// Charges data that stays in use during the later budgets.
+    public void keep(long bytes) {
+        hold(keptBytes + bytes);
+        keptBytes += bytes;
+    }
+
+    /// Returns the parsed form of the operation's only schema. If the cache does not hold it, it is
+    /// charged, because the JVM cannot reclaim it during the operation. Never blocks.
+    public ParsedSchema use(ResolvedSchema schema) {
+        var form = schema.form();
+        var parsed = form.parsed();
+        if (parsed.memoryBytes() > UNCHARGED_BYTES && !form.isCached()) {
+            memory.retain(parsed, caller);
+            chargedSchema = parsed;
         }
-        // Spent steps count too, because the work of a library is charged before it starts.
-        long bytes = BYTES_PER_STEP * Math.min(totalSteps, MAX_BUDGET_BYTES / BYTES_PER_STEP);
-        if (!hasFreeBytes.test(bytes)) {
-            throw new ApiException(
-                    ApiError.of(
-                            ErrorReason.SCHEMA_REGISTRY_UNAVAILABLE,
-                            "the node lacks "
-                                    + (bytes >> 20)
-                                    + " MiB of free heap for a large schema or record;"
-                                    + " retry, or increase WEIR_HEAP"));
+        return parsed;
+    }
+
+    private void hold(long bytes) {
+        if (bytes <= UNCHARGED_BYTES) {
+            return;
         }
+        if (bytes > SchemaWorkMemory.LARGE_BYTES && !isLarge) {
+            largeOperations.acquireUninterruptibly();
+            isLarge = true;
+        }
+        if (charge == null) {
+            charge = memory.newCharge(caller);
+        }
+        charge.growTo(bytes);
     }
 
     @Override
     public void close() {
-        if (isHeld) {
-            isHeld = false;
-            permits.release();
+        if (charge != null) {
+            charge.release();
+            charge = null;
+        }
+        if (chargedSchema != null) {
+            memory.release(chargedSchema);
+            chargedSchema = null;
+        }
+        if (isLarge) {
+            isLarge = false;
+            largeOperations.release();
         }
     }
 }

@@ -18,7 +18,8 @@ import java.util.concurrent.Executor;
 ///
 /// A result fails with an [ApiException]: the retriable `SCHEMA_REGISTRY_UNAVAILABLE`, also if the
 /// caller has too many pending lookups, or `INVALID_SCHEMA` if its references exceed a limit. A
-/// schema that this node cannot parse is returned too, and rejects all payloads.
+/// schema that this node cannot parse is returned too, and rejects all payloads. So is one for
+/// which it lacks the memory; see [ParsedForm].
 ///
 /// Thread-safe; never blocks. Results can complete on any thread, so continuations must be short.
 public interface SchemaResolver {
@@ -38,6 +39,7 @@ public interface SchemaResolver {
 
     /// Like [#cached], for a caller that will test [ResolvedSchema#isIn] with `subject`. An
     /// external registry does not list a schema's aliases, so they can only be looked up by name.
+    /// The result can be a schema that is not [parsed][ResolvedSchema#isParsed].
     default @Nullable ResolvedSchema cachedFor(SchemaKey key, String subject) {
         return cached(key);
     }
@@ -67,4 +69,7 @@ public interface SchemaResolver {
     /// Returns an executor for CPU-intensive work, whose time is divided fairly among users. It
     /// rejects no task and keeps no order, so submit one task at a time for each call or stream.
     Executor executor(RequestContext caller);
+
+    /// Returns the memory for that work.
+    SchemaWorkMemory workMemory();
 }

@@ -3,6 +3,7 @@ package dev.weir.broker.service.schema.state;
 
 import dev.weir.broker.foundation.error.ApiError;
 import dev.weir.broker.foundation.error.ApiException;
+import dev.weir.broker.foundation.limits.memory.HeapReservation;
 import dev.weir.broker.service.coordinator.runtime.core.CoordinatorShard;
 import dev.weir.broker.service.coordinator.runtime.core.CoordinatorTimestamp;
 import dev.weir.broker.service.coordinator.runtime.core.LogConfirmation;
@@ -72,6 +73,7 @@ public final class SchemaShard
     private final long shardId;
     private final int leaderEpoch;
     private final ToLongFunction<ClusterImage> maxBytes;
+    private final HeapReservation memory;
     private final IdAllocator allocator;
     private final LogConfirmation confirmation;
     private final ArrayDeque<QueuedWrite> writes = new ArrayDeque<>();
@@ -84,15 +86,18 @@ public final class SchemaShard
 
     /// @param shardId distinguishes the shards of this process
     /// @param maxBytes returns the size limit of the registry
+    /// @param memory follows the size of the state until the shard is closed
     public SchemaShard(
             long shardId,
             TopicIdPartition partition,
             int leaderEpoch,
             ToLongFunction<ClusterImage> maxBytes,
+            HeapReservation memory,
             IdAllocator allocator) {
         this.shardId = shardId;
         this.leaderEpoch = leaderEpoch;
         this.maxBytes = maxBytes;
+        this.memory = memory;
         this.allocator = allocator;
         confirmation = new LogConfirmation(partition, leaderEpoch);
     }
@@ -102,15 +107,20 @@ public final class SchemaShard
         return state;
     }
 
+    private void setState(RegistryState next) {
+        state = next;
+        memory.resize(usedBytes());
+    }
+
     @Override
     public void replay(SchemaRecord record) {
-        state = state.with(List.of(record));
+        setState(state.with(List.of(record)));
     }
 
     @Override
     public void onReplayed(int lastEpoch) {
         confirmation.onReplayed(lastEpoch);
-        state = state.withoutDanglingVersions();
+        setState(state.withoutDanglingVersions());
     }
 
     @Override
@@ -191,9 +201,13 @@ public final class SchemaShard
     private List<SchemaRecord> admit(List<SchemaRecord> change, ResourceOwner owner) {
         var changed = state.with(change);
         var retirements = changed.retirements();
-        changed.with(retirements)
-                .usage()
-                .requireAllowedGrowth(state.usage(), owner, maxBytes.applyAsLong(image));
+        var usage = changed.with(retirements).usage();
+        usage.requireAllowedGrowth(state.usage(), owner, maxBytes.applyAsLong(image));
+        if (!memory.tryResize(Math.max(usedBytes(), usage.totalBytes()))) {
+            throw SchemaErrors.unavailable(
+                    "partitions and requests leave its coordinator no heap for more schemas; retry,"
+                            + " or increase WEIR_HEAP");
+        }
         var records = new ArrayList<>(change);
         records.addAll(retirements);
         return records;
@@ -231,7 +245,7 @@ public final class SchemaShard
         @Override
         public List<Response> onCommitted(CoordinatorTimestamp time) {
             if (!records.isEmpty()) {
-                state = state.with(records.subList(0, committedCount));
+                setState(state.with(records.subList(0, committedCount)));
                 responses.add(new Response(callId, outcome()));
             }
             return responses;
@@ -271,7 +285,7 @@ public final class SchemaShard
 
     @Override
     public void close() {
-        state = RegistryState.EMPTY;
+        setState(RegistryState.EMPTY);
         writes.clear();
     }
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.service.share.receive;
 
+import dev.weir.broker.foundation.error.ApiException;
 import dev.weir.broker.service.fetch.model.RecordCopies;
 import dev.weir.broker.service.fetch.model.ResponseRecord;
 import dev.weir.broker.service.group.share.core.Acknowledgement;
@@ -195,9 +196,14 @@ final class AcquiredRecords {
             if (!decoder.isReady(record, DecodeScope.ALL)) {
                 return null;
             }
-            var decoded = decoder.decode(record, DecodeScope.ALL);
-            steps += decoder.takeSteps();
-            return ResponseRecord.copyOf(record, decoded);
+            try {
+                return ResponseRecord.copyOf(record, decoder.decode(record, DecodeScope.ALL));
+            } catch (ApiException _) {
+                // A lack of memory must not use up delivery attempts. The lookups report it.
+                return null;
+            } finally {
+                steps += decoder.takeSteps();
+            }
         }
 
         private boolean hasOffsetBelow(long endOffset) {

@@ -9,6 +9,8 @@ import dev.weir.broker.service.schema.model.ResolvedSchema;
 import dev.weir.broker.service.schema.model.SchemaEnvelope;
 import dev.weir.broker.service.schema.model.SchemaKey;
 import dev.weir.broker.service.schema.model.SchemaResolver;
+import dev.weir.broker.service.schema.model.SchemaWorkMemory;
+import dev.weir.broker.service.schema.model.TestWorkMemory;
 import dev.weir.common.feature.FeatureLevels;
 import dev.weir.record.Compression;
 import dev.weir.record.RecordBatchBuilder;
@@ -42,6 +44,7 @@ public final class InMemorySchemas implements SchemaResolver {
             """;
 
     public final AtomicInteger loads = new AtomicInteger();
+    public volatile SchemaWorkMemory workMemory = TestWorkMemory.ofHeap(1L << 30);
     public volatile boolean isAvailable = true;
     public volatile int featureLevel = FeatureLevels.SCHEMA_REGISTRY_LEVEL;
 
@@ -51,6 +54,16 @@ public final class InMemorySchemas implements SchemaResolver {
     /// Encodes a value of [#NUMBER] from 0 to 63.
     public static byte[] number(int id, int n) {
         return SchemaEnvelope.encode(id, new byte[] {(byte) (2 * n)});
+    }
+
+    /// Registers a schema that is too large to be used without memory, and whose values are those
+    /// of [#NUMBER]. Returns the action that frees the memory.
+    public Runnable registerWithoutFreeMemory(int id, String subject) {
+        register(id, subject, "{\"doc\":\"" + "x".repeat(100_000) + "\"," + NUMBER.substring(1));
+        var limits = TestWorkMemory.limits(1 << 30, 1);
+        limits.work().charge(1 << 30);
+        workMemory = new SchemaWorkMemory(limits, _ -> {});
+        return () -> limits.work().release(1 << 30);
     }
 
     /// Returns a compressed batch from offset 0.
@@ -129,5 +142,10 @@ public final class InMemorySchemas implements SchemaResolver {
     @Override
     public Executor executor(RequestContext caller) {
         return Runnable::run;
+    }
+
+    @Override
+    public SchemaWorkMemory workMemory() {
+        return workMemory;
     }
 }

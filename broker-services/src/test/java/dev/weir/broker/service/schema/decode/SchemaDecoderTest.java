@@ -14,6 +14,7 @@ import dev.weir.broker.service.fetch.filter.RecordMatcher;
 import dev.weir.broker.service.fetch.model.ResponseRecord;
 import dev.weir.broker.service.fetch.wire.RecordProtos;
 import dev.weir.broker.service.schema.model.SchemaEnvelope;
+import dev.weir.broker.service.schema.model.TestWorkMemory;
 import dev.weir.common.feature.FeatureLevels;
 import dev.weir.record.Record;
 import dev.weir.record.RecordHeader;
@@ -54,6 +55,15 @@ class SchemaDecoderTest {
             assertThat(decoder.isReady(record, GROUP)).isTrue();
             assertThat(valueOf(decoder.decode(record, GROUP)).json()).isEqualTo("{\"n\":7}");
         }
+    }
+
+    @Test
+    void recordThatIsTooLargeForTheHeapDoesNotStopAReader() {
+        schemas.register(1, "t-value", "\"bytes\"");
+        schemas.workMemory = TestWorkMemory.ofHeap(1 << 20);
+        var record = record(null, SchemaEnvelope.encode(1, new byte[500_000]));
+
+        assertThat(valueOf(decode(record, GROUP)).error()).contains("WEIR_HEAP");
     }
 
     @Test

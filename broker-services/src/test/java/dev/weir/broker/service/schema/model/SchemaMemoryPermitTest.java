@@ -5,6 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.weir.broker.foundation.error.ApiException;
+import dev.weir.broker.foundation.security.Principal;
+import dev.weir.broker.foundation.security.RequestContext;
+import dev.weir.common.limits.ResourceOwner;
 import dev.weir.schema.SchemaSource;
 import dev.weir.schema.SchemaType;
 import dev.weir.schema.WorkBudget;
@@ -12,43 +15,86 @@ import dev.weir.schema.parser.SchemaParser;
 
 import org.junit.jupiter.api.Test;
 
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
 import java.util.concurrent.Semaphore;
 
 class SchemaMemoryPermitTest {
+    private final SchemaWorkMemory.Limits limits = TestWorkMemory.limits(10_000_000, 3_000_000);
+    private final List<ResourceOwner> oversized = new ArrayList<>();
+    private final SchemaWorkMemory memory = new SchemaWorkMemory(limits, oversized::add);
 
     @Test
-    void parseThatOutgrowsTheFreeHeapFailsWithoutBlamingTheSchema() {
-        var permits = new Semaphore(1);
-        var source =
-                new SchemaSource(
-                        SchemaType.AVRO,
-                        "{\"type\":\"int\",\"x\":[" + "{},".repeat(100_000) + "{}]}");
-        try (var permit = new SchemaMemoryPermit(permits, bytes -> bytes < 6_000_000)) {
+    void parseThatOutgrowsItsShareFailsWithoutBlamingTheSchema() {
+        try (var permit = memory.open(user("alice"))) {
             var budget = permit.attach(new WorkBudget(WorkBudget.SCHEMA_STEPS));
-
-            assertThatThrownBy(() -> SchemaParser.parse(source, budget))
+            assertThatThrownBy(() -> SchemaParser.parse(withObjects(100_000), budget))
                     .isInstanceOf(ApiException.class)
-                    .hasMessageContainingAll("free heap", "retry");
-            assertThat(budget.spentSteps()).isBetween(SchemaMemoryPermit.LARGE_STEPS + 1, 750_000L);
+                    .hasMessageContainingAll("schema-work", "retry");
+            assertThat(8 * budget.spentSteps()).isBetween(9_000_000L, 11_000_000L);
         }
-        assertThat(permits.availablePermits()).isEqualTo(1);
+        assertThat(limits.heap().usage("heap").usedBytes()).isZero();
+        assertThat(oversized).containsExactly(ResourceOwner.user("alice"));
+    }
+
+    @Test
+    void largestOperationLeavesMemoryForOthersButNoSecondOverdraft() {
+        try (var first = memory.open(user("alice"));
+                var second = memory.open(user("bob"))) {
+            first.keep(7_000_000);
+            first.keep(3_000_000);
+            second.keep(1_500_000);
+            assertThatThrownBy(() -> second.keep(1_500_000)).isInstanceOf(ApiException.class);
+        }
+    }
+
+    @Test
+    void smallOperationNeedsNoFreeMemory() {
+        limits.work().charge(10_000_000);
+        try (var permit = memory.open(user("alice"))) {
+            var budget = permit.attach(new WorkBudget(WorkBudget.SCHEMA_STEPS));
+            budget.spend(32_768);
+            assertThatThrownBy(() -> budget.spend(1)).isInstanceOf(ApiException.class);
+        }
+        assertThat(oversized).isEmpty();
     }
 
     @Test
     void operationHoldsOnePermitFromWhenItBecomesLargeUntilItEnds() {
         var permits = new Semaphore(2);
-        long steps = SchemaMemoryPermit.LARGE_STEPS;
-        try (var permit = new SchemaMemoryPermit(permits, _ -> true)) {
-            var budget = permit.attach(new WorkBudget(2 * steps));
-            budget.spend(steps);
+        try (var permit = new SchemaMemoryPermit(memory, permits, user("alice"))) {
+            permit.keep(SchemaWorkMemory.LARGE_BYTES);
             assertThat(permits.availablePermits()).isEqualTo(2);
-
-            budget.spend(1);
-            permit.attach(new WorkBudget(2 * steps)).spend(2 * steps);
+            permit.attach(new WorkBudget(10)).spend(10);
+            permit.attach(new WorkBudget(10)).spend(10);
             assertThat(permits.availablePermits()).isEqualTo(1);
-            assertThatThrownBy(() -> budget.spend(steps))
-                    .isInstanceOf(WorkBudget.ExceededException.class);
+            assertThat(limits.work().usedBytes()).isEqualTo(SchemaWorkMemory.LARGE_BYTES + 80);
         }
         assertThat(permits.availablePermits()).isEqualTo(2);
+    }
+
+    @Test
+    void uncachedSchemaIsChargedOnceWhileItIsInUse() throws Exception {
+        var parsed =
+                SchemaParser.parse(withObjects(2_000), new WorkBudget(WorkBudget.SCHEMA_STEPS));
+        var schema = new ResolvedSchema(1, parsed, Set.of());
+        try (var first = memory.open(user("alice"))) {
+            try (var second = memory.open(user("bob"))) {
+                assertThat(second.use(schema)).isSameAs(first.use(schema));
+            }
+            assertThat(limits.work().usedBytes()).isEqualTo(parsed.memoryBytes());
+        }
+        assertThat(limits.work().usedBytes()).isZero();
+    }
+
+    private static SchemaSource withObjects(int count) {
+        return new SchemaSource(
+                SchemaType.AVRO, "{\"type\":\"int\",\"x\":[" + "{},".repeat(count) + "{}]}");
+    }
+
+    private static RequestContext user(String name) {
+        return RequestContext.ofConnection(
+                new Principal.User(name), "grpc", null, RequestContext.Source.CLIENT);
     }
 }

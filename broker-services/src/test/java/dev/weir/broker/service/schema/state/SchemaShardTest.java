@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.weir.broker.foundation.error.ApiException;
+import dev.weir.broker.foundation.limits.memory.HeapReservation;
+import dev.weir.broker.foundation.limits.memory.ParentMemoryBudget;
 import dev.weir.broker.service.coordinator.runtime.core.CoordinatorTimestamp;
 import dev.weir.broker.service.schema.model.SchemaDefinition;
 import dev.weir.broker.service.schema.model.SchemaDefinition.Reference;
@@ -45,6 +47,7 @@ class SchemaShardTest {
     private static final SchemaRecordCodec CODEC = new SchemaRecordCodec();
 
     private final List<SchemaRecord> log = new ArrayList<>();
+    private final ParentMemoryBudget heap = new ParentMemoryBudget(1L << 30);
     private ClusterImage image = ClusterImage.EMPTY;
     private ResourceOwner owner = ResourceOwner.user("alice");
     private long maxBytes = 1 << 20;
@@ -61,6 +64,7 @@ class SchemaShardTest {
                         new TopicIdPartition(new UUID(1, 1), 0),
                         0,
                         _ -> maxBytes,
+                        new HeapReservation(heap),
                         new IdAllocator(() -> 0, new Random(1)));
         for (var each : latest.entrySet()) {
             var value = each.getValue() == null ? null : ByteBuffer.wrap(each.getValue());
@@ -68,6 +72,23 @@ class SchemaShardTest {
         }
         shard.onReplayed(0);
         shard.onLoaded(image, TIME);
+    }
+
+    @Test
+    void stateIsReservedWhileLoadedAndGrowsOnlyIntoFreeHeap() throws IOException {
+        long freeBytes = heap.reservableBytes();
+        register("a", "x");
+        shard.close();
+        assertThat(heap.reservableBytes()).isEqualTo(freeBytes);
+        loadCompactedLog();
+        assertThat(freeBytes - heap.reservableBytes()).isPositive().isEqualTo(shard.usedBytes());
+
+        new HeapReservation(heap).resize(freeBytes);
+
+        assertThatThrownBy(() -> register("a", "y")).hasMessageContainingAll("retry", "WEIR_HEAP");
+        assertThat(register("a", "x")).isEqualTo(1);
+        delete("a", false);
+        delete("a", true);
     }
 
     @Test
