@@ -101,6 +101,7 @@ import dev.weir.broker.service.produce.ProducerIdService;
 import dev.weir.broker.service.produce.encoding.JsonRecordEncoder;
 import dev.weir.broker.service.produce.validation.SchemaValidator;
 import dev.weir.broker.service.produce.wire.UpstreamProduceStream;
+import dev.weir.broker.service.remote.attach.RemoteLogAttachService;
 import dev.weir.broker.service.remote.read.RemoteReadService;
 import dev.weir.broker.service.remote.upload.RemoteLogService;
 import dev.weir.broker.service.schema.decode.SchemaDecoders;
@@ -576,7 +577,12 @@ public final class ServiceWiring implements AutoCloseable {
                                 deletions,
                                 electionPreviews,
                                 salvage,
-                                quarantine)
+                                quarantine,
+                                new RemoteLogAttachService(
+                                        access,
+                                        submitter,
+                                        offsets,
+                                        dependencies.node().remoteStorage()))
                         .bindService());
         services.add(SecurityGrpcHandler.bind(adminServices, calls));
         internalServices.addAll(

@@ -66,6 +66,7 @@ class PackageDependenciesTest {
                     "coordinator: error limits metadata problem routing security",
                     // Services.
                     "remote: error limits metadata metrics problem",
+                    "attach: admin error metadata remote routing security",
                     "schema: config coordinator error limits metadata metrics net problem routing"
                             + " security GRPC",
                     "produce: schema error limits metadata metrics net routing security GRPC",
@@ -98,10 +99,10 @@ class PackageDependenciesTest {
                     "broker.memory: config remote coordinator group grpc limits net",
                     "monitoring: console error limits metrics security",
                     // Protocol adapters.
-                    "grpc: schema share connection admin audit catalog config consume coordinator"
-                        + " error explain fetch group health limits metadata metrics net problem"
-                        + " produce reassignment routing security status tls session transaction"
-                        + " GRPC",
+                    "grpc: attach schema share connection admin audit catalog config consume"
+                        + " coordinator error explain fetch group health limits metadata metrics"
+                        + " net problem produce reassignment routing security status tls session"
+                        + " transaction GRPC",
                     "http: connection error limits metrics net security tls GRPC",
                     "rest: connection error http limits metrics net schema security",
                     "console: http schema connection catalog error fetch limits metadata metrics"

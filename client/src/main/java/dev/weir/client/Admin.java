@@ -8,6 +8,8 @@ import dev.weir.api.v1.AddVoterResponse;
 import dev.weir.api.v1.AlterConfigsResponse;
 import dev.weir.api.v1.AlterTopicResponse;
 import dev.weir.api.v1.AlterVotersResponse;
+import dev.weir.api.v1.AttachRemoteLogRequest;
+import dev.weir.api.v1.AttachRemoteLogResponse;
 import dev.weir.api.v1.CommitOffsetsResponse;
 import dev.weir.api.v1.CreateTopicResponse;
 import dev.weir.api.v1.DeleteGroupResponse;
@@ -292,6 +294,10 @@ public interface Admin {
     /// Acknowledges losses that [#listLosses] returned, which ends their health findings. A later
     /// loss in the same partition is not acknowledged.
     AcknowledgeLossResponse acknowledgeLoss(AcknowledgeLossRequest request);
+
+    /// Gives an empty partition of a tiered topic the records that the caller has copied into the
+    /// cluster's object store. `weir backup restore` uses it.
+    AttachRemoteLogResponse attachRemoteLog(AttachRemoteLogRequest request);
 
     /// Removes the registration of a broker that is permanently down. Rejected if the broker is
     /// live or still has replicas.

@@ -8,6 +8,8 @@ import dev.weir.client.AdminResults;
 import dev.weir.client.ProducerConfig;
 import dev.weir.client.ProducerRecord;
 import dev.weir.client.WeirClient;
+import dev.weir.remote.store.S3Server;
+import dev.weir.testkit.Await;
 
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.common.serialization.StringSerializer;
@@ -163,6 +165,9 @@ final class HelpExampleScenario implements AutoCloseable {
             startCluster(1);
             replacements.put("new-1:9400", cluster().bootstrap());
         }
+        if (page.name().startsWith("backup") && example.contains("s3://")) {
+            prepareBucket(example);
+        }
         switch (page.name()) {
             case "format" -> {
                 write("weir.properties", "node.id=1\ndata.dir=" + UUID.randomUUID());
@@ -281,6 +286,36 @@ final class HelpExampleScenario implements AutoCloseable {
         if (page.name().startsWith("backup")) {
             createBackup();
         }
+    }
+
+    /// Gives an example a bucket with a backup, or with the deleted tiered topic `clicks`.
+    private void prepareBucket(String example) {
+        var server = S3Server.shared();
+        var url = server.newLocation().url();
+        var location = url + " --s3-endpoint " + server.endpoint();
+        replacements.put("s3://acme-weir/\\w+", location);
+        createTopic("clicks");
+        if (example.contains("/tiered")) {
+            run(
+                    "cluster config --config remote.log.upload.interval.ms=1 --config remote.storage.url=%s --config remote.storage.endpoint=%s"
+                            .formatted(url, server.endpoint()));
+            run("topic alter clicks --config remote.storage.enable=true");
+            try (var client = WeirClient.connect(cluster().bootstrap())) {
+                Await.await("the upload")
+                        .until(
+                                () ->
+                                        client.admin()
+                                                        .describeTopic("clicks")
+                                                        .getTopic()
+                                                        .getPartitions(0)
+                                                        .getRemoteLog()
+                                                        .getEndOffset()
+                                                == RECORDS);
+            }
+        } else {
+            run("backup create " + location);
+        }
+        run("topic delete clicks");
     }
 
     private void createBackup() {

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.broker.TestCluster;
 import dev.weir.cli.command.ClientCommand;
+import dev.weir.remote.store.S3Server;
 
 import picocli.CommandLine;
 
@@ -150,6 +151,7 @@ final class HelpExampleShell {
                         .redirectOutput(output.toFile())
                         .redirectErrorStream(true);
         builder.environment().putAll(environment(cluster));
+        builder.environment().putAll(S3Server.ENVIRONMENT);
         var process = builder.start();
         try {
             if (awaited.isPresent()) {

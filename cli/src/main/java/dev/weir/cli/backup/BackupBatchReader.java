@@ -11,19 +11,15 @@ import dev.weir.record.RecordLimits;
 
 import org.jspecify.annotations.Nullable;
 
-import java.io.BufferedInputStream;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.Iterator;
 import java.util.List;
 
 /// Reads the batches of a partition's segment files in order, and checks their checksums. It holds
 /// one batch in memory. Not thread-safe.
 final class BackupBatchReader implements AutoCloseable {
-    private static final int BUFFER_BYTES = 128 << 10;
 
     private final BackupDirectory directory;
     private final Iterator<BackupSegment> remaining;
@@ -59,7 +55,7 @@ final class BackupBatchReader implements AutoCloseable {
 
     private final class OpenSegment {
         private final BackupSegment segment;
-        private final Path path;
+        private final String path;
         private final DataInputStream in;
         private long position;
         private int checksum = SegmentChecksum.INITIAL;
@@ -69,9 +65,7 @@ final class BackupBatchReader implements AutoCloseable {
             this.path = directory.segmentPath(segment.file());
             directory.requirePresent(segment);
             try {
-                this.in =
-                        new DataInputStream(
-                                new BufferedInputStream(Files.newInputStream(path), BUFFER_BYTES));
+                this.in = new DataInputStream(directory.readSegment(segment));
             } catch (IOException e) {
                 throw BackupException.cannotRead(path, e);
             }

@@ -8,13 +8,13 @@ import picocli.CommandLine.Command;
 import java.util.List;
 
 /// The `weir backup` command group, which copies a cluster's topics and consumer groups to a
-/// directory and back.
+/// directory or bucket and back.
 @Command(
         name = "backup",
         mixinStandardHelpOptions = true,
         description =
-                "Backs up topics, groups, schemas, ACLs and quotas to a directory, and restores"
-                        + " them.",
+                "Backs up topics, groups, schemas, ACLs and quotas to a directory or bucket, and"
+                        + " restores them.",
         footer = {
             "",
             "Examples:",

@@ -18,9 +18,9 @@ import java.util.Set;
 @Command(
         name = "create",
         description = {
-            "Backs up a running cluster to a directory: the topics' configuration, every record at"
-                + " its offset, the consumer groups' offsets and configuration, the schemas, and"
-                + " the ACLs and quotas. It does not back up passwords.",
+            "Backs up a running cluster to a directory or bucket: the topics' configuration, every"
+                    + " record at its offset, the consumer groups' offsets and configuration, the"
+                    + " schemas, and the ACLs and quotas. It does not back up passwords.",
             "If the directory holds a backup of this cluster, only new records are added, and"
                 + " records that the cluster has deleted are dropped. The command can be stopped or"
                 + " killed at any time: the previous backup stays intact, and the next run"
@@ -34,7 +34,8 @@ import java.util.Set;
             "  weir backup create /backups/weir",
             "  weir backup create /backups/orders --topic orders --topic 'audit-*'",
             "  weir backup create /backups/weir --exclude 'tmp-*' --prune",
-            "  weir backup create /backups/weir --discard orders@3"
+            "  weir backup create /backups/weir --discard orders@3",
+            "  weir backup create s3://acme-weir/backup --skip-tiered-records"
         })
 final class BackupCreateCommand extends ClientCommand {
     @Mixin private BackupOptions options = new BackupOptions();
@@ -55,12 +56,22 @@ final class BackupCreateCommand extends ClientCommand {
                             + " repeated.")
     private List<String> discarded = List.of();
 
+    @Option(
+            names = "--skip-tiered-records",
+            description =
+                    "Do not copy the records of tiered topics. A restore takes those that are"
+                            + " uploaded from the cluster's bucket.")
+    private boolean skipsTieredRecords;
+
     @Override
     protected void run(WeirClient client) {
         BackupCreator.Result result;
         BackupShortfall shortfall;
-        try (var directory = BackupDirectory.openForWriting(options.directory());
-                var progress = new BackupProgressPrinter(err())) {
+        try (var progress = new BackupProgressPrinter(err());
+                var directory =
+                        options.location()
+                                .openForWriting(
+                                        new ClusterRetrier(options.retryTimeout(), progress))) {
             result =
                     new BackupCreator(client, directory, options.retryTimeout(), progress)
                             .run(
@@ -69,7 +80,8 @@ final class BackupCreateCommand extends ClientCommand {
                                             prunes,
                                             Set.copyOf(discarded),
                                             options.skipsSecurity(),
-                                            options.skipsSchemas()));
+                                            options.skipsSchemas(),
+                                            skipsTieredRecords));
             shortfall = BackupShortfall.of(result.manifest());
             shortfall.describe().forEach(progress::onWarning);
         }

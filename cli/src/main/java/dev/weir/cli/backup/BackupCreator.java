@@ -31,7 +31,6 @@ import java.util.Map;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -46,7 +45,6 @@ import java.util.stream.Stream;
 ///
 /// [BackupPruner] decides which records of earlier runs are deleted. Not thread-safe.
 public final class BackupCreator {
-    private static final long CHECKPOINT_INTERVAL_NS = TimeUnit.MILLISECONDS.toNanos(250);
 
     /// The minimum ratio of the time between checkpoints to the time that writing one takes.
     private static final int CHECKPOINT_PAUSE_FACTOR = 10;
@@ -174,7 +172,8 @@ public final class BackupCreator {
         groups.read(previous);
         var listed = listTopics();
         var unfinished = withGroupsOf(previous, resumed);
-        createTasks(select(listed, options.filter(), previous), previous, unfinished);
+        var tiered = new TieredTopicReferences(admin, retrier, listener, options);
+        createTasks(select(listed, options.filter(), previous), previous, unfinished, tiered);
         var groupConfigs = readGroupConfigs();
         position = source.requireDescent(position);
         directory.begin(previous, resumed.withPosition(position));
@@ -204,7 +203,8 @@ public final class BackupCreator {
                         security == null ? previous.security() : security,
                         selection.held(),
                         position,
-                        schemas);
+                        schemas,
+                        tiered.source(previous));
         var uncommitted = new ArrayList<>(diverged(unfinished));
         unfinished.currentTopics().stream()
                 .filter(each -> options.filter().test(each.name()) && isDeleted(each))
@@ -371,7 +371,10 @@ public final class BackupCreator {
     }
 
     private void createTasks(
-            List<TopicListing> listings, BackupManifest previous, BackupManifest resumed) {
+            List<TopicListing> listings,
+            BackupManifest previous,
+            BackupManifest resumed,
+            TieredTopicReferences tiered) {
         var committed = previous.latestById();
         var latest = new HashMap<>(committed);
         resumed.currentTopics().forEach(each -> latest.put(each.id(), each));
@@ -381,7 +384,9 @@ public final class BackupCreator {
             partitions.forEach(each -> each.segments().forEach(directory::requirePresent));
             Runnable addTopic =
                     () -> {
-                        var topic = describe(listing, resumed.run(), partitions);
+                        var topic =
+                                tiered.referIfTiered(
+                                        describe(listing, resumed.run(), partitions), earlier);
                         addTasks(
                                 topic,
                                 earlier == null ? topic : earlier.withPartitions(partitions),
@@ -394,12 +399,12 @@ public final class BackupCreator {
         }
     }
 
-    /// Returns the first `count` partitions of a version, and empty ones where it has none.
+    /// Returns the first `count` partitions of a version, and empty ones where it has no records.
     private List<PartitionBackup> partitions(@Nullable TopicBackup topic, int count) {
         return IntStream.range(0, count)
                 .mapToObj(
                         i ->
-                                topic != null && i < topic.partitions().size()
+                                topic != null && !topic.isTiered() && i < topic.partitions().size()
                                         ? topic.partitions().get(i)
                                         : PartitionBackup.empty(startedAtMs))
                 .toList();
@@ -533,7 +538,7 @@ public final class BackupCreator {
         nextCheckpointNs =
                 nowNs
                         + Math.max(
-                                CHECKPOINT_INTERVAL_NS,
+                                directory.tuning().checkpointInterval().toNanos(),
                                 CHECKPOINT_PAUSE_FACTOR * (nowNs - startNs));
     }
 

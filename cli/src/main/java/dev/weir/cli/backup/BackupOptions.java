@@ -5,17 +5,15 @@ import dev.weir.cli.argument.UnitConverters;
 import dev.weir.cli.copy.TopicFilter;
 import dev.weir.cli.copy.TopicPatternConverter;
 
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Parameters;
 
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 
 /// The arguments that `weir backup create` and `weir backup restore` share.
 final class BackupOptions {
-    @Parameters(paramLabel = "DIR", description = "The backup directory.")
-    private Path directory = Path.of("");
+    @Mixin private BackupLocationOptions location = new BackupLocationOptions();
 
     @Option(
             names = "--topic",
@@ -39,7 +37,7 @@ final class BackupOptions {
             defaultValue = "2m",
             converter = UnitConverters.Millis.class,
             description =
-                    "How long to retry while a partition or group is unavailable. Default:"
+                    "How long to retry while a partition, group or bucket is unavailable. Default:"
                             + " ${DEFAULT-VALUE}.")
     private long retryTimeoutMs;
 
@@ -63,8 +61,8 @@ final class BackupOptions {
         return skipsSecurity;
     }
 
-    Path directory() {
-        return directory;
+    BackupLocationOptions location() {
+        return location;
     }
 
     TopicFilter filter() {

@@ -174,6 +174,18 @@ final class BackupPruner {
     }
 
     private void report(TopicBackup version) {
+        if (!version.isTiered() && versionsOf(version).getFirst().isTiered()) {
+            listener.onWarning(
+                    "the backup now refers to the cluster's bucket for topic %s, and keeps its own copy until you use --discard %s"
+                            .formatted(version.name(), version.label()));
+            return;
+        }
+        if (version.isTiered()) {
+            listener.onWarning(
+                    "tiered topic %s was deleted, and its records stay in the cluster's bucket only for remote.log.delete.delay.ms: to keep them, run 'weir backup restore --topic %s' now"
+                            .formatted(version.name(), version.label()));
+            return;
+        }
         var text =
                 version.isDiverged()
                         ? "the cluster lacks records of topic %1$s that the backup has: the backup"

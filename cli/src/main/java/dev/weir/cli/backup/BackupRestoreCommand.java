@@ -17,6 +17,7 @@ import picocli.CommandLine.Option;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.TreeMap;
@@ -30,7 +31,9 @@ import java.util.TreeMap;
                     + " configuration, the schemas, and the ACLs and quotas.",
             "It verifies the backup before it changes anything. The topics must be missing or"
                     + " empty, and the groups must have no members. The command can be stopped or"
-                    + " killed at any time, and resumes when run again."
+                    + " killed at any time, and resumes when run again.",
+            "If LOCATION is a remote.storage.url, it restores deleted or lost tiered topics without"
+                    + " a backup."
         },
         footer = {
             "",
@@ -40,10 +43,13 @@ import java.util.TreeMap;
             "  weir backup restore /backups/weir --replication-factor 1 --config retention.ms=-1",
             "  weir backup restore /backups/weir --topic orders@3     a deleted topic, as of run 3",
             "  weir backup restore /backups/weir --topic orders@3 --as orders-lost",
-            "  weir backup restore /backups/weir --allow-incomplete"
+            "  weir backup restore /backups/weir --allow-incomplete",
+            "  weir backup restore s3://acme-weir/backup --bootstrap new-1:9400",
+            "  weir backup restore s3://acme-weir/tiered --topic clicks     a deleted tiered topic"
         })
 final class BackupRestoreCommand extends ClientCommand {
     @Mixin private BackupOptions options = new BackupOptions();
+    @Mixin private TieredFromOption tieredFrom = new TieredFromOption();
 
     @Option(
             names = "--replication-factor",
@@ -104,18 +110,33 @@ final class BackupRestoreCommand extends ClientCommand {
                         options.skipsSchemas(),
                         allowsIncomplete,
                         Optional.ofNullable(newName),
-                        settingsRun == null ? OptionalInt.empty() : OptionalInt.of(settingsRun));
+                        settingsRun == null ? OptionalInt.empty() : OptionalInt.of(settingsRun),
+                        options.location().bucket(),
+                        tieredFrom.location(options.location()));
         RestorePlan plan;
         long writtenBytes;
-        try (var directory = BackupDirectory.openForReading(options.directory());
-                var progress = new BackupProgressPrinter(err())) {
-            var restorer = new BackupRestorer(client, directory, choices, progress);
+        List<TieredTopicRestorer.Range> tiered;
+        try (var progress = new BackupProgressPrinter(err());
+                var directory =
+                        options.location()
+                                .openForReading(
+                                        new ClusterRetrier(options.retryTimeout(), progress));
+                var restorer = new BackupRestorer(client, directory, choices, progress)) {
             plan = restorer.plan();
             progress.clear();
             if (!isJsonOutput()) {
                 printPlan(plan);
             }
             writtenBytes = isDryRun ? 0 : restorer.restore(plan);
+            tiered = restorer.tieredPartitions();
+        }
+        printResult(plan, tiered, writtenBytes);
+    }
+
+    private void printResult(
+            RestorePlan plan, List<TieredTopicRestorer.Range> tiered, long writtenBytes) {
+        if (!isJsonOutput() && !tiered.isEmpty()) {
+            printTiered(tiered);
         }
         if (isJsonOutput()) {
             out().println(
@@ -132,6 +153,11 @@ final class BackupRestoreCommand extends ClientCommand {
                                                     .map(BackupRestoreCommand::json)
                                                     .toList())
                                     .put("groups", List.copyOf(plan.groups()))
+                                    .put(
+                                            "tieredPartitions",
+                                            tiered.stream()
+                                                    .map(BackupRestoreCommand::rangeJson)
+                                                    .toList())
                                     .put("writtenBytes", writtenBytes));
         } else if (isDryRun) {
             err().println("dry run: nothing was restored");
@@ -150,6 +176,27 @@ final class BackupRestoreCommand extends ClientCommand {
         }
     }
 
+    private void printTiered(List<TieredTopicRestorer.Range> ranges) {
+        var table = new TextTable("TIERED PARTITION", "START", "END", "END AT BACKUP");
+        ranges.forEach(
+                each ->
+                        table.add(
+                                each.partition(),
+                                each.startOffset(),
+                                each.endOffset(),
+                                Objects.toString(each.backupEndOffset(), "-")));
+        table.print(out());
+    }
+
+    private static JsonBuilder rangeJson(TieredTopicRestorer.Range range) {
+        return JsonBuilder.object()
+                .put("topic", range.partition().topic())
+                .put("partition", range.partition().partition())
+                .put("startOffset", range.startOffset())
+                .put("endOffset", range.endOffset())
+                .put("backupEndOffset", range.backupEndOffset());
+    }
+
     private void printPlan(RestorePlan plan) {
         var table =
                 new TextTable(
@@ -159,9 +206,9 @@ final class BackupRestoreCommand extends ClientCommand {
             table.add(
                     backup.label(),
                     backup.partitions().size(),
-                    topic.replicationFactor(),
+                    topic.replicationFactor() == 0 ? "default" : topic.replicationFactor(),
                     topic.verified().records(),
-                    ConfigUnit.BYTES.format(backup.sizeBytes()),
+                    ConfigUnit.BYTES.format(topic.verified().sizeBytes()),
                     backup.groups().size(),
                     action(topic));
         }
@@ -181,7 +228,7 @@ final class BackupRestoreCommand extends ClientCommand {
                 .put("partitions", topic.backup().partitions().size())
                 .put("replicationFactor", topic.replicationFactor())
                 .put("records", topic.verified().records())
-                .put("sizeBytes", topic.backup().sizeBytes())
+                .put("sizeBytes", topic.verified().sizeBytes())
                 .put("configs", configs)
                 .put("action", action(topic));
     }

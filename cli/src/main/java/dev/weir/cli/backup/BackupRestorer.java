@@ -39,13 +39,14 @@ import java.util.stream.Collectors;
 ///
 /// A run can be killed at any time and repeated, because every step is idempotent and the progress
 /// is stored in the target cluster ([RestoreMarkers]). Not thread-safe.
-public final class BackupRestorer {
+public final class BackupRestorer implements AutoCloseable {
     private final WeirClient client;
     private final Admin admin;
     private final BackupDirectory directory;
     private final RestoreOptions options;
     private final BackupListener listener;
     private final ClusterRetrier retrier;
+    private final TieredTopicRestorer tiered;
     private final Map<String, List<PartitionRestoreTask>> tasks = new HashMap<>();
 
     /// Prepares a run.
@@ -61,6 +62,7 @@ public final class BackupRestorer {
         this.directory = directory;
         this.options = options;
         this.listener = listener;
+        this.tiered = new TieredTopicRestorer(client, options, listener);
         this.retrier = new ClusterRetrier(options.retryTimeout(), listener);
     }
 
@@ -69,7 +71,7 @@ public final class BackupRestorer {
     ///
     /// @throws BackupException if the backup is damaged, or cannot be restored into this cluster
     public RestorePlan plan() {
-        var planner = new RestorePlanner(client, directory, options, listener);
+        var planner = new RestorePlanner(client, directory, options, listener, tiered);
         var plan = planner.plan();
         var resumed =
                 plan.topics().stream()
@@ -86,6 +88,7 @@ public final class BackupRestorer {
     /// @return the size of the batches that this run wrote, in bytes
     /// @throws BackupException if the restore fails; another run resumes it
     public long restore(RestorePlan plan) {
+        tiered.prepare();
         // The schemas come first, so that no restored record has an id of another schema.
         new SchemaCopier(client, directory, retrier).restore(plan.schemas(), listener);
         var markers = new RestoreMarkers(admin);
@@ -99,6 +102,8 @@ public final class BackupRestorer {
         retrier.run(
                 "mark the restore as started",
                 () -> markers.write(backups, RestoreMarkers.Stage.COPYING));
+        // Tiered topics come first, because their source may delete its objects.
+        long tieredBytes = tiered.restore(incomplete);
         forEachPartition("restore", "restored", backups, PartitionRestoreTask::restore);
         var missingGroups = new MissingGroups(listener::onWarning);
         restoreGroupOffsets(plan.topics(), missingGroups);
@@ -122,10 +127,21 @@ public final class BackupRestorer {
                 () ->
                         markers.remove(
                                 plan.topics().stream().map(RestorePlan.Topic::backup).toList()));
-        return tasks.values().stream()
-                .flatMap(List::stream)
-                .mapToLong(PartitionRestoreTask::writtenBytes)
-                .sum();
+        return tieredBytes
+                + tasks.values().stream()
+                        .flatMap(List::stream)
+                        .mapToLong(PartitionRestoreTask::writtenBytes)
+                        .sum();
+    }
+
+    /// Returns the offsets of the tiered partitions: as planned, or as restored after [#restore].
+    List<TieredTopicRestorer.Range> tieredPartitions() {
+        return tiered.ranges();
+    }
+
+    @Override
+    public void close() {
+        tiered.close();
     }
 
     private void prepare(RestorePlan.Topic topic) {
@@ -214,9 +230,11 @@ public final class BackupRestorer {
         var created = new ArrayList<PartitionRestoreTask>();
         for (int i = 0; i < topic.partitions().size(); i++) {
             var partition = new TopicPartition(name, i);
-            created.add(
-                    new PartitionRestoreTask(
-                            client, directory, partition, topicId, topic.partitions().get(i)));
+            if (!tiered.restores(partition)) {
+                created.add(
+                        new PartitionRestoreTask(
+                                client, directory, partition, topicId, topic.partitions().get(i)));
+            }
         }
         return created;
     }
@@ -238,7 +256,8 @@ public final class BackupRestorer {
             for (var group : topic.groups().keySet()) {
                 var offsets = byGroup.computeIfAbsent(group, _ -> new HashMap<>());
                 for (var each : topic.offsetsToRestore(group).entrySet()) {
-                    offsets.put(new TopicPartition(topic.name(), each.getKey()), each.getValue());
+                    var partition = new TopicPartition(topic.name(), each.getKey());
+                    offsets.put(partition, tiered.withinLog(partition, each.getValue()));
                 }
             }
         }

@@ -1,37 +1,32 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.cli.backup;
 
-import static java.nio.file.StandardOpenOption.CREATE_NEW;
-import static java.nio.file.StandardOpenOption.WRITE;
-
 import dev.weir.cli.backup.core.BackupSegment;
 import dev.weir.record.RecordBatch;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.nio.channels.FileChannel;
-import java.nio.file.Path;
 import java.util.concurrent.ThreadLocalRandom;
 
 /// Appends batches to one segment file of a backup. Not thread-safe.
 final class BackupSegmentWriter implements AutoCloseable {
-    /// The size from which a segment is no longer appended to. Expired records are removed in whole
-    /// segments, so this is also how much a partition's backup can exceed its log.
-    static final long SEGMENT_BYTES = 64 << 20;
 
     private static final int BUFFER_BYTES = 256 << 10;
 
-    private final Path path;
-    private final FileChannel channel;
+    private final String path;
+    private final BackupStorage.SegmentOutput output;
+    private final long fullBytes;
     private final ByteBuffer buffer = ByteBuffer.allocate(BUFFER_BYTES);
     private BackupSegment flushed;
     private long sizeBytes;
     private long endOffset;
     private int checksum;
 
-    private BackupSegmentWriter(Path path, FileChannel channel, BackupSegment segment) {
-        this.path = path;
-        this.channel = channel;
+    private BackupSegmentWriter(
+            BackupDirectory directory, BackupStorage.SegmentOutput output, BackupSegment segment) {
+        this.path = directory.segmentPath(segment.file());
+        this.output = output;
+        this.fullBytes = directory.tuning().segmentBytes();
         this.flushed = segment;
         this.sizeBytes = segment.sizeBytes();
         this.endOffset = segment.endOffset();
@@ -52,8 +47,8 @@ final class BackupSegmentWriter implements AutoCloseable {
         var path = directory.segmentPath(file);
         try {
             return new BackupSegmentWriter(
-                    path,
-                    FileChannel.open(path, CREATE_NEW, WRITE),
+                    directory,
+                    directory.createSegment(file),
                     new BackupSegment(file, 0, baseOffset, SegmentChecksum.INITIAL));
         } catch (IOException e) {
             throw BackupException.cannotWrite(path, e);
@@ -64,7 +59,7 @@ final class BackupSegmentWriter implements AutoCloseable {
     static BackupSegmentWriter resume(BackupDirectory directory, BackupSegment segment) {
         var path = directory.segmentPath(segment.file());
         try {
-            return new BackupSegmentWriter(path, directory.openForAppending(segment), segment);
+            return new BackupSegmentWriter(directory, directory.openForAppending(segment), segment);
         } catch (IOException e) {
             throw BackupException.cannotWrite(path, e);
         }
@@ -76,7 +71,7 @@ final class BackupSegmentWriter implements AutoCloseable {
                 drain();
             }
             if (batch.sizeBytes() > buffer.remaining()) {
-                write(batch.bytes());
+                output.write(batch.bytes());
             } else {
                 buffer.put(batch.bytes());
             }
@@ -89,7 +84,7 @@ final class BackupSegmentWriter implements AutoCloseable {
     }
 
     boolean isFull() {
-        return sizeBytes >= SEGMENT_BYTES;
+        return sizeBytes >= fullBytes;
     }
 
     long unflushedBytes() {
@@ -98,32 +93,27 @@ final class BackupSegmentWriter implements AutoCloseable {
 
     /// Makes the appended batches durable, and returns the segment that includes them.
     BackupSegment flush() {
+        var segment = new BackupSegment(flushed.file(), sizeBytes, endOffset, checksum);
         try {
             drain();
-            channel.force(false);
+            output.flush(segment);
         } catch (IOException e) {
             throw BackupException.cannotWrite(path, e);
         }
-        flushed = new BackupSegment(flushed.file(), sizeBytes, endOffset, checksum);
+        flushed = segment;
         return flushed;
     }
 
     private void drain() throws IOException {
-        write(buffer.flip());
+        output.write(buffer.flip());
         buffer.clear();
-    }
-
-    private void write(ByteBuffer bytes) throws IOException {
-        while (bytes.hasRemaining()) {
-            channel.write(bytes);
-        }
     }
 
     /// Closes the file without flushing it.
     @Override
     public void close() {
         try {
-            channel.close();
+            output.close();
         } catch (IOException e) {
             throw BackupException.cannotWrite(path, e);
         }

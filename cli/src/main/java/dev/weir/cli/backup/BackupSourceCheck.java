@@ -7,7 +7,6 @@ import dev.weir.client.Admin;
 
 import org.jspecify.annotations.Nullable;
 
-import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
@@ -20,7 +19,7 @@ import java.util.concurrent.locks.LockSupport;
 /// last copy of the lost data.
 ///
 /// @param root the backup directory
-record BackupSourceCheck(Admin admin, ClusterRetrier retrier, Path root) {
+record BackupSourceCheck(Admin admin, ClusterRetrier retrier, String root) {
 
     /// How often a node that is behind the backup is asked again, in case it is merely lagging.
     private static final int MAX_POLLS = 25;

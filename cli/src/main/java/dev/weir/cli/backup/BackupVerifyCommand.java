@@ -3,6 +3,7 @@ package dev.weir.cli.backup;
 
 import dev.weir.cli.backup.core.BackupManifest;
 import dev.weir.cli.backup.core.BackupShortfall;
+import dev.weir.cli.backup.core.GroupOffsetSelector;
 import dev.weir.cli.backup.core.TopicBackup;
 import dev.weir.cli.output.JsonBuilder;
 import dev.weir.cli.output.OutputOption;
@@ -12,14 +13,14 @@ import dev.weir.common.config.ConfigUnit;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
 import java.io.PrintWriter;
-import java.nio.file.Path;
+import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.Callable;
 
 /// The `weir backup verify` command, which checks a backup's checksums and lists its contents.
@@ -34,11 +35,14 @@ import java.util.concurrent.Callable;
             "",
             "Examples:",
             "  weir backup verify /backups/weir",
-            "  weir backup verify /backups/weir --output json"
+            "  weir backup verify /backups/weir --output json",
+            "  weir backup verify s3://acme-weir/backup"
         })
 final class BackupVerifyCommand implements Callable<Integer> {
-    @Parameters(paramLabel = "DIR", description = "The backup directory.")
-    private Path path = Path.of("");
+    private static final Duration RETRY_TIMEOUT = Duration.ofSeconds(30);
+
+    @Mixin private BackupLocationOptions location = new BackupLocationOptions();
+    @Mixin private TieredFromOption tieredFrom = new TieredFromOption();
 
     @Mixin private OutputOption output = new OutputOption();
 
@@ -52,11 +56,27 @@ final class BackupVerifyCommand implements Callable<Integer> {
         List<VerifiedTopic> topics;
         List<Integer> settingsRuns;
         BackupShortfall shortfall;
-        try (var directory = BackupDirectory.openForReading(path);
-                var progress = new BackupProgressPrinter(spec.commandLine().getErr())) {
-            manifest = directory.requireManifest();
+        var progress = new BackupProgressPrinter(spec.commandLine().getErr());
+        var retrier = new ClusterRetrier(RETRY_TIMEOUT, progress);
+        try (progress;
+                var directory = location.openForReading(retrier);
+                var finder =
+                        new TieredTopicFinder(tieredFrom.location(location), retrier, progress)) {
+            var stored = directory.requireManifest();
+            manifest =
+                    GroupOffsetSelector.selectForRestore(
+                            stored,
+                            stored.topics().stream()
+                                    .map(
+                                            each ->
+                                                    each.isTiered()
+                                                            ? finder.check(stored, each, Map.of())
+                                                            : each)
+                                    .toList());
             var _ = directory.readSchemas(manifest);
-            topics = new BackupVerifier(directory, progress).verify(manifest.topics());
+            topics =
+                    new BackupVerifier(directory, progress)
+                            .verify(manifest.topics()).stream().map(finder::withContents).toList();
             settingsRuns = List.copyOf(new FormerSettings(directory).runs());
             shortfall = BackupShortfall.of(manifest);
             shortfall.describe().forEach(progress::onWarning);
@@ -98,7 +118,7 @@ final class BackupVerifyCommand implements Callable<Integer> {
                     topic.partitions().size(),
                     topic.replicationFactor(),
                     verified.records(),
-                    ConfigUnit.BYTES.format(topic.sizeBytes()),
+                    ConfigUnit.BYTES.format(verified.sizeBytes()),
                     topic.groups().size(),
                     Instant.ofEpochMilli(topic.capturedAtMs()).truncatedTo(ChronoUnit.SECONDS));
         }
@@ -144,10 +164,11 @@ final class BackupVerifyCommand implements Callable<Integer> {
                 .put("name", topic.label())
                 .put("former", topic.isFormer())
                 .put("diverged", topic.isDiverged())
+                .put("tiered", topic.isTiered())
                 .put("capturedAtMs", topic.capturedAtMs())
                 .put("replicationFactor", topic.replicationFactor())
                 .put("records", verified.records())
-                .put("sizeBytes", topic.sizeBytes())
+                .put("sizeBytes", verified.sizeBytes())
                 .put("configs", configs)
                 .put("partitions", partitions)
                 .put("groups", List.copyOf(topic.groups().keySet()));

@@ -3,6 +3,7 @@ package dev.weir.cli.backup;
 
 import dev.weir.cli.copy.CopyErrors;
 import dev.weir.client.ClientException;
+import dev.weir.remote.store.ObjectStoreException;
 
 import java.time.Duration;
 import java.util.Optional;
@@ -12,8 +13,8 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
-/// Repeats an idempotent operation while the cluster returns temporary errors, for example during a
-/// leader change. Thread-safe.
+/// Repeats an idempotent operation while the cluster or a bucket returns temporary errors, for
+/// example during a leader change. Thread-safe.
 final class ClusterRetrier {
     private static final long MIN_BACKOFF_NS = TimeUnit.MILLISECONDS.toNanos(20);
     private static final long MAX_BACKOFF_NS = TimeUnit.SECONDS.toNanos(1);
@@ -106,14 +107,20 @@ final class ClusterRetrier {
         while (true) {
             try {
                 return attempt.get();
-            } catch (ClientException e) {
+            } catch (ClientException | ObjectStoreException.Unavailable e) {
                 if (progress.getAsLong() != lastProgress) {
                     lastProgress = progress.getAsLong();
                     progressNs = System.nanoTime();
                     backoffNs = MIN_BACKOFF_NS;
                 }
-                var failure = "cannot %s: %s".formatted(operation, describe(e));
-                if (CopyErrors.isPermanent(e)
+                var failure =
+                        "cannot %s: %s"
+                                .formatted(
+                                        operation,
+                                        e instanceof ClientException rejected
+                                                ? describe(rejected)
+                                                : e.getMessage());
+                if ((e instanceof ClientException error && CopyErrors.isPermanent(error))
                         || Thread.currentThread().isInterrupted()
                         || Duration.ofNanos(System.nanoTime() - progressNs).compareTo(timeout)
                                 >= 0) {

@@ -15,9 +15,12 @@ import java.util.Set;
 ///   names the copy of `orders` that the third run of the command wrote.
 /// @param skipsSecurity whether to skip updating the backup's ACLs and quotas
 /// @param skipsSchemas whether to skip updating the backup's schemas
+/// @param skipsTieredRecords whether to refer to the cluster's bucket for the records of tiered
+///   topics
 public record CreateOptions(
         TopicFilter filter,
         boolean prunes,
         Set<String> discarded,
         boolean skipsSecurity,
-        boolean skipsSchemas) {}
+        boolean skipsSchemas,
+        boolean skipsTieredRecords) {}

@@ -12,7 +12,6 @@ import dev.weir.cli.backup.core.TopicBackup;
 import dev.weir.common.checksum.ChecksummedFrame;
 import dev.weir.common.checksum.ChecksummedFrame.DecodeResult;
 
-import java.nio.file.Path;
 import java.util.Objects;
 
 /// Encodes a [BackupManifest] as JSON in a [ChecksummedFrame]. Thread-safe.
@@ -20,7 +19,11 @@ final class ManifestCodec {
     private static final String KIND = "BKUP";
 
     /// The format version of the whole backup, including its segment files.
-    private static final int VERSION = 6;
+    private static final int VERSION = 7;
+
+    /// The version of a backup that has the records of all its topics. Older releases would restore
+    /// the other topics as empty.
+    private static final int VERSION_WITHOUT_TIERED_TOPICS = 6;
 
     /// The version of a backup without schemas, which older releases would drop.
     private static final int VERSION_WITHOUT_SCHEMAS = 5;
@@ -51,8 +54,12 @@ final class ManifestCodec {
                     "the manifest would have %d bytes, and the limit is %d: back up the topics into several directories with --topic"
                             .formatted(json.length, ChecksummedFrame.MAX_PAYLOAD_BYTES));
         }
-        if (manifest.schemas() != null) {
+        if (manifest.tieredSource() != null
+                || manifest.topics().stream().anyMatch(TopicBackup::isTiered)) {
             return ChecksummedFrame.encode(KIND, VERSION, json);
+        }
+        if (manifest.schemas() != null) {
+            return ChecksummedFrame.encode(KIND, VERSION_WITHOUT_TIERED_TOPICS, json);
         }
         if (manifest.hasShareGroups()) {
             return ChecksummedFrame.encode(KIND, VERSION_WITHOUT_SCHEMAS, json);
@@ -76,7 +83,7 @@ final class ManifestCodec {
     /// Decodes the contents of `file`.
     ///
     /// @throws BackupException if they are corrupt or have a newer format
-    static BackupManifest decode(Path file, byte[] bytes) {
+    static BackupManifest decode(String file, byte[] bytes) {
         return switch (ChecksummedFrame.decode(KIND, VERSION, bytes)) {
             case DecodeResult.Valid valid -> parse(file, UTF_8.decode(valid.payload()).toString());
             case DecodeResult.Corrupt(var reason) -> throw BackupException.damaged(file, reason);
@@ -87,7 +94,7 @@ final class ManifestCodec {
         };
     }
 
-    private static BackupManifest parse(Path file, String json) {
+    private static BackupManifest parse(String file, String json) {
         try {
             return Objects.requireNonNull(GSON.fromJson(json, BackupManifest.class));
         } catch (RuntimeException _) {

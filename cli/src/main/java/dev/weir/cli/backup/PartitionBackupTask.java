@@ -131,7 +131,8 @@ final class PartitionBackupTask {
         hasFailed = true;
         // An unfinished second copy of a compacted partition has less than the first one.
         boolean isPartialCopy =
-                state.divergences() == committed.divergences()
+                !topic.isTiered()
+                        && state.divergences() == committed.divergences()
                         && !state.hasRecordsOf(committed)
                         && state.endOffset() <= committed.endOffset();
         state = (isPartialCopy ? committed : state).unavailable(detail);
@@ -144,6 +145,14 @@ final class PartitionBackupTask {
             targetOffset = bounds.highWatermark();
             capturedEndOffset = OptionalLong.of(targetOffset);
             hasOpenTransaction = bounds.lastStableOffset() < targetOffset;
+            if (topic.isTiered()) {
+                state =
+                        PartitionBackup.tiered(
+                                bounds.logStartOffset(),
+                                state.uploadedEndOffset(),
+                                targetOffset,
+                                topic.capturedAtMs());
+            }
         }
     }
 
@@ -160,12 +169,15 @@ final class PartitionBackupTask {
         }
     }
 
-    /// Copies the partition up to the captured end offset.
+    /// Copies the partition up to the captured end offset, unless its records stay in the bucket.
     ///
     /// @param transactionDeadlineNs the value of [System#nanoTime] until which to wait for open
     ///   transactions
     /// @throws ClientException if the cluster fails; calling the method again resumes
     void copy(long transactionDeadlineNs) {
+        if (topic.isTiered()) {
+            return;
+        }
         try (var reader = client.storedBatchReader(partition, topic.id())) {
             if (hasOpenTransaction) {
                 awaitTransactions(reader, transactionDeadlineNs);
@@ -406,7 +418,7 @@ final class PartitionBackupTask {
             writer =
                     segments.isEmpty()
                                     || segments.getLast().sizeBytes()
-                                            >= BackupSegmentWriter.SEGMENT_BYTES
+                                            >= directory.tuning().resumableBytes()
                                     || !directory.isAppendable(segments.getLast())
                                     || state.missingRanges().stream()
                                             .anyMatch(each -> each.limit() > state.endOffset())

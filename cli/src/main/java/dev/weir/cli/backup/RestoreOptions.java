@@ -2,6 +2,7 @@
 package dev.weir.cli.backup;
 
 import dev.weir.cli.copy.TopicFilter;
+import dev.weir.remote.store.StoreLocation;
 
 import java.time.Duration;
 import java.util.Map;
@@ -25,6 +26,9 @@ import java.util.OptionalInt;
 /// @param settingsRun selects older ACLs, quotas, blocked users and consumer groups
 ///   ([FormerSettings]) to restore instead of the latest ones. The runs of `weir backup create`
 ///   that update a backup are numbered, and this value is such a number.
+/// @param bucket the location that the operator named, unless it is a plain directory. If it holds
+///   no backup, it may hold tiered topics
+/// @param tieredFrom a copy of the source cluster's bucket
 public record RestoreOptions(
         TopicFilter filter,
         int replicationFactor,
@@ -34,4 +38,6 @@ public record RestoreOptions(
         boolean skipsSchemas,
         boolean allowsIncomplete,
         Optional<String> newName,
-        OptionalInt settingsRun) {}
+        OptionalInt settingsRun,
+        Optional<StoreLocation> bucket,
+        Optional<StoreLocation> tieredFrom) {}

@@ -6,6 +6,7 @@ import dev.weir.cli.backup.core.SecurityBackup;
 import dev.weir.cli.backup.core.TopicBackup;
 import dev.weir.cli.schema.copy.SchemaImportPlan;
 import dev.weir.common.config.ConfigKeys;
+import dev.weir.common.config.TieringConfigKeys;
 import dev.weir.record.RecordBatchFormat;
 
 import java.util.List;
@@ -13,6 +14,7 @@ import java.util.Map;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.stream.Stream;
 
 /// The changes that `weir backup restore` will make, after they have been checked against the
 /// target cluster.
@@ -64,6 +66,23 @@ public record RestorePlan(
             return temporary;
         }
 
+        private boolean enablesTiering() {
+            return Boolean.parseBoolean(configs.get(TieringConfigKeys.ENABLE.name()));
+        }
+
+        /// Returns whether the nodes' disks must hold all restored records at once.
+        boolean needsDiskForAllRecords() {
+            boolean hasLocalLimit =
+                    Stream.of(
+                                    TieringConfigKeys.LOCAL_RETENTION_MS,
+                                    TieringConfigKeys.LOCAL_RETENTION_BYTES)
+                            .anyMatch(
+                                    key ->
+                                            !configs.getOrDefault(key.name(), key.defaultText())
+                                                    .startsWith("-"));
+            return !backup().isTiered() && !(enablesTiering() && hasLocalLimit);
+        }
+
         /// Returns whether an existing topic looks as if the restore had created it.
         boolean isPrepared(int partitions, Map<String, String> overrides) {
             return partitions == backup().partitions().size()
@@ -75,6 +94,10 @@ public record RestorePlan(
             temporary.put(ConfigKeys.CLEANUP_POLICY.name(), ConfigKeys.DELETE);
             temporary.put(ConfigKeys.RETENTION_MS.name(), "-1");
             temporary.put(ConfigKeys.RETENTION_BYTES.name(), "-1");
+            if (enablesTiering()) {
+                // Without uploads, local limits would have to equal the unlimited total ones.
+                temporary.put(TieringConfigKeys.COPY_DISABLE.name(), "false");
+            }
             temporary.put(
                     ConfigKeys.MAX_MESSAGE_BYTES.name(),
                     String.valueOf(

@@ -20,6 +20,7 @@ import dev.weir.client.WeirClient;
 import dev.weir.common.config.ConfigKeys;
 import dev.weir.common.config.ConfigUnit;
 import dev.weir.common.config.GroupConfigKeys;
+import dev.weir.common.config.TieringConfigKeys;
 import dev.weir.common.feature.FeatureLevels;
 import dev.weir.common.text.DisplayText;
 
@@ -46,6 +47,7 @@ final class RestorePlanner {
     private final RestoreOptions options;
     private final BackupListener listener;
     private final ClusterRetrier retrier;
+    private final TieredTopicRestorer tiered;
 
     /// The warnings, which are reported only if the restore is not refused.
     private final List<String> warnings = new ArrayList<>();
@@ -54,7 +56,9 @@ final class RestorePlanner {
             WeirClient client,
             BackupDirectory directory,
             RestoreOptions options,
-            BackupListener listener) {
+            BackupListener listener,
+            TieredTopicRestorer tiered) {
+        this.tiered = tiered;
         this.client = client;
         this.admin = client.admin();
         this.directory = directory;
@@ -65,16 +69,33 @@ final class RestorePlanner {
 
     /// @throws BackupException if the backup is damaged, or cannot be restored into this cluster
     RestorePlan plan() {
-        var manifest = readManifest();
-        var selected = select(manifest);
+        var stored = readManifest();
+        var versions = tiered.finder().withNewTopics(stored, options.filter());
+        var labels =
+                select(stored.withTopics(versions)).stream()
+                        .map(TopicBackup::label)
+                        .collect(Collectors.toSet());
+        var manifest = tiered.plan(stored, versions, labels);
+        warnings.addAll(tiered.warnings());
+        var selected =
+                manifest.topics().stream().filter(each -> labels.contains(each.label())).toList();
         var shortfall = checkShortfall(manifest, selected);
-        var verified = new BackupVerifier(directory, listener).verify(rename(selected));
+        var verified =
+                new BackupVerifier(directory, listener)
+                        .verify(rename(selected)).stream()
+                                .map(tiered.finder()::withContents)
+                                .toList();
         var topics = verified.stream().map(VerifiedTopic::topic).toList();
         Optional<List<String>> selection =
                 options.filter().included().isEmpty()
                         ? Optional.empty()
                         : Optional.of(topics.stream().map(TopicBackup::name).toList());
-        var schemas = new SchemaCopier(client, directory, retrier).plan(manifest, selection);
+        var schemas =
+                new SchemaCopier(client, directory, retrier)
+                        .plan(
+                                manifest,
+                                selection,
+                                !options.skipsSchemas() && tiered.isFromOtherCluster());
         warnings.addAll(schemas.warnings());
         var existing =
                 admin.listTopics(false).getTopicsList().stream()
@@ -170,11 +191,28 @@ final class RestorePlanner {
     }
 
     private BackupManifest readManifest() {
-        var stored = directory.requireManifest();
+        var stored =
+                directory
+                        .manifest()
+                        .or(this::findWithoutBackup)
+                        .orElseGet(directory::requireManifest);
         var manifest = options.skipsSchemas() ? stored.withoutSchemas() : stored;
         return options.settingsRun().isEmpty()
                 ? manifest
                 : new FormerSettings(directory).applyTo(manifest, options.settingsRun().getAsInt());
+    }
+
+    private Optional<BackupManifest> findWithoutBackup() {
+        return options.bucket()
+                .flatMap(
+                        location ->
+                                tiered.finder()
+                                        .findWithoutBackup(
+                                                location,
+                                                options.filter(),
+                                                admin.listTopics(false).getTopicsList().stream()
+                                                        .map(each -> AdminResults.hex(each.getId()))
+                                                        .collect(Collectors.toSet())));
     }
 
     private BackupShortfall checkShortfall(BackupManifest manifest, List<TopicBackup> topics) {
@@ -269,7 +307,13 @@ final class RestorePlanner {
             }
         }
         for (var topic : manifest.topics()) {
-            if (topic.isFormer() && filter.included().isEmpty()) {
+            if (topic.isFormer() && topic.run() == TopicBackup.NO_RUN) {
+                if (filter.test(topic.name()) && !filter.included().contains(topic.label())) {
+                    warnings.add(
+                            "the bucket also has a tiered topic %s that no backup lists, which is restored only with --topic %s"
+                                    .formatted(topic.name(), topic.label()));
+                }
+            } else if (topic.isFormer() && filter.included().isEmpty()) {
                 warnings.add(
                         "%s is a former version of topic %s, and is restored only with --topic %s"
                                 .formatted(topic.label(), topic.name(), topic.label()));
@@ -290,7 +334,7 @@ final class RestorePlanner {
                         : topic.replicationFactor();
         int replicationFactor = existing == null ? wanted : existing.getReplicationFactor();
         var action = existing == null ? Action.CREATE : actionFor(topic, existing, stage);
-        if (action == Action.FILL && replicationFactor != wanted) {
+        if (action == Action.FILL && wanted > 0 && replicationFactor != wanted) {
             warnings.add(
                     "topic %s exists and keeps its replication factor of %d instead of %d"
                             .formatted(topic.name(), replicationFactor, wanted));
@@ -349,7 +393,9 @@ final class RestorePlanner {
         }
         configs.putAll(topic.configs());
         var minInsync = ConfigKeys.MIN_INSYNC_REPLICAS.name();
-        if (replicationFactor < topic.replicationFactor()
+        if (replicationFactor > 0
+                && (replicationFactor < topic.replicationFactor()
+                        || topic.run() == TopicBackup.NO_RUN)
                 && Integer.parseInt(configs.getOrDefault(minInsync, "1")) > replicationFactor) {
             configs.put(minInsync, String.valueOf(replicationFactor));
             warnings.add(
@@ -363,6 +409,10 @@ final class RestorePlanner {
     /// Lets the cluster check the topic with its final configuration.
     private void validate(RestorePlan.Topic planned) {
         var name = planned.backup().name();
+        var configs = new HashMap<>(planned.configs());
+        if (tiered.setsLocation()) {
+            configs.remove(TieringConfigKeys.ENABLE.name());
+        }
         try {
             if (planned.action() == Action.CREATE) {
                 var _ =
@@ -371,12 +421,10 @@ final class RestorePlanner {
                                         name,
                                         planned.backup().partitions().size(),
                                         planned.replicationFactor(),
-                                        planned.configs()),
+                                        configs),
                                 true);
-            } else if (!planned.configs().isEmpty()) {
-                var _ =
-                        admin.alterTopic(
-                                name, new TopicChange(0, planned.configs(), List.of()), true);
+            } else if (!configs.isEmpty()) {
+                var _ = admin.alterTopic(name, new TopicChange(0, configs, List.of()), true);
             }
         } catch (ClientException.Rejected e) {
             var remedy =

@@ -20,7 +20,8 @@ final class RestoreSpaceCheck {
         long oneReplicaBytes = 0;
         long neededBytes = 0;
         for (var topic : topics) {
-            if (topic.action() == Action.CREATE || topic.action() == Action.FILL) {
+            if ((topic.action() == Action.CREATE || topic.action() == Action.FILL)
+                    && topic.needsDiskForAllRecords()) {
                 oneReplicaBytes += topic.verified().retainedBytes();
                 neededBytes += topic.verified().retainedBytes() * topic.replicationFactor();
             }

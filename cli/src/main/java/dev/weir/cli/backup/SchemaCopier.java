@@ -124,9 +124,17 @@ final class SchemaCopier {
     /// @param selection present if only some topics are restored; their names in the cluster. In
     ///   the original cluster, that must not bring back settings which were removed since the
     ///   backup
-    SchemaImportPlan plan(BackupManifest manifest, Optional<List<String>> selection) {
-        boolean isInPlace = client.admin().serverInfo().getClusterId().equals(manifest.clusterId());
+    /// @param hasUnknownIds whether restored records can have ids that another cluster assigned
+    ///   after the backup. New schemas must not get those ids, even if the backup has no schemas
+    SchemaImportPlan plan(
+            BackupManifest manifest, Optional<List<String>> selection, boolean hasUnknownIds) {
+        boolean isInPlace =
+                !hasUnknownIds
+                        && client.admin().serverInfo().getClusterId().equals(manifest.clusterId());
         var saved = directory.readSchemas(manifest);
+        if (hasUnknownIds && saved.highestId() == 0 && hasRegistry()) {
+            saved = new RegistryExport(saved.versions(), saved.settings(), 1);
+        }
         var stored = isInPlace ? saved : withIdsSince(saved, manifest.createdAtMs());
         var export = isInPlace && selection.isPresent() ? stored.withoutSettings() : stored;
         var purpose = isInPlace ? Purpose.RESTORE_IN_PLACE : Purpose.RESTORE;
@@ -138,6 +146,26 @@ final class SchemaCopier {
         } catch (CommandFailedException e) {
             throw withAlternative(e);
         }
+    }
+
+    /// Returns false if the cluster uses an external registry.
+    private boolean hasRegistry() {
+        return retrier.call(
+                "describe the schema registry",
+                () -> {
+                    try {
+                        var _ =
+                                client.schemas()
+                                        .getSchemaSettings(
+                                                GetSchemaSettingsRequest.getDefaultInstance());
+                        return true;
+                    } catch (ClientException.Rejected e) {
+                        if (e.reason().equals(ErrorReasons.UNSUPPORTED)) {
+                            return false;
+                        }
+                        throw e;
+                    }
+                });
     }
 
     /// Raises the highest id by one for each second since the backup, because the source cluster

@@ -17,6 +17,12 @@ public record VerifiedTopic(
         int maxBatchBytes,
         long oldestTimestampMs) {
 
+    /// Returns the size of the batches in the backup's segments, or in the bucket for a tiered
+    /// topic.
+    long sizeBytes() {
+        return topic.isTiered() ? retainedBytes : topic.sizeBytes();
+    }
+
     VerifiedTopic plus(VerifiedTopic other) {
         return new VerifiedTopic(
                 topic,

@@ -12,6 +12,7 @@ import dev.weir.cli.output.TextTable;
 import dev.weir.cli.output.WaitReasonPrinter;
 import dev.weir.cli.schema.copy.SourceRegistryOptions;
 import dev.weir.client.WeirClient;
+import dev.weir.common.config.TieringConfigKeys;
 import dev.weir.common.text.TextEscaper;
 
 import org.jspecify.annotations.Nullable;
@@ -217,7 +218,16 @@ public final class MigrateCommand extends ClientCommand {
                                                                         ", ",
                                                                         topic
                                                                                 .unsupportedConfigs()))));
+        plan.forEach(this::warnAboutTiering);
         err().flush();
+    }
+
+    private void warnAboutTiering(TopicMigrationPlan topic) {
+        if (topic.unsupportedConfigs().contains(TieringConfigKeys.ENABLE.name() + "=true")) {
+            err().println(
+                            "warning: %s is tiered in the source, but all its records will be on Weir's disks: to tier it, set remote.storage.url with 'weir cluster config' and run this command again"
+                                    .formatted(topic.name()));
+        }
     }
 
     private static String targetAction(TopicMigrationPlan topic) {

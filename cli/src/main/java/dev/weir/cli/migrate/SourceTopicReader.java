@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.cli.migrate;
 
+import dev.weir.common.config.TieringConfigKeys;
+
 import org.apache.kafka.clients.admin.ConfigEntry.ConfigSource;
 import org.apache.kafka.common.config.ConfigResource;
 
@@ -82,6 +84,13 @@ final class SourceTopicReader {
         return topics;
     }
 
+    /// Without the local retention that a tiered topic inherits, Weir would keep all its records on
+    /// disk.
+    private static boolean isLocalLimit(String key, String value) {
+        return key.startsWith("local.retention.")
+                && !value.equals(String.valueOf(TieringConfigKeys.SAME_AS_TOTAL));
+    }
+
     private Topic describe(String name, int partitions) {
         var topic = new ConfigResource(ConfigResource.Type.TOPIC, name);
         var config =
@@ -90,13 +99,16 @@ final class SourceTopicReader {
                         admin -> admin.describeConfigs(List.of(topic)).values().get(topic));
         var settings = new TreeMap<String, String>();
         var inherited = new TreeMap<String, String>();
+        var tiering = config.get(TieringConfigKeys.ENABLE.name());
+        boolean isTiered = tiering != null && Boolean.parseBoolean(tiering.value());
         for (var entry : config.entries()) {
             if (entry.value() == null) {
                 continue;
             }
             if (entry.source() == ConfigSource.DYNAMIC_TOPIC_CONFIG) {
                 settings.put(entry.name(), entry.value());
-            } else if (INHERITED_CONFIGS.contains(entry.name())) {
+            } else if (INHERITED_CONFIGS.contains(entry.name())
+                    || (isTiered && isLocalLimit(entry.name(), entry.value()))) {
                 inherited.put(entry.name(), entry.value());
             }
         }

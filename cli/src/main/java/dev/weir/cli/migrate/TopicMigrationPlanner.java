@@ -82,11 +82,17 @@ final class TopicMigrationPlanner {
         var settings = new TreeMap<String, String>();
         var unsupported = new ArrayList<String>();
         var omittedValidation = new ArrayList<String>();
+        // Some settings are valid only together, such as the local and the total retention.
+        var wanted = new TreeMap<>(configs);
+        wanted.keySet().removeIf(key -> !copiesSchemas && SchemaConfigKeys.contains(key));
+        boolean areAllSupported =
+                wanted.isEmpty() || isSupported(topic, targetPartitions > 0, wanted);
         configs.forEach(
                 (key, value) -> {
                     if (!copiesSchemas && SchemaConfigKeys.contains(key)) {
                         omittedValidation.add(key + "=" + value);
-                    } else if (isSupported(topic, targetPartitions > 0, Map.of(key, value))) {
+                    } else if (areAllSupported
+                            || isSupported(topic, targetPartitions > 0, Map.of(key, value))) {
                         settings.put(key, value);
                     } else {
                         unsupported.add(key + "=" + value);

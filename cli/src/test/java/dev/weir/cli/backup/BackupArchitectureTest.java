@@ -41,9 +41,12 @@ class BackupArchitectureTest {
                                 "Files\\.(delete.*|move|copy|write.*|newOutputStream|newBufferedWriter|newByteChannel)"
                                     + "|.*Channel\\.truncate|DurableFiles\\..*|(File|RandomAccessFile|FileOutputStream|FileWriter)\\..*"
                                     + "|StandardOpenOption\\.(CREATE|TRUNCATE_EXISTING|DELETE_ON_CLOSE)"))
+                .containsExactly("FileBackupStorage");
+        assertThat(usersOf("FileChannel\\.open")).containsExactly("FileBackupStorage");
+        assertThat(usersOf(".*BackupStorage\\.(replace|delete|retainSegments|resumeSegment)"))
                 .containsExactly("BackupDirectory");
-        assertThat(usersOf("FileChannel\\.open"))
-                .containsExactlyInAnyOrder("BackupDirectory", "BackupSegmentWriter");
+        assertThat(usersOf("ObjectStore\\.delete"))
+                .containsExactlyInAnyOrder("BucketBackupStorage", "BucketBackupLock");
     }
 
     @Test

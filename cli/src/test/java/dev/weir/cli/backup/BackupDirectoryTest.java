@@ -135,11 +135,11 @@ class BackupDirectoryTest {
         var bytes = ChecksummedFrame.encode("BKUP", 1, json.getBytes(UTF_8));
 
         assertThat(ManifestCodec.encode(manifest)).isEqualTo(bytes);
-        assertThat(ManifestCodec.decode(root, bytes)).isEqualTo(manifest);
+        assertThat(ManifestCodec.decode("manifest", bytes)).isEqualTo(manifest);
         assertThatThrownBy(
                         () ->
                                 ManifestCodec.decode(
-                                        root,
+                                        "manifest",
                                         ChecksummedFrame.encode(
                                                 "BKUP",
                                                 1,
@@ -156,7 +156,7 @@ class BackupDirectoryTest {
         var bytes = ManifestCodec.encode(manifest);
 
         assertThat(new String(bytes, UTF_8)).contains("\"metadata\":\"\",\"share\":true}");
-        assertThat(ManifestCodec.decode(root, bytes)).isEqualTo(manifest);
+        assertThat(ManifestCodec.decode("manifest", bytes)).isEqualTo(manifest);
         assertThat(ChecksummedFrame.decode("BKUP", 4, bytes))
                 .isEqualTo(new DecodeResult.UnsupportedVersion(5));
     }

@@ -781,7 +781,9 @@ class BackupCommandTest {
                                     false,
                                     false,
                                     Optional.empty(),
-                                    OptionalInt.empty()),
+                                    OptionalInt.empty(),
+                                    Optional.empty(),
+                                    Optional.empty()),
                             new BackupProgressPrinter(new PrintWriter(new StringWriter())));
             restorer.restore(restorer.plan());
         }

@@ -12,6 +12,8 @@ import dev.weir.api.v1.AlterTopicRequest;
 import dev.weir.api.v1.AlterTopicResponse;
 import dev.weir.api.v1.AlterVotersRequest;
 import dev.weir.api.v1.AlterVotersResponse;
+import dev.weir.api.v1.AttachRemoteLogRequest;
+import dev.weir.api.v1.AttachRemoteLogResponse;
 import dev.weir.api.v1.ConfigScope;
 import dev.weir.api.v1.CreateTopicRequest;
 import dev.weir.api.v1.CreateTopicResponse;
@@ -72,6 +74,7 @@ import dev.weir.broker.service.admin.wire.NodeStorageCodec;
 import dev.weir.broker.service.admin.wire.QuarantineCodec;
 import dev.weir.broker.service.admin.wire.SalvageCodec;
 import dev.weir.broker.service.catalog.MetadataReadService;
+import dev.weir.broker.service.remote.attach.RemoteLogAttachService;
 import dev.weir.metadata.controller.core.CommandResult.VotersUpdated;
 import dev.weir.metadata.controller.core.ControllerCommand.ElectionKind;
 import dev.weir.replica.core.IsolationLevel;
@@ -101,6 +104,7 @@ public final class AdminGrpcHandler extends AdminServiceGrpc.AdminServiceImplBas
     private final ElectionPreviewService previews;
     private final SalvageService salvage;
     private final QuarantineService quarantine;
+    private final RemoteLogAttachService remoteLogs;
     private final UnaryCallExecutor calls;
 
     public AdminGrpcHandler(
@@ -110,7 +114,9 @@ public final class AdminGrpcHandler extends AdminServiceGrpc.AdminServiceImplBas
             RetentionChangeGuard deletions,
             ElectionPreviewService previews,
             SalvageService salvage,
-            QuarantineService quarantine) {
+            QuarantineService quarantine,
+            RemoteLogAttachService remoteLogs) {
+        this.remoteLogs = remoteLogs;
         this.salvage = salvage;
         this.quarantine = quarantine;
         this.deletions = deletions;
@@ -295,6 +301,27 @@ public final class AdminGrpcHandler extends AdminServiceGrpc.AdminServiceImplBas
                                 request.getIgnoreUnavailable(),
                                 caller),
                 SalvageCodec::response);
+    }
+
+    @Override
+    public void attachRemoteLog(
+            AttachRemoteLogRequest request,
+            StreamObserver<AttachRemoteLogResponse> responseObserver) {
+        var partition = request.getPartition();
+        calls.execute(
+                responseObserver,
+                caller ->
+                        remoteLogs.attach(
+                                new RequestedPartition(
+                                        TopicRefs.key(partition.getTopic()),
+                                        partition.getPartition()),
+                                request.getManifest(),
+                                caller),
+                log ->
+                        AttachRemoteLogResponse.newBuilder()
+                                .setStartOffset(log.startOffset())
+                                .setEndOffset(log.endOffset())
+                                .build());
     }
 
     @Override

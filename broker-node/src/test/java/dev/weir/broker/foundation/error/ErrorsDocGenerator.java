@@ -94,7 +94,7 @@ final class ErrorsDocGenerator {
                 | `Produce`, `Append` | Only with the same sequence number. |
                 | `InitProducer` | Yes. |
                 | `Transact` | First [determine the outcome](protocol.md#recovering-from-a-broken-transact-stream) of a commit. |
-                | `AlterVoters`, `ReplaceVoter`, `AcknowledgeLoss`, `FinalizeUpgrade`, `ReassignPartitions`, `ChangeReplicationFactor`, `BalanceCluster`, `DecommissionNode`, `BlockUsers`, `UnblockUsers`, `CreateAcls`, `AlterQuotas` | Yes. |
+                | `AlterVoters`, `ReplaceVoter`, `AcknowledgeLoss`, `AttachRemoteLog`, `FinalizeUpgrade`, `ReassignPartitions`, `ChangeReplicationFactor`, `BalanceCluster`, `DecommissionNode`, `BlockUsers`, `UnblockUsers`, `CreateAcls`, `AlterQuotas` | Yes. |
                 | `SetPassword` | Yes, unless you change your own password. |
                 | All other changes, such as `CreateTopic`, `DeleteRecords` and `AbortTransaction` | No. A second call could fail because of the first, or affect newer data. |
 

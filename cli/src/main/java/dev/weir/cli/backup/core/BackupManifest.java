@@ -34,6 +34,7 @@ import java.util.stream.Collectors;
 ///   so that a later run can detect that the cluster was recreated or rolled back; null if the
 ///   cluster did not provide it
 /// @param schemas the copy of the schema registry; null if the registry was unused or skipped
+/// @param tieredSource where the records of tiered topics are; null if no run has left them out
 public record BackupManifest(
         String clusterId,
         int run,
@@ -43,7 +44,8 @@ public record BackupManifest(
         @Nullable SecurityBackup security,
         @Nullable HeldOffsets heldOffsets,
         @Nullable String position,
-        @Nullable SchemaBackup schemas) {
+        @Nullable SchemaBackup schemas,
+        @Nullable TieredSource tieredSource) {
     /// Creates a manifest without ACLs and quotas.
     public BackupManifest(
             String clusterId,
@@ -51,7 +53,7 @@ public record BackupManifest(
             long createdAtMs,
             List<TopicBackup> topics,
             Map<String, Map<String, String>> groupConfigs) {
-        this(clusterId, run, createdAtMs, topics, groupConfigs, null, null, null, null);
+        this(clusterId, run, createdAtMs, topics, groupConfigs, null, null, null, null, null);
     }
 
     public BackupManifest {
@@ -81,7 +83,8 @@ public record BackupManifest(
                 security,
                 heldOffsets,
                 next,
-                schemas);
+                schemas,
+                tieredSource);
     }
 
     /// Returns a copy without schemas.
@@ -95,7 +98,8 @@ public record BackupManifest(
                 security,
                 heldOffsets,
                 position,
-                null);
+                null,
+                tieredSource);
     }
 
     /// Returns the number of schema versions in the backup.
@@ -109,13 +113,27 @@ public record BackupManifest(
                 .collect(Collectors.toMap(TopicBackup::id, each -> each, (_, later) -> later));
     }
 
-    /// Returns the names of the segment files that the backup uses.
-    public Set<String> files() {
+    /// Returns the segments of all versions.
+    public List<BackupSegment> segments() {
         return topics.stream()
                 .flatMap(topic -> topic.partitions().stream())
                 .flatMap(partition -> partition.segments().stream())
-                .map(BackupSegment::file)
-                .collect(Collectors.toSet());
+                .toList();
+    }
+
+    /// Returns a copy with other topics, whose group offsets are not held.
+    BackupManifest withLatestOffsets(List<TopicBackup> newTopics) {
+        return new BackupManifest(
+                clusterId,
+                run,
+                createdAtMs,
+                newTopics,
+                groupConfigs,
+                security,
+                null,
+                position,
+                schemas,
+                tieredSource);
     }
 
     /// Returns the names of the groups that have offsets in the backup.
@@ -160,7 +178,8 @@ public record BackupManifest(
                 security,
                 heldOffsets,
                 position,
-                schemas);
+                schemas,
+                tieredSource);
     }
 
     /// Returns a copy with another group configuration, and other ACLs and quotas.
@@ -176,6 +195,7 @@ public record BackupManifest(
                 newSecurity,
                 heldOffsets,
                 position,
-                schemas);
+                schemas,
+                tieredSource);
     }
 }

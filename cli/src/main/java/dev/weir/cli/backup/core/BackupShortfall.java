@@ -41,6 +41,17 @@ public record BackupShortfall(
                 case OPEN_TRANSACTION ->
                         "%s-%d: a transaction is open at offset %d, so the records from there on are left to the next backup; see 'weir transaction list'"
                                 .formatted(topic, partition, range.fromOffset());
+                case NOT_UPLOADED ->
+                        "%s-%d lacks offsets %d to %d, which the cluster has not uploaded to its bucket"
+                                .formatted(topic, partition, range.fromOffset(), range.limit() - 1);
+                case NOT_IN_BUCKET ->
+                        "%s-%d lacks offsets %d to %d: %s"
+                                .formatted(
+                                        topic,
+                                        partition,
+                                        range.fromOffset(),
+                                        range.limit() - 1,
+                                        range.detail());
                 case UNAVAILABLE ->
                         "%s-%d lacks any records from offset %d on: %s"
                                 .formatted(topic, partition, range.fromOffset(), range.detail());

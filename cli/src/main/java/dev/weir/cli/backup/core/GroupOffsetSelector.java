@@ -5,6 +5,7 @@ import dev.weir.cli.copy.CommittedOffset;
 
 import org.jspecify.annotations.Nullable;
 
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -96,6 +97,69 @@ public final class GroupOffsetSelector {
         return new Selection(held, new HeldOffsets(readAtMs, failure, pending, aheadOf));
     }
 
+    /// Returns a backup with the group offsets to restore, once its tiered topics have the offsets
+    /// that their bucket has now.
+    ///
+    /// The offsets that the last run read apply if their records have been uploaded since. Older
+    /// pending offsets do not, because a group may have been reset after they were read.
+    ///
+    /// @param topics the versions of `stored`, of which any number may be updated from the bucket
+    public static BackupManifest selectForRestore(BackupManifest stored, List<TopicBackup> topics) {
+        var pending = stored.heldOffsets() == null ? null : stored.heldOffsets().pending();
+        var manifest = stored.withTopics(topics);
+        if (pending != null
+                && pending.readAtMs() == stored.createdAtMs()
+                && pending.isCoveredBy(withoutNewPartitions(manifest.currentTopics(), stored))) {
+            var updated = new ArrayList<>(apply(manifest.currentTopics(), pending.offsets()));
+            topics.stream().filter(TopicBackup::isFormer).forEach(updated::add);
+            manifest = stored.withLatestOffsets(updated);
+        }
+        var before = stored.latestById();
+        return manifest.withTopics(
+                manifest.topics().stream()
+                        .map(
+                                each ->
+                                        each.isTiered()
+                                                ? withinLog(
+                                                        each, before.getOrDefault(each.id(), each))
+                                                : each)
+                        .toList());
+    }
+
+    /// Leaves out what was created after the last run, and thus after it read the offsets.
+    private static List<TopicBackup> withoutNewPartitions(
+            List<TopicBackup> topics, BackupManifest stored) {
+        var before = stored.latestById();
+        return topics.stream()
+                .filter(each -> before.containsKey(each.id()))
+                .map(
+                        each ->
+                                each.withPartitions(
+                                        each.partitions().stream()
+                                                .limit(
+                                                        before.getOrDefault(each.id(), each)
+                                                                .partitions()
+                                                                .size())
+                                                .toList()))
+                .toList();
+    }
+
+    /// Lowers the group offsets to the restored ends, and starts each group at the beginning of the
+    /// partitions that were added after the backup. Without a valid offset,
+    /// `auto.offset.reset=latest` would skip all records.
+    private static TopicBackup withinLog(TopicBackup topic, TopicBackup stored) {
+        var groups = new TreeMap<String, Map<Integer, CommittedOffset>>();
+        for (var group : topic.groups().keySet()) {
+            var offsets = new TreeMap<>(topic.offsetsToRestore(group));
+            for (int i = stored.partitions().size(); i < topic.partitions().size(); i++) {
+                long start = topic.partitions().get(i).logStartOffset();
+                offsets.putIfAbsent(i, new CommittedOffset(start, ""));
+            }
+            groups.put(group, offsets);
+        }
+        return topic.withGroups(groups);
+    }
+
     /// Returns the IDs of the topics that lack records, unless the previous backup shows that those
     /// records were written after its group offsets were read.
     private static List<String> withUncheckedGaps(
@@ -105,7 +169,16 @@ public final class GroupOffsetSelector {
                 previous.currentTopics().stream()
                         .filter(each -> held == null || !held.mayBeAheadOf(each))
                         .collect(Collectors.toMap(TopicBackup::id, each -> each));
+        // A new tiered topic always has a gap while it is written to. If it was created after the
+        // previous run, all its records are newer than the offsets.
+        var source = previous.tieredSource();
+        var knownIds = previous.latestById().keySet();
         return topics.stream()
+                .filter(
+                        each ->
+                                source == null
+                                        || !source.selects(each.name())
+                                        || knownIds.contains(each.id()))
                 .filter(each -> hasUncheckedGap(each, checked.get(each.id())))
                 .map(TopicBackup::id)
                 .sorted()

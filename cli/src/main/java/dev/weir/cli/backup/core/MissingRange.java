@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// @param fromOffset the first missing offset, inclusive
 /// @param toOffset the end of the range, exclusive; null if the end of the partition is unknown
-/// @param detail the cluster's error; empty unless the cause is [Cause#UNAVAILABLE]
+/// @param detail the error for [Cause#UNAVAILABLE] and [Cause#NOT_IN_BUCKET]; otherwise empty
 public record MissingRange(long fromOffset, @Nullable Long toOffset, Cause cause, String detail) {
 
     /// The reason why the offsets were not copied.
@@ -21,7 +21,11 @@ public record MissingRange(long fromOffset, @Nullable Long toOffset, Cause cause
         /// A transaction was open at the first offset. This is not a failure.
         OPEN_TRANSACTION,
         /// The partition was offline, or the caller was not allowed to read it.
-        UNAVAILABLE
+        UNAVAILABLE,
+        /// The cluster had not yet uploaded the records of a tiered topic. This is not a failure.
+        NOT_UPLOADED,
+        /// The records of a tiered topic were uploaded, but the bucket no longer has them.
+        NOT_IN_BUCKET
     }
 
     /// Returns the range of corrupt batches.
@@ -41,7 +45,7 @@ public record MissingRange(long fromOffset, @Nullable Long toOffset, Cause cause
 
     /// Returns whether the range makes a backup incomplete.
     public boolean isFailure() {
-        return cause != Cause.OPEN_TRANSACTION;
+        return cause != Cause.OPEN_TRANSACTION && cause != Cause.NOT_UPLOADED;
     }
 
     MissingRange from(long offset) {

@@ -56,6 +56,58 @@ public record PartitionBackup(
         return new PartitionBackup(0, 0, List.of(), null, nowMs, 0);
     }
 
+    /// Returns a partition of a tiered topic.
+    ///
+    /// @param remoteEndOffset the end of the uploaded records, exclusive
+    /// @param endOffset the end of all records, exclusive
+    public static PartitionBackup tiered(
+            long logStartOffset, long remoteEndOffset, long endOffset, long nowMs) {
+        long uploaded = Math.max(logStartOffset, remoteEndOffset);
+        var partition =
+                new PartitionBackup(
+                        logStartOffset, Math.max(uploaded, endOffset), List.of(), null, nowMs, 0);
+        return uploaded >= endOffset
+                ? partition
+                : partition.lacking(
+                        new MissingRange(uploaded, endOffset, MissingRange.Cause.NOT_UPLOADED, ""));
+    }
+
+    /// Returns the end of the records of a tiered partition that are known to be uploaded,
+    /// exclusive.
+    public long uploadedEndOffset() {
+        return Math.min(endOffset, firstMissingOffset());
+    }
+
+    /// Returns what can be restored of this tiered partition from the offsets that the bucket has
+    /// now.
+    ///
+    /// @param remoteStartOffset inclusive; 0 if the bucket has no manifest
+    /// @param remoteEndOffset exclusive; 0 if the bucket has no manifest
+    /// @param damaged the unreadable ranges in between, in order
+    public PartitionBackup foundInBucket(
+            long remoteStartOffset, long remoteEndOffset, List<MissingRange> damaged) {
+        long start = Math.max(logStartOffset, remoteStartOffset);
+        long end = Math.max(start, remoteEndOffset);
+        var ranges = new ArrayList<>(with(segments, damaged).without(0, start));
+        if (end < uploadedEndOffset()) {
+            ranges.add(
+                    new MissingRange(
+                            end,
+                            uploadedEndOffset(),
+                            MissingRange.Cause.NOT_IN_BUCKET,
+                            "the bucket had them at the last backup, so they have since expired or"
+                                    + " been deleted"));
+            if (start == end) {
+                // An empty partition can continue after the missing offsets, instead of using them
+                // again.
+                start = uploadedEndOffset();
+                end = start;
+            }
+        }
+        ranges.addAll(without(0, end));
+        return new PartitionBackup(start, end, List.of(), null, syncedAtMs, 0, null, ranges);
+    }
+
     /// Returns the size of the batches.
     public long sizeBytes() {
         return segments.stream().mapToLong(BackupSegment::sizeBytes).sum();

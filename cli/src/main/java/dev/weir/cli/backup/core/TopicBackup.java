@@ -28,6 +28,8 @@ import java.util.TreeMap;
 ///   end offset
 /// @param former why this former version is kept; null if `isFormer` is false, or if an older
 ///   release of Weir wrote this copy
+/// @param tiered true if the records are in the source cluster's bucket instead of the backup's
+///   segments; otherwise null
 public record TopicBackup(
         String name,
         String id,
@@ -39,7 +41,11 @@ public record TopicBackup(
         Map<String, String> inheritedConfigs,
         List<PartitionBackup> partitions,
         Map<String, Map<Integer, CommittedOffset>> groups,
-        @Nullable FormerVersion former) {
+        @Nullable FormerVersion former,
+        @Nullable Boolean tiered) {
+
+    /// The `run` of a tiered topic that a restore has found only in the source cluster's bucket.
+    public static final int NO_RUN = 0;
 
     /// Creates a version without the details of a former one.
     public TopicBackup(
@@ -64,6 +70,7 @@ public record TopicBackup(
                 inheritedConfigs,
                 partitions,
                 groups,
+                null,
                 null);
     }
 
@@ -76,10 +83,13 @@ public record TopicBackup(
 
     /// Returns the name by which `--topic` selects this version: `orders` for the current one, and
     /// `orders@3` for a former one that run 3 wrote. A second former version of that run is
-    /// `orders@3.2`.
+    /// `orders@3.2`. One that no run wrote has the start of its ID instead.
     public String label() {
         if (!isFormer) {
             return name;
+        }
+        if (run == NO_RUN) {
+            return name + "@" + id.substring(0, 8);
         }
         return name
                 + "@"
@@ -145,7 +155,8 @@ public record TopicBackup(
                 inheritedConfigs,
                 newPartitions,
                 groups,
-                former);
+                former,
+                tiered);
     }
 
     /// Returns a copy with these group offsets. An offset beyond its partition's end is lowered to
@@ -175,7 +186,30 @@ public record TopicBackup(
                 inheritedConfigs,
                 partitions,
                 capped,
-                former);
+                former,
+                tiered);
+    }
+
+    /// Returns whether the records are in the source cluster's bucket.
+    public boolean isTiered() {
+        return tiered != null && tiered;
+    }
+
+    /// Returns a copy whose records are in the source cluster's bucket.
+    public TopicBackup asTiered(List<PartitionBackup> uploaded) {
+        return new TopicBackup(
+                name,
+                id,
+                run,
+                capturedAtMs,
+                isFormer,
+                replicationFactor,
+                configs,
+                inheritedConfigs,
+                uploaded,
+                groups,
+                former,
+                true);
     }
 
     /// Returns a copy that is a former version.
@@ -191,7 +225,8 @@ public record TopicBackup(
                 inheritedConfigs,
                 partitions,
                 groups,
-                details);
+                details,
+                tiered);
     }
 
     /// Returns a copy that is restored under another name, and therefore has no group offsets.
@@ -206,6 +241,8 @@ public record TopicBackup(
                 configs,
                 inheritedConfigs,
                 partitions,
-                Map.of());
+                Map.of(),
+                null,
+                tiered);
     }
 }

@@ -72,6 +72,7 @@ class GroupOffsetSelectorTest {
                         null,
                         selection.held(),
                         null,
+                        null,
                         null);
         return manifest.topics().getFirst().groups().get("job").get(0).offset();
     }

@@ -15,6 +15,8 @@ import dev.weir.api.v1.AlterTopicRequest;
 import dev.weir.api.v1.AlterTopicResponse;
 import dev.weir.api.v1.AlterVotersRequest;
 import dev.weir.api.v1.AlterVotersResponse;
+import dev.weir.api.v1.AttachRemoteLogRequest;
+import dev.weir.api.v1.AttachRemoteLogResponse;
 import dev.weir.api.v1.AuditServiceGrpc;
 import dev.weir.api.v1.BrokerDescription;
 import dev.weir.api.v1.ClusterStatusServiceGrpc;
@@ -468,6 +470,12 @@ public final class DefaultAdmin implements Admin {
     public AcknowledgeLossResponse acknowledgeLoss(AcknowledgeLossRequest request) {
         return rpc.mutateIdempotently(
                 AdminServiceGrpc::newBlockingStub, stub -> stub.acknowledgeLoss(request));
+    }
+
+    @Override
+    public AttachRemoteLogResponse attachRemoteLog(AttachRemoteLogRequest request) {
+        return rpc.mutateIdempotently(
+                AdminServiceGrpc::newBlockingStub, stub -> stub.attachRemoteLog(request));
     }
 
     @Override

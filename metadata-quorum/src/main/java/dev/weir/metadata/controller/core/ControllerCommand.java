@@ -572,10 +572,7 @@ public sealed interface ControllerCommand {
         /// epoch above all epochs in it. The result is [CommandResult.Done].
         ///
         /// @param commit has the leader epoch in which the caller found the partition empty
-        /// @param maxProducerId the highest producer id in the restored records, or -1. Blocks of
-        ///   ids that are allocated afterwards are above it.
-        record AttachRemoteLog(RemoteLogCommit commit, long maxProducerId)
-                implements RemoteLogCommand {}
+        record AttachRemoteLog(RemoteLogCommit commit) implements RemoteLogCommand {}
 
         /// Begins the deletion delay of tombstones at the Unix time `timeMs`. A tombstone that
         /// differs from the current one is ignored. The result is [CommandResult.Done].

@@ -12,7 +12,6 @@ import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.record.MetadataRecord;
 import dev.weir.metadata.record.PartitionChanged;
 import dev.weir.metadata.record.PartitionState;
-import dev.weir.metadata.record.ProducerIdsAllocated;
 import dev.weir.metadata.record.RemoteLogChanged;
 import dev.weir.metadata.record.RemoteLogTombstone;
 import dev.weir.metadata.record.RemoteLogTombstoneRemoved;
@@ -30,7 +29,7 @@ import java.util.function.Function;
 final class RemoteLogDecider {
 
     /// The numbers of a restored or adopted manifest come from the object store. These limits keep
-    /// them from exhausting the cluster's epochs, versions and producer ids.
+    /// them from exhausting the cluster's epochs, versions and offsets.
     private static final int MAX_FOREIGN_EPOCH = 3 << 29;
 
     private static final long MAX_FOREIGN_NUMBER = 1L << 62;
@@ -87,17 +86,11 @@ final class RemoteLogDecider {
                     Code.INVALID_CONFIG,
                     "the partition already has uploaded records; restore into a new topic");
         }
-        if (command.maxProducerId() > MAX_FOREIGN_NUMBER) {
-            return ControllerDecision.reject(
-                    Code.LIMIT_EXCEEDED,
-                    "the restored producer id " + command.maxProducerId() + " is too high");
-        }
+
         var records = new ArrayList<MetadataRecord>();
         records.add(record(commit));
         records.add(nextLeaderEpoch(commit, image));
-        if (command.maxProducerId() >= image.nextProducerId()) {
-            records.add(new ProducerIdsAllocated(command.maxProducerId(), 1));
-        }
+
         return ControllerDecision.accept(records, new CommandResult.Done());
     }
 

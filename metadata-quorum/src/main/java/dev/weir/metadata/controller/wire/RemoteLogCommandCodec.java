@@ -30,11 +30,9 @@ final class RemoteLogCommandCodec {
                                             commits.stream()
                                                     .map(RemoteLogCommandCodec::proto)
                                                     .toList()));
-            case RemoteLogCommand.AttachRemoteLog(var commit, long maxProducerId) ->
+            case RemoteLogCommand.AttachRemoteLog(var commit) ->
                     message.setAttachRemoteLog(
-                            AttachRemoteLog.newBuilder()
-                                    .setCommit(proto(commit))
-                                    .setMaxProducerId(maxProducerId));
+                            AttachRemoteLog.newBuilder().setCommit(proto(commit)));
             case RemoteLogCommand.StartDeleteDelay(var tombstones, long timeMs) ->
                     message.setStartDeleteDelay(
                             StartDeleteDelay.newBuilder()
@@ -53,8 +51,7 @@ final class RemoteLogCommandCodec {
     }
 
     static RemoteLogCommand command(AttachRemoteLog message) {
-        return new RemoteLogCommand.AttachRemoteLog(
-                commit(message.getCommit()), message.getMaxProducerId());
+        return new RemoteLogCommand.AttachRemoteLog(commit(message.getCommit()));
     }
 
     static RemoteLogCommand command(StartDeleteDelay message) {

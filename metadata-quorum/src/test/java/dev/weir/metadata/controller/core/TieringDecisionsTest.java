@@ -100,22 +100,20 @@ class TieringDecisionsTest {
     }
 
     @Test
-    void attachRaisesTheEpochAndProducerIdsOnce() {
-        apply(attach(0, 500, 9_000));
-        apply(attach(0, 500, 9_000));
+    void attachRaisesTheEpochOnce() {
+        apply(attach(0, 500));
+        apply(attach(0, 500));
 
         assertThat(p0(image).leaderEpoch()).isEqualTo(501);
-        assertThat(image.nextProducerId()).isEqualTo(9_001);
     }
 
     @Test
     void attachRefusesExtremeNumbersAndExistingRecords() {
-        assertThat(error(attach(0, Integer.MAX_VALUE, 1))).contains("too high");
-        assertThat(error(attach(0, 1, Long.MAX_VALUE))).contains("too high");
+        assertThat(error(attach(0, Integer.MAX_VALUE))).contains("too high");
 
         commit(1, epoch, 0, log(1, 10));
 
-        assertThat(error(attach(1, 1, 1))).contains("already has uploaded records");
+        assertThat(error(attach(1, 1))).contains("already has uploaded records");
     }
 
     @Test
@@ -247,10 +245,9 @@ class TieringDecisionsTest {
         return new RemoteLogState(version, epoch, 42, 0, endOffset, epoch, 100, -1);
     }
 
-    private AttachRemoteLog attach(long expectedVersion, int lastEpoch, long maxProducerId) {
+    private AttachRemoteLog attach(long expectedVersion, int lastEpoch) {
         var restored = new RemoteLogState(1L << 32, 0, 42, 0, 99, lastEpoch, 100, -1);
-        return new AttachRemoteLog(
-                new RemoteLogCommit(P0, epoch, expectedVersion, restored), maxProducerId);
+        return new AttachRemoteLog(new RemoteLogCommit(P0, epoch, expectedVersion, restored));
     }
 
     private Optional<Code> commit(

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.service.remote.upload;
 
+import dev.weir.common.config.ConfigKeys;
 import dev.weir.common.config.ConfigScope;
 import dev.weir.metadata.config.ConfigResolver;
 import dev.weir.metadata.config.RemoteStorageConfig;
@@ -11,6 +12,9 @@ import dev.weir.remote.core.RetentionLimit;
 import dev.weir.remote.format.ManifestTopic;
 import dev.weir.replica.TierStatus;
 
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 
@@ -18,6 +22,16 @@ import java.util.UUID;
 public final class ReplicaFacts {
 
     private ReplicaFacts() {}
+
+    /// Includes inherited retention, because another cluster's default could delete restored
+    /// records.
+    private static Map<String, String> configsToRestore(ConfigResolver resolver, UUID topicId) {
+        var configs = new HashMap<>(resolver.configs().of(new ConfigScope.Topic(topicId)));
+        for (var key : List.of(ConfigKeys.RETENTION_MS, ConfigKeys.RETENTION_BYTES)) {
+            configs.putIfAbsent(key.name(), resolver.inherited(key).value());
+        }
+        return configs;
+    }
 
     /// Returns the settings of a topic, or empty if it is not tiered.
     public static Optional<RemoteLogSettings> settings(ConfigResolver resolver, UUID topicId) {
@@ -33,7 +47,7 @@ public final class ReplicaFacts {
                         new ManifestTopic(
                                 topic.name(),
                                 topic.partitions().size(),
-                                resolver.configs().of(new ConfigScope.Topic(topicId))),
+                                configsToRestore(resolver, topicId)),
                         config.isUploading(),
                         new RetentionLimit(config.retentionMs(), config.retentionBytes()),
                         new RetentionLimit(config.localRetentionMs(), config.localRetentionBytes()),

@@ -79,6 +79,10 @@ record GrpcRows(SecretTopicCluster cluster) {
                                 AdminServiceGrpc.getDeleteRecordsMethod(),
                                 "partitions { topic {ref} before { offset: 1 } }")
                         .with(ROUTED),
+                request(
+                        AdminServiceGrpc.getAttachRemoteLogMethod(),
+                        "partition { topic {ref} } manifest:"
+                                + " '0000000004294967296-0000000000-0000000000000000'"),
                 request(AdminServiceGrpc.getSalvagePartitionMethod(), "partition { topic {ref} }"),
                 request(AdminServiceGrpc.getDescribeConfigsMethod(), "scope { topic: '{topic}' }"),
                 request(

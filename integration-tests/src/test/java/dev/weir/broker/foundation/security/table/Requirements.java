@@ -193,6 +193,7 @@ final class Requirements {
                 grpc("AdminService/AlterTopic", "ALTER_CONFIGS topic")
                         .variant("configuration", "set_configs"),
                 grpc("AdminService/DeleteRecords", "DELETE topic"),
+                grpc("AdminService/AttachRemoteLog", "ALTER cluster", "WRITE topic"),
                 grpc("AdminService/SalvagePartition", OPERATE, "ALTER topic"),
                 grpc("AdminService/DescribeConfigs", "DESCRIBE_CONFIGS topic")
                         .variant("topic", "topic:"),
