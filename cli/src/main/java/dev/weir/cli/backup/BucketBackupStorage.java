@@ -10,11 +10,9 @@ import org.jspecify.annotations.Nullable;
 
 import java.io.ByteArrayInputStream;
 import java.io.InputStream;
-import java.io.SequenceInputStream;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Enumeration;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -322,33 +320,7 @@ final class BucketBackupStorage implements BackupStorage {
 
     @Override
     public InputStream readSegment(BackupSegment segment) {
-        return new SequenceInputStream(
-                new Enumeration<InputStream>() {
-                    private long position;
-
-                    @Override
-                    public boolean hasMoreElements() {
-                        return position < segment.sizeBytes();
-                    }
-
-                    @Override
-                    public InputStream nextElement() {
-                        var bytes =
-                                readRange(
-                                        segment,
-                                        position,
-                                        (int)
-                                                Math.min(
-                                                        RANGE_BYTES,
-                                                        segment.sizeBytes() - position));
-                        position += bytes.length;
-                        return new ByteArrayInputStream(bytes);
-                    }
-                }) {
-            /// The inherited method would download the remaining ranges.
-            @Override
-            public void close() {}
-        };
+        return new SegmentInput(segment);
     }
 
     @Override
@@ -370,6 +342,36 @@ final class BucketBackupStorage implements BackupStorage {
             lock.close();
         }
         store.close();
+    }
+
+    /// Downloads a segment one range at a time.
+    private final class SegmentInput extends InputStream {
+        private final BackupSegment segment;
+        private ByteArrayInputStream range = new ByteArrayInputStream(new byte[0]);
+        private long position;
+
+        SegmentInput(BackupSegment segment) {
+            this.segment = segment;
+        }
+
+        private ByteArrayInputStream current() {
+            if (range.available() == 0 && position < segment.sizeBytes()) {
+                int lengthBytes = (int) Math.min(RANGE_BYTES, segment.sizeBytes() - position);
+                range = new ByteArrayInputStream(readRange(segment, position, lengthBytes));
+                position += lengthBytes;
+            }
+            return range;
+        }
+
+        @Override
+        public int read() {
+            return current().read();
+        }
+
+        @Override
+        public int read(byte[] target, int offset, int length) {
+            return current().read(target, offset, length);
+        }
     }
 
     private final class ObjectOutput implements SegmentOutput {
