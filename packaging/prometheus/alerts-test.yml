@@ -342,6 +342,62 @@ tests:
               runbook: docs/guides/runbook.md#weirsharerecordsremoved
               summary: 'A share group on node 2 lost unfinished records to retention or truncation'
       - {eval_time: 8m, alertname: WeirClusterDegraded, exp_alerts: []}
+  - name: WeirRemoteUploadStuck
+    interval: 1m
+    input_series:
+      - {series: 'weir_cluster_findings{job="weir",instance="node-1",code="REMOTE_UPLOAD_STUCK",severity="degraded",node="2"}', values: '_ 1x80'}
+    alert_rule_test:
+      - {eval_time: 5m, alertname: WeirRemoteUploadStuck, exp_alerts: []}
+      - eval_time: 8m
+        alertname: WeirRemoteUploadStuck
+        exp_alerts:
+          - exp_labels: {severity: warning, job: weir, node: "2"}
+            exp_annotations:
+              runbook: docs/guides/runbook.md#weirremoteuploadstuck
+              summary: 'Node 2 cannot upload records to the object store'
+      - {eval_time: 8m, alertname: WeirClusterDegraded, exp_alerts: []}
+  - name: WeirRemoteLogConflict
+    interval: 1m
+    input_series:
+      - {series: 'weir_cluster_findings{job="weir",instance="node-1",code="REMOTE_LOG_CONFLICT",severity="broken",node="2"}', values: '_ 1x80'}
+    alert_rule_test:
+      - {eval_time: 5m, alertname: WeirRemoteLogConflict, exp_alerts: []}
+      - eval_time: 8m
+        alertname: WeirRemoteLogConflict
+        exp_alerts:
+          - exp_labels: {severity: critical, job: weir, node: "2"}
+            exp_annotations:
+              runbook: docs/guides/runbook.md#weirremotelogconflict
+              summary: 'The object store contradicts the metadata on node 2'
+      - {eval_time: 8m, alertname: WeirClusterUnhealthy, exp_alerts: []}
+  - name: WeirRemoteRecordsLost
+    interval: 1m
+    input_series:
+      - {series: 'weir_cluster_findings{job="weir",instance="node-1",code="REMOTE_RECORDS_LOST",severity="degraded",node="2"}', values: '_ 1x80'}
+    alert_rule_test:
+      - {eval_time: 5m, alertname: WeirRemoteRecordsLost, exp_alerts: []}
+      - eval_time: 8m
+        alertname: WeirRemoteRecordsLost
+        exp_alerts:
+          - exp_labels: {severity: critical, job: weir, node: "2"}
+            exp_annotations:
+              runbook: docs/guides/runbook.md#weirremoterecordslost
+              summary: 'Node 2 found that the object store lacks records'
+      - {eval_time: 8m, alertname: WeirClusterDegraded, exp_alerts: []}
+  - name: WeirRemoteCleanupStuck
+    interval: 1m
+    input_series:
+      - {series: 'weir_cluster_findings{job="weir",instance="node-1",code="REMOTE_CLEANUP_STUCK",severity="degraded",node="2"}', values: '_ 1x80'}
+    alert_rule_test:
+      - {eval_time: 5m, alertname: WeirRemoteCleanupStuck, exp_alerts: []}
+      - eval_time: 8m
+        alertname: WeirRemoteCleanupStuck
+        exp_alerts:
+          - exp_labels: {severity: warning, job: weir, node: "2"}
+            exp_annotations:
+              runbook: docs/guides/runbook.md#weirremotecleanupstuck
+              summary: 'Node 2 cannot delete objects from the object store'
+      - {eval_time: 8m, alertname: WeirClusterDegraded, exp_alerts: []}
   - name: WeirClockUnreliable
     interval: 1m
     input_series:

@@ -78,7 +78,7 @@ groups:
           summary: 'A disk of node {{ $labels.node }} failed'
           runbook: docs/guides/runbook.md#weirdiskfailed
       - alert: WeirClusterUnhealthy
-        expr: max by (job, code, node) (weir_cluster_findings{severity="broken", code!~"PARTITIONS_OFFLINE|PARTITIONS_UNDER_MIN_ISR|DISK_FAILED"}) > 0
+        expr: max by (job, code, node) (weir_cluster_findings{severity="broken", code!~"PARTITIONS_OFFLINE|PARTITIONS_UNDER_MIN_ISR|DISK_FAILED|REMOTE_LOG_CONFLICT"}) > 0
         for: 1m
         labels: {severity: critical}
         annotations:
@@ -181,6 +181,34 @@ groups:
         annotations:
           summary: 'A share group on node {{ $labels.node }} lost unfinished records to retention or truncation'
           runbook: docs/guides/runbook.md#weirsharerecordsremoved
+      - alert: WeirRemoteUploadStuck
+        expr: max by (job, node) (weir_cluster_findings{code="REMOTE_UPLOAD_STUCK"}) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: 'Node {{ $labels.node }} cannot upload records to the object store'
+          runbook: docs/guides/runbook.md#weirremoteuploadstuck
+      - alert: WeirRemoteLogConflict
+        expr: max by (job, node) (weir_cluster_findings{code="REMOTE_LOG_CONFLICT"}) > 0
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: 'The object store contradicts the metadata on node {{ $labels.node }}'
+          runbook: docs/guides/runbook.md#weirremotelogconflict
+      - alert: WeirRemoteRecordsLost
+        expr: max by (job, node) (weir_cluster_findings{code="REMOTE_RECORDS_LOST"}) > 0
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: 'Node {{ $labels.node }} found that the object store lacks records'
+          runbook: docs/guides/runbook.md#weirremoterecordslost
+      - alert: WeirRemoteCleanupStuck
+        expr: max by (job, node) (weir_cluster_findings{code="REMOTE_CLEANUP_STUCK"}) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: 'Node {{ $labels.node }} cannot delete objects from the object store'
+          runbook: docs/guides/runbook.md#weirremotecleanupstuck
       - alert: WeirClockUnreliable
         expr: max by (job, node) (weir_cluster_findings{code="CLOCK_UNRELIABLE"}) > 0
         for: 5m
@@ -217,7 +245,7 @@ groups:
       - alert: WeirClusterDegraded
         expr: >-
           max by (job, code, node) (weir_cluster_findings{severity="degraded",
-          code!~"NODE_DOWN|PARTITIONS_UNDER_REPLICATED|REASSIGNMENTS_BLOCKED|POSSIBLE_DATA_LOSS|QUORUM_RECOVERED|REPLICAS_AHEAD|DISK_NEARLY_FULL|NODE_STALLED|REPLICAS_CORRUPT|GROUP_LAGGING|GROUP_WITHOUT_MEMBERS|DEAD_LETTERS_FAILING|SHARE_RECORDS_REMOVED|CLOCK_UNRELIABLE|CERTIFICATE_EXPIRING|GC_OVERLOADED|LIMIT_NEARLY_REACHED"}) > 0
+          code!~"NODE_DOWN|PARTITIONS_UNDER_REPLICATED|REASSIGNMENTS_BLOCKED|POSSIBLE_DATA_LOSS|QUORUM_RECOVERED|REPLICAS_AHEAD|DISK_NEARLY_FULL|NODE_STALLED|REPLICAS_CORRUPT|GROUP_LAGGING|GROUP_WITHOUT_MEMBERS|DEAD_LETTERS_FAILING|SHARE_RECORDS_REMOVED|REMOTE_UPLOAD_STUCK|REMOTE_RECORDS_LOST|REMOTE_CLEANUP_STUCK|CLOCK_UNRELIABLE|CERTIFICATE_EXPIRING|GC_OVERLOADED|LIMIT_NEARLY_REACHED"}) > 0
         for: 5m
         labels: {severity: warning}
         annotations:

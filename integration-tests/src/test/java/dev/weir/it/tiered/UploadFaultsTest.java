@@ -1,0 +1,391 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.it.tiered;
+
+import static dev.weir.testkit.Await.await;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
+import dev.weir.broker.foundation.problem.core.HealthCode;
+import dev.weir.client.ConfigResource;
+import dev.weir.client.NewTopic;
+import dev.weir.client.StartPosition;
+import dev.weir.remote.store.ObjectStore;
+import dev.weir.remote.store.S3FaultProxy;
+import dev.weir.remote.store.S3FaultProxy.Action;
+import dev.weir.remote.store.S3Server;
+import dev.weir.remote.store.StoreLocation;
+import dev.weir.remote.store.StoreOperation;
+import dev.weir.remote.store.StoredObject;
+
+import org.apache.kafka.clients.admin.AlterConfigOp;
+import org.apache.kafka.clients.admin.ConfigEntry;
+import org.apache.kafka.clients.admin.NewPartitionReassignment;
+import org.apache.kafka.clients.admin.OffsetSpec;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.config.ConfigResource.Type;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Execution;
+import org.junit.jupiter.api.parallel.ExecutionMode;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+
+/// Tests uploads, retention and the deletion of objects on real nodes, while the store fails.
+@Tag("tiered-storage")
+@Execution(ExecutionMode.CONCURRENT)
+class UploadFaultsTest {
+
+    private static final String TOPIC = "orders";
+    private static final String BACKLOG = "weir_remote_upload_backlog_bytes";
+
+    @TempDir private Path directory;
+
+    @Test
+    void reportsAnOutageAndExpiresRecordsDuringIt() throws Exception {
+        try (var proxy = new S3FaultProxy(S3Server.shared());
+                var tiered = TieredCluster.onS3(directory, 1, proxy.endpoint())) {
+            tiered.createTopic(TOPIC, 1);
+            upload(tiered, "a");
+            proxy.setRule(_ -> Action.DENY);
+            tiered.produce(TOPIC, List.of("b"));
+            // After a restart, nothing but the uploader opens the log.
+            tiered.cluster.member(1).restart();
+            assertThat(awaitProblem(tiered, HealthCode.REMOTE_UPLOAD_STUCK))
+                    .contains("orders-0", "AccessDenied", "wait for upload", "the disk")
+                    .doesNotContain(S3Server.SECRET_KEY);
+            assertThat(metric(tiered, 1, BACKLOG)).isPositive();
+            assertThat(tiered.offset(TOPIC, 0, OffsetSpec.earliestLocal())).isEqualTo(1);
+
+            configureTopic(tiered, "retention.ms", "1");
+            tiered.awaitOnlyRemote(TOPIC, 0, 2);
+            configureTopic(tiered, "retention.ms", "-1");
+            proxy.heal();
+            upload(tiered, "c");
+            assertThat(tiered.readGrpc(TOPIC, 1)).containsExactly("c");
+            await("no findings").until(() -> tiered.cluster.node(1).problems().current().isEmpty());
+        }
+    }
+
+    @Test
+    void silentPartitionIsUploadedRemovedAndExpired() throws Exception {
+        try (var tiered = TieredCluster.onDirectory(directory, 1)) {
+            tiered.configure(Map.of("remote.log.upload.interval.ms", "3600000"));
+            tiered.createTopic(TOPIC, 1);
+            tiered.produce(TOPIC, Collections.nCopies(10, "a"));
+            tiered.awaitOnlyRemote(TOPIC, 0, 10);
+            assertThat(tiered.readKafka(TOPIC, 10)).hasSize(10);
+            configureTopic(tiered, "retention.ms", "8000");
+            var store = new StoreLocation.Directory(directory.resolve("bucket")).open();
+            await("an empty bucket").until(() -> keys(store, "").isEmpty());
+            assertThat(tiered.offset(TOPIC, 0, OffsetSpec.earliest())).isEqualTo(10);
+        }
+    }
+
+    @Test
+    void topicIsDeletedAndCreatedAgainDuringAnUpload() throws Exception {
+        var location = S3Server.shared().newLocation();
+        try (var proxy = new S3FaultProxy(S3Server.shared());
+                var tiered = TieredCluster.onS3(directory, 1, proxy.endpoint());
+                var store = location.open()) {
+            tiered.configure(Map.of("remote.storage.url", location.url()));
+            tiered.createTopic(TOPIC, 1);
+            upload(tiered, "old");
+            var oldTopicId = keys(store, "/data/").getFirst().split("/", -1)[1];
+            holdUpload(tiered, proxy, "late");
+            tiered.cluster.deleteTopic(TOPIC);
+            tiered.createTopic(TOPIC, 1);
+            upload(tiered, "new");
+            proxy.heal();
+            await("the late objects")
+                    .until(
+                            () ->
+                                    keys(store, oldTopicId + "/0/manifest/0000000000000000002")
+                                                    .size()
+                                            == 1);
+
+            proxy.setRule(StoreOperation.DELETE, Action.DENY);
+            tiered.configure(Map.of("remote.log.delete.delay.ms", "0"));
+            assertThat(awaitProblem(tiered, HealthCode.REMOTE_CLEANUP_STUCK))
+                    .contains(TOPIC, "cannot delete");
+            proxy.heal();
+            await("an empty prefix").until(() -> keys(store, oldTopicId).isEmpty());
+            assertThat(tiered.readKafka(TOPIC, 1)).containsExactly("new");
+
+            tiered.cluster.deleteTopic(TOPIC);
+            await("no tombstones")
+                    .ignoreExceptions()
+                    .untilAsserted(
+                            () ->
+                                    tiered.configure(
+                                            Map.of("remote.storage.url", location.url() + "-2")));
+            assertThat(keys(store, "")).isEmpty();
+        }
+    }
+
+    @Test
+    void leaderIsReplacedDuringAnUpload() throws Exception {
+        var location = S3Server.shared().newLocation();
+        try (var proxy = new S3FaultProxy(S3Server.shared());
+                var tiered = TieredCluster.onS3(directory, 3, proxy.endpoint());
+                var store = location.open()) {
+            tiered.configure(Map.of("remote.storage.url", location.url()));
+            tiered.createTopic(TOPIC, 1);
+            upload(tiered, "a");
+            holdUpload(tiered, proxy, "b");
+            int deposed =
+                    tiered.kafka
+                            .describeTopics(List.of(TOPIC))
+                            .allTopicNames()
+                            .get()
+                            .values()
+                            .iterator()
+                            .next()
+                            .partitions()
+                            .getFirst()
+                            .leader()
+                            .id();
+            await("a backlog").until(() -> metric(tiered, deposed, BACKLOG) > 0);
+            var others = tiered.cluster.runningIds().stream().filter(id -> id != deposed).toList();
+            tiered.kafka
+                    .alterPartitionReassignments(
+                            Map.of(
+                                    new TopicPartition(TOPIC, 0),
+                                    Optional.of(new NewPartitionReassignment(others))))
+                    .all()
+                    .get();
+            tiered.awaitOnlyRemote(TOPIC, 0, 2);
+            double writtenBytes = metric(tiered, deposed, "weir_remote_uploaded_bytes_total");
+            proxy.heal();
+            await("the late object")
+                    .until(
+                            () ->
+                                    metric(tiered, deposed, "weir_remote_uploaded_bytes_total")
+                                            > writtenBytes);
+
+            await("two data objects and one manifest").until(() -> keys(store, "").size() == 3);
+            assertThat(tiered.readKafka(TOPIC, 2)).containsExactly("a", "b");
+            assertThat(metric(tiered, deposed, BACKLOG)).isZero();
+            assertThat(metric(tiered, deposed, "weir_remote_log_bytes")).isZero();
+        }
+    }
+
+    @Test
+    void rateLimitHoldsUploadsButNotTheSearchForMissingObjects() throws Exception {
+        try (var tiered = TieredCluster.onDirectory(directory, 1)) {
+            tiered.configure(Map.of("remote.log.manager.copy.max.bytes.per.second", "1"));
+            tiered.createTopic(TOPIC, 1);
+            upload(tiered, "a".repeat(10_000));
+            var store = new StoreLocation.Directory(directory.resolve("bucket")).open();
+            keys(store, "/data/").forEach(store::delete);
+            tiered.produce(TOPIC, List.of("b"));
+            assertThat(awaitProblem(tiered, HealthCode.REMOTE_RECORDS_LOST))
+                    .contains("orders-0", "offsets 0 to 0");
+            assertThat(keys(store, "/data/")).isEmpty();
+            tiered.configure(Map.of("remote.log.manager.copy.max.bytes.per.second", "1000000"));
+            tiered.awaitOnlyRemote(TOPIC, 0, 2);
+        }
+    }
+
+    @Test
+    void nodeFromAnOldSnapshotChangesNothingUntilTheOperatorDecides() throws Exception {
+        try (var tiered = TieredCluster.onDirectory(directory, 1)) {
+            var node = tiered.cluster.member(1);
+            var data = node.config().dataDir();
+            tiered.createTopic(TOPIC, 1);
+            upload(tiered, "a");
+            node.restart(() -> copy(data, directory.resolve("snapshot")));
+            upload(tiered, "b");
+            upload(tiered, "c");
+            node.restart(
+                    () -> {
+                        assertThat(data.toFile().renameTo(directory.resolve("lost").toFile()))
+                                .isTrue();
+                        copy(directory.resolve("snapshot"), data);
+                    });
+            var store = new StoreLocation.Directory(directory.resolve("bucket")).open();
+            var before = keys(store, "");
+            tiered.produce(TOPIC, List.of("other"));
+            assertThat(awaitProblem(tiered, HealthCode.REMOTE_LOG_CONFLICT))
+                    .contains("orders-0", "newer manifest");
+            assertThat(keys(store, "")).isEqualTo(before);
+
+            keys(store, "/manifest/").forEach(store::delete);
+            tiered.client
+                    .admin()
+                    .deleteRecords(
+                            Map.of(
+                                    new dev.weir.client.TopicPartition(TOPIC, 0),
+                                    StartPosition.at(1)));
+            await("an upload").until(() -> !keys(store, "/manifest/").isEmpty());
+            await("no findings").until(() -> node.node().problems().current().isEmpty());
+            assertThat(tiered.readGrpc(TOPIC, 1)).containsExactly("other");
+        }
+    }
+
+    @Test
+    void corruptBatchIsReportedBeforeItIsSkipped() throws Exception {
+        try (var tiered = TieredCluster.onDirectory(directory, 1)) {
+            tierCorruptLog(tiered, 1);
+            assertThat(awaitProblem(tiered, HealthCode.REMOTE_UPLOAD_STUCK))
+                    .contains("offset 1 is corrupt");
+            assertThat(awaitProblem(tiered, HealthCode.REMOTE_RECORDS_LOST))
+                    .contains("offsets 1 to 1");
+            tiered.awaitOnlyRemote(TOPIC, 0, 3);
+            var partition = new TopicPartition(TOPIC, 0);
+            try (var consumer = tiered.consumer(List.of(partition), Map.of())) {
+                consumer.seek(partition, 2);
+                assertThat(TieredCluster.poll(consumer, 1)).containsExactly("c");
+            }
+        }
+    }
+
+    @Test
+    void corruptBatchIsNotSkippedWhileAReplicaIsDown() throws Exception {
+        try (var tiered = TieredCluster.onDirectory(directory, 3)) {
+            tierCorruptLog(tiered, 1, 2);
+            assertThat(awaitProblem(tiered, HealthCode.REMOTE_UPLOAD_STUCK))
+                    .contains("offset 1 is corrupt", "not in sync");
+        }
+    }
+
+    @Test
+    void uploadsFullObjectsOfBatchesThatExceedAChunk() throws Exception {
+        try (var tiered = TieredCluster.onDirectory(directory, 1);
+                var producer = tiered.producer(Map.of("max.request.size", 4_000_000))) {
+            tiered.cluster.createTopic(TOPIC, 1, Map.of("max.message.bytes", "4000000"));
+            var value = "x".repeat(3_000_000);
+            for (int i = 0; i < 15; i++) {
+                producer.send(new ProducerRecord<>(TOPIC, value)).get();
+            }
+            tiered.client
+                    .admin()
+                    .alterConfigs(new ConfigResource.Topic(TOPIC), TieredCluster.TIERED, List.of());
+            tiered.awaitOnlyRemote(TOPIC, 0, 15);
+            assertThat(tiered.readKafka(TOPIC, 15).stream().filter(value::equals).count())
+                    .isEqualTo(15);
+        }
+    }
+
+    /// Writes three records, corrupts the second on all nodes, starts some of them, and enables
+    /// tiering.
+    private void tierCorruptLog(TieredCluster tiered, int... runningNodes) throws Exception {
+        tiered.client
+                .admin()
+                .createTopic(new NewTopic(TOPIC, 1, tiered.cluster.runningIds().size(), Map.of()));
+        for (var value : List.of("a", "to be corrupted", "c")) {
+            tiered.produce(TOPIC, List.of(value));
+        }
+        tiered.cluster.stopAll();
+        try (var files = Files.walk(directory)) {
+            for (var file : files.filter(each -> each.toString().endsWith(".log")).toList()) {
+                Files.writeString(
+                        file,
+                        Files.readString(file, ISO_8859_1)
+                                .replace("to be corrupted", "to be CORRUPTED"),
+                        ISO_8859_1);
+            }
+        }
+        tiered.cluster.start(runningNodes);
+        tiered.client
+                .admin()
+                .alterConfigs(new ConfigResource.Topic(TOPIC), TieredCluster.TIERED, List.of());
+    }
+
+    private static void upload(TieredCluster tiered, String value) throws Exception {
+        tiered.produce(TOPIC, List.of(value));
+        tiered.awaitOnlyRemote(TOPIC, 0, tiered.offset(TOPIC, 0, OffsetSpec.latest()));
+    }
+
+    /// Writes a record, and holds the first request that uploads it. All other requests succeed.
+    private static void holdUpload(TieredCluster tiered, S3FaultProxy proxy, String value)
+            throws Exception {
+        var held = new CompletableFuture<String>();
+        proxy.setRule(
+                request ->
+                        request.operation() == StoreOperation.PUT
+                                        && (held.complete(request.target())
+                                                || held.join().equals(request.target()))
+                                ? Action.HOLD
+                                : Action.FORWARD);
+        tiered.produce(TOPIC, List.of(value));
+        await("an upload").until(held::isDone);
+    }
+
+    private static void configureTopic(TieredCluster tiered, String key, String value)
+            throws Exception {
+        var topic = new org.apache.kafka.common.config.ConfigResource(Type.TOPIC, TOPIC);
+        tiered.kafka
+                .incrementalAlterConfigs(
+                        Map.of(
+                                topic,
+                                List.of(
+                                        new AlterConfigOp(
+                                                new ConfigEntry(key, value),
+                                                AlterConfigOp.OpType.SET))))
+                .all()
+                .get();
+    }
+
+    private static String awaitProblem(TieredCluster tiered, HealthCode code) {
+        return await(code.name())
+                .atMost(Duration.ofMinutes(3))
+                .until(
+                        () ->
+                                tiered.cluster.runningIds().stream()
+                                        .flatMap(
+                                                id ->
+                                                        tiered
+                                                                .cluster
+                                                                .node(id)
+                                                                .problems()
+                                                                .current()
+                                                                .stream())
+                                        .filter(each -> each.code() == code)
+                                        .findFirst(),
+                        Optional::isPresent)
+                .orElseThrow()
+                .message();
+    }
+
+    private static double metric(TieredCluster tiered, int node, String name) {
+        return tiered.cluster
+                .node(node)
+                .scrapeMetrics()
+                .lines()
+                .filter(line -> line.startsWith(name + " "))
+                .mapToDouble(line -> Double.parseDouble(line.substring(name.length())))
+                .findFirst()
+                .orElseThrow();
+    }
+
+    private static List<String> keys(ObjectStore store, String part) {
+        return store.list("", Optional.empty()).objects().stream()
+                .map(StoredObject::key)
+                .filter(key -> key.contains(part))
+                .sorted()
+                .toList();
+    }
+
+    private static void copy(Path source, Path target) {
+        try (var files = Files.walk(source)) {
+            for (var file : files.toList()) {
+                Files.copy(file, target.resolve(source.relativize(file)));
+            }
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+}

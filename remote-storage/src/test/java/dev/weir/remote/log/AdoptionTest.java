@@ -1,0 +1,168 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.remote.log;
+
+import static dev.weir.remote.log.TieredPartition.KEYS;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.weir.common.RemoteLogState;
+import dev.weir.remote.core.RetentionLimit;
+import dev.weir.remote.format.DataEntry;
+import dev.weir.remote.format.ObjectId;
+import dev.weir.remote.format.ObjectKind;
+
+import org.junit.jupiter.api.Test;
+
+import java.util.Set;
+
+/// Tests a leader whose metadata is older than the store, or belongs to another history.
+class AdoptionTest {
+
+    private static final long LONG_MS = 600_000;
+
+    private final TieredPartition partition = new TieredPartition();
+
+    /// Commits versions of five records each, and then restores the earlier pointer.
+    private void loseCommits(int count) {
+        var old = partition.state;
+        for (int i = 0; i < count; i++) {
+            partition.upload(5);
+        }
+        partition.state = old;
+    }
+
+    private void assertAdopts(long endOffset) {
+        partition.elect();
+        partition.advance(LONG_MS);
+        partition.assertStoresExactly(0, endOffset);
+    }
+
+    private void assertChangesNothing(String reason) {
+        var state = partition.state;
+        var keys = Set.copyOf(partition.store.objects().keySet());
+        partition.advance(LONG_MS);
+        assertThat(partition.writer.status().conflict().orElse("")).contains(reason);
+        assertThat(partition.state).isEqualTo(state);
+        assertThat(partition.store.objects()).containsOnlyKeys(keys);
+    }
+
+    @Test
+    void adoptsTheNewestManifestAndContinues() {
+        partition.upload(5);
+        loseCommits(4);
+        partition.localStart = 20;
+        partition.append(5);
+        assertAdopts(30);
+    }
+
+    @Test
+    void adoptsASingleLostCommitWhoseRecordsHaveLeftTheDisk() {
+        for (long end : new long[] {5, 10}) {
+            loseCommits(1);
+            partition.localStart = end;
+            assertAdopts(end);
+        }
+    }
+
+    @Test
+    void changesNothingIfTheStoreIsAheadOfAllDisks() {
+        partition.upload(5);
+        loseCommits(2);
+        partition.truncate(10);
+        partition.elect();
+        assertChangesNothing("ends at offset 15");
+
+        // The runbook's way out.
+        partition
+                .store
+                .objects()
+                .subMap(
+                        KEYS.key(ObjectKind.MANIFEST, new ObjectId(2, 0, 0)),
+                        KEYS.prefix(ObjectKind.PAGE))
+                .clear();
+        partition.advance(LONG_MS);
+        partition.assertStoresExactly(0, 10);
+    }
+
+    @Test
+    void changesNothingIfTheSameEpochHasOtherRecords() {
+        partition.upload(5);
+        loseCommits(2);
+        partition.truncate(5);
+        partition.append(15, partition.nowMs - 1);
+        partition.elect();
+        assertChangesNothing("records that are not in this log");
+    }
+
+    @Test
+    void doesNotApplyARetentionThatTheLostMetadataHadRaised() {
+        partition.upload(5);
+        loseCommits(2);
+        partition.localStart = 10;
+        partition.retention = new RetentionLimit(1_000, -1);
+        partition.elect();
+        assertChangesNothing("retention.ms=-1");
+        partition.retention = RetentionLimit.NONE;
+        partition.advance(LONG_MS);
+        partition.assertStoresExactly(0, 15);
+    }
+
+    @Test
+    void doesNotExpireAnOldPointerDuringAnOutage() {
+        partition.upload(5);
+        loseCommits(1);
+        partition.localStart = 10;
+        partition.append(5);
+        partition.retention = new RetentionLimit(1_000, -1);
+        partition.store.setAvailable(false);
+        partition.elect();
+        partition.advance(LONG_MS);
+        assertThat(partition.state.version()).isEqualTo(1);
+    }
+
+    @Test
+    void missingManifestStopsTheLeaderUntilItsRecordsAreDeleted() {
+        partition.upload(10);
+        partition.store.delete(KEYS.key(ObjectKind.MANIFEST, partition.manifest().id()));
+        partition.append(5);
+        assertChangesNothing("offsets 0 to 9 is missing");
+        partition.deletedEnd = 10;
+        partition.advance(LONG_MS);
+        partition.assertStoresExactly(10, 15);
+    }
+
+    @Test
+    void doesNotCollectTheObjectsOfAClusterThatWritesConcurrently() {
+        partition.upload(5);
+        partition.upload(5);
+        partition.store.put(KEYS.key(ObjectKind.MANIFEST, new ObjectId(2, 7, 7)), new byte[1]);
+        assertChangesNothing("another cluster");
+    }
+
+    @Test
+    void ignoresARestoreInProgressAndAdoptsOneWhoseCommitWasLost() {
+        partition.state = RemoteLogState.empty(1L << 32);
+        partition.upload(5);
+        partition.state = RemoteLogState.NONE;
+        partition.logEnd = 0;
+        partition.elect();
+        partition.advance(LONG_MS);
+        assertThat(partition.writer.status().isVerified()).isTrue();
+        assertThat(partition.state).isEqualTo(RemoteLogState.NONE);
+
+        partition.logEnd = 5;
+        partition.localStart = 5;
+        assertAdopts(5);
+    }
+
+    @Test
+    void recordsAGapThatNoManifestFillsAsLost() {
+        partition.upload(5);
+        partition.append(10);
+        partition.localStart = 10;
+        partition.elect();
+        partition.advance(LONG_MS);
+        assertThat(partition.entries()).map(DataEntry::isLost).containsExactly(false, true, false);
+        assertThat(partition.writer.status().lost()).isPresent();
+    }
+}

@@ -1,0 +1,335 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.remote.log;
+
+import static dev.weir.remote.log.TieredPartition.BATCH_BYTES;
+import static dev.weir.remote.log.TieredPartition.INTERVAL_MS;
+import static dev.weir.remote.log.TieredPartition.KEYS;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.weir.common.RemoteLogState;
+import dev.weir.remote.core.LostOffsets;
+import dev.weir.remote.core.RetentionLimit;
+import dev.weir.remote.format.ObjectKind;
+import dev.weir.remote.store.StoreOperation;
+
+import org.junit.jupiter.api.Test;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+
+/// Tests uploads, retention and orphan collection within one history of the metadata.
+class RemoteLogWriterTest {
+
+    private static final long MINUTE_MS = 60_000;
+
+    private final TieredPartition partition = new TieredPartition();
+
+    @Test
+    void uploadsFullObjectsAtOnceAndTheRestAfterTheInterval() {
+        partition.append(52);
+        partition.advance(INTERVAL_MS - 1);
+        partition.assertStoresExactly(0, 50);
+        partition.advance(MINUTE_MS);
+        partition.assertStoresExactly(0, 52);
+    }
+
+    @Test
+    void uploadsOnTimeDespiteFrequentElections() {
+        partition.append(1);
+        for (int i = 0; i < 4; i++) {
+            partition.elect();
+            partition.advance(INTERVAL_MS / 3);
+        }
+        partition.assertStoresExactly(0, 1);
+    }
+
+    @Test
+    void spacesUploadsThatATinyLocalRetentionAsksFor() {
+        partition.localRetention = new RetentionLimit(0, -1);
+        partition.upload(1);
+        partition.append(1);
+        partition.advance(4_999);
+        assertThat(partition.state.endOffset()).isEqualTo(1);
+        partition.advance(1);
+        assertThat(partition.state.endOffset()).isEqualTo(2);
+    }
+
+    @Test
+    void commitsTheObjectsBeforeAFailedPutAndLeavesNoHole() {
+        var puts = new AtomicInteger();
+        partition.fail(StoreOperation.PUT, _ -> puts.incrementAndGet() == 3);
+        partition.append(20);
+        partition.runJobs();
+        assertThat(partition.writer.proposal(partition.facts()))
+                .map(RemoteLogState::endOffset)
+                .contains(10L);
+        partition.advance(MINUTE_MS);
+        partition.assertStoresExactly(0, 20);
+    }
+
+    @Test
+    void retriesExactlyTheManifestThatItHasBegun() {
+        var attempted = new ArrayList<String>();
+        partition.fail(StoreOperation.PUT, key -> key.contains("/manifest/") && attempted.add(key));
+        for (int i = 0; i < 2; i++) {
+            partition.append(5);
+            partition.advance(MINUTE_MS);
+        }
+        assertThat(attempted).hasSizeGreaterThan(2).containsOnly(attempted.getFirst());
+        partition.store.setAvailable(true);
+        partition.advance(MINUTE_MS);
+        partition.assertStoresExactly(0, 10);
+    }
+
+    @Test
+    void collectsWhatAPausedLeaderWritesAfterTheFailover() {
+        partition.upload(5);
+        partition.append(10);
+        var paused = partition.writer;
+        var once = new AtomicBoolean(true);
+        partition.store.beforeRequest(
+                (operation, _) -> {
+                    if (operation == StoreOperation.PUT && once.getAndSet(false)) {
+                        partition.elect();
+                        partition.advance(MINUTE_MS);
+                    }
+                });
+        assertThat(paused.runNextJob(partition.facts(), partition.store, partition.log)).isEmpty();
+        assertThat(once).isFalse();
+        partition.advance(10 * MINUTE_MS);
+        partition.assertStoresExactly(0, 15);
+    }
+
+    @Test
+    void deposedCollectorDeletesNothingThatAnUncleanSuccessorRefersTo() {
+        partition.upload(20);
+        partition.append(3);
+        var deposed = partition.writer;
+        var once = new AtomicBoolean(true);
+        partition.store.beforeRequest(
+                (_, key) -> {
+                    if (key.equals(KEYS.prefix()) && once.getAndSet(false)) {
+                        partition.truncate(20);
+                        partition.elect();
+                        partition.retention = new RetentionLimit(-1, 20L * BATCH_BYTES);
+                        partition.upload(10);
+                    }
+                });
+        partition.nowMs += MINUTE_MS;
+        assertThat(deposed.runNextJob(partition.facts(), partition.store, partition.log)).isEmpty();
+        assertThat(once).isFalse();
+        partition.advance(MINUTE_MS);
+        partition.assertStoresExactly(10, 30);
+    }
+
+    @Test
+    void idlePartitionCommitsAVersionToCollectLeftovers() {
+        partition.upload(5);
+        partition.append(5);
+        partition.runJobs();
+        partition.truncate(5);
+        partition.elect();
+        partition.advance(MINUTE_MS);
+        partition.assertStoresExactly(0, 5);
+    }
+
+    @Test
+    void failedUploadsAndOverlapDoNotCountTowardsRetention() {
+        partition.retention = new RetentionLimit(-1, 26L * BATCH_BYTES);
+        partition.upload(20);
+        partition.localStart = 10;
+        var failures = new AtomicInteger();
+        partition.fail(StoreOperation.PUT, _ -> failures.incrementAndGet() <= 100);
+        partition.append(5);
+        partition.advance(2 * INTERVAL_MS);
+        assertThat(failures).hasValueGreaterThan(100);
+        partition.assertStoresExactly(0, 25);
+    }
+
+    @Test
+    void expiresWithoutTheStoreAndResumesAtTheNewStart() {
+        partition.retention = new RetentionLimit(2 * INTERVAL_MS, -1);
+        partition.upload(10);
+        partition.localStart = 10;
+        partition.store.setAvailable(false);
+        partition.elect();
+        partition.append(5);
+        partition.advance(2 * INTERVAL_MS);
+        assertThat(partition.state.endOffset()).isEqualTo(10);
+        partition.advance(1);
+        assertThat(partition.state.isEmpty()).isTrue();
+
+        partition.localStart = 15;
+        partition.append(5);
+        partition.store.setAvailable(true);
+        partition.advance(MINUTE_MS);
+        partition.assertStoresExactly(15, 20);
+    }
+
+    @Test
+    void uploadsAndExpiresASilentPartitionOnTime() {
+        partition.retention = new RetentionLimit(10 * MINUTE_MS, -1);
+        partition.localRetention = new RetentionLimit(MINUTE_MS, -1);
+        partition.append(3);
+        partition.advance(MINUTE_MS);
+        partition.localStart = 3;
+        partition.advance(9 * MINUTE_MS);
+        partition.assertStoresExactly(0, 3);
+        partition.advance(1);
+        assertThat(partition.state.isEmpty()).isTrue();
+        partition.advance(MINUTE_MS);
+        assertThat(partition.store.objects()).isEmpty();
+    }
+
+    @Test
+    void expiresNothingWhileTheClockIsSuspect() {
+        partition.retention = new RetentionLimit(1_000, -1);
+        partition.upload(5);
+        partition.mayExpire = false;
+        partition.advance(MINUTE_MS);
+        partition.assertStoresExactly(0, 5);
+    }
+
+    @Test
+    void keepsExpiredRecordsThatTheLocalLogKeeps() {
+        partition.retention = new RetentionLimit(MINUTE_MS, -1);
+        partition.localRetention = new RetentionLimit(0, -1);
+        partition.upload(2);
+        partition.append(1, Long.MAX_VALUE);
+        partition.advance(INTERVAL_MS);
+        partition.assertStoresExactly(0, 3);
+    }
+
+    @Test
+    void recordsWithoutTimestampsExpireByTheirUploadTime() {
+        partition.retention = new RetentionLimit(10 * MINUTE_MS, -1);
+        partition.upload(5);
+        partition.advance(5 * MINUTE_MS);
+        partition.append(5, -1);
+        partition.settle();
+        partition.localStart = 10;
+        partition.advance(10 * MINUTE_MS);
+        partition.assertStoresExactly(5, 10);
+        partition.advance(1);
+        assertThat(partition.state.isEmpty()).isTrue();
+    }
+
+    @Test
+    void recordsThatExpireDuringTheFirstUploadLeaveNoGap() {
+        partition.append(5);
+        partition.runJobs();
+        partition.append(10);
+        partition.localStart = 10;
+        partition.advance(MINUTE_MS);
+        partition.assertStoresExactly(10, 15);
+    }
+
+    @Test
+    void appliesDeletionsInsideAPageAndBeyondTheRemoteEnd() {
+        partition.upload(600);
+        partition.deletedEnd = 577;
+        partition.advance(MINUTE_MS);
+        partition.assertStoresExactly(577, 600);
+        assertThat(partition.manifest().startOffset()).isEqualTo(577);
+        partition.append(7);
+        partition.deletedEnd = 602;
+        partition.advance(MINUTE_MS);
+        partition.assertStoresExactly(602, 607);
+    }
+
+    @Test
+    void retentionContinuesWhileUploadsAreThrottledOrDisabled() {
+        partition.upload(15);
+        partition.append(5);
+        partition.isThrottled = true;
+        partition.retention = new RetentionLimit(-1, 15L * BATCH_BYTES);
+        partition.advance(MINUTE_MS);
+        partition.assertStoresExactly(5, 15);
+        partition.isThrottled = false;
+        partition.isUploading = false;
+        partition.append(5);
+        partition.advance(MINUTE_MS);
+        partition.assertStoresExactly(10, 15);
+    }
+
+    @Test
+    void waitsForAnOpenTransactionAndSkipsCompactedOffsets() {
+        partition.append(12);
+        partition.batches.keySet().removeAll(Set.of(0L, 1L, 4L, 5L, 6L, 10L, 11L));
+        partition.openTransactionOffset = 8;
+        partition.advance(INTERVAL_MS);
+        assertThat(partition.remoteOffsets()).containsExactly(2L, 3L, 7L);
+        partition.openTransactionOffset = Long.MAX_VALUE;
+        partition.advance(3 * INTERVAL_MS);
+        assertThat(partition.remoteOffsets()).containsExactly(2L, 3L, 7L, 8L, 9L);
+        assertThat(partition.writer.isUploadDue(partition.facts())).isFalse();
+    }
+
+    @Test
+    void skipsACorruptBatchOnlyIfItIsNotRepaired() {
+        partition.append(15);
+        partition.corruptOffsets.addAll(Set.of(2L, 9L));
+        partition.advance(MINUTE_MS - 1);
+        assertThat(partition.state.endOffset()).isEqualTo(2);
+        partition.corruptOffsets.remove(2L);
+        partition.advance(INTERVAL_MS);
+        assertThat(partition.remoteOffsets()).hasSize(14).doesNotContain(9L);
+        assertThat(partition.writer.status().lost())
+                .map(lost -> List.of(lost.startOffset(), lost.endOffset()))
+                .contains(List.of(9L, 10L));
+        partition.deletedEnd = 10;
+        partition.advance(MINUTE_MS);
+        partition.assertStoresExactly(10, 15);
+    }
+
+    @Test
+    void newLeaderReportsAMissingObjectUntilItReturns() {
+        partition.upload(20);
+        var key = KEYS.key(ObjectKind.DATA, partition.entries().get(1).id());
+        var bytes = partition.store.get(key, Integer.MAX_VALUE);
+        partition.store.delete(key);
+        partition.elect();
+        partition.advance(INTERVAL_MS);
+        assertThat(partition.writer.status().lost())
+                .contains(new LostOffsets(5, 10, key + " is missing", 1, true));
+        partition.store.put(key, bytes);
+        partition.advance(MINUTE_MS);
+        partition.assertStoresExactly(0, 20);
+    }
+
+    @Test
+    void corruptPageStopsCollectionButNotUploads() {
+        partition.upload(20);
+        var data =
+                partition.entries().stream()
+                        .map(entry -> KEYS.key(ObjectKind.DATA, entry.id()))
+                        .toList();
+        partition.store.put(
+                KEYS.key(partition.manifest().pages().getFirst().object()), new byte[3]);
+        partition.deletedEnd = 2;
+        partition.upload(5);
+        partition.advance(MINUTE_MS);
+        assertThat(partition.store.objects().keySet()).containsAll(data);
+        assertThat(partition.writer.status().lost()).map(LostOffsets::endOffset).contains(15L);
+        partition.deletedEnd = 15;
+        partition.advance(MINUTE_MS);
+        partition.assertStoresExactly(15, 25);
+    }
+
+    @Test
+    void failingDeletionsAreReportedAndDoNotStopUploads() {
+        partition.fail(StoreOperation.DELETE, _ -> true);
+        for (int i = 0; i < 3; i++) {
+            partition.upload(5);
+            partition.advance(MINUTE_MS);
+        }
+        assertThat(partition.writer.status().cleanupFailure()).isPresent();
+        partition.store.setAvailable(true);
+        partition.advance(MINUTE_MS);
+        partition.assertStoresExactly(0, 15);
+    }
+}
