@@ -10,6 +10,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -26,6 +27,7 @@ final class BenchmarkSession implements AutoCloseable {
     private final CommonBenchmarkOptions options;
     private final Path directory;
     private final ChildProcessManager processes;
+    private final Map<String, String> extraWeirEnvironment = new HashMap<>();
     private final Thread shutdownHook = new Thread(this::cleanUp, "clean-up");
 
     BenchmarkSession(CommonBenchmarkOptions options) {
@@ -127,8 +129,17 @@ final class BenchmarkSession implements AutoCloseable {
                 tls);
     }
 
+    /// Adds environment variables for the Weir clusters that are started later.
+    void addWeirEnvironment(Map<String, String> variables) {
+        extraWeirEnvironment.putAll(variables);
+    }
+
     private Map<String, String> weirEnvironment() {
-        return options.heap == null ? Map.of() : Map.of("WEIR_HEAP", options.heap);
+        var environment = new HashMap<>(extraWeirEnvironment);
+        if (options.heap != null) {
+            environment.put("WEIR_HEAP", options.heap);
+        }
+        return environment;
     }
 
     /// Kills the only running cluster and deletes its files, so that another can be started.
@@ -212,7 +223,7 @@ final class BenchmarkSession implements AutoCloseable {
         deleteRecursively(directory);
     }
 
-    private void deleteRecursively(Path root) {
+    void deleteRecursively(Path root) {
         try (var files = Files.walk(root)) {
             for (var file : files.sorted(Comparator.reverseOrder()).toList()) {
                 Files.deleteIfExists(file);

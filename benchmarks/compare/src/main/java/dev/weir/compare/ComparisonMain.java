@@ -27,6 +27,8 @@ import picocli.CommandLine.Command;
             QueueScenario.class,
             ValidationScenario.class,
             SchemaLookupScenario.class,
+            TieredReplayScenario.class,
+            TieredReplaceScenario.class,
             FailoverScenario.class,
             BaselineScenario.class,
             FlushScenario.class

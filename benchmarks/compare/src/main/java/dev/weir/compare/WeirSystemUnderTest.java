@@ -239,6 +239,20 @@ final class WeirSystemUnderTest implements SystemUnderTest {
         return () -> startServer(node);
     }
 
+    Path dataDirectory(int node) {
+        return dataDirectories.get(node - 1);
+    }
+
+    /// Formats the empty data directory of a stopped node.
+    void format(int node, String clusterId) {
+        run("format", "--config", configs.get(node).toString(), "--cluster-id", clusterId);
+    }
+
+    /// Makes a node with a new data directory a voter again.
+    void replaceVoter(int node) {
+        run("cluster", "replace-voter", String.valueOf(node));
+    }
+
     @Override
     public Runnable killLeader(String topic) {
         int leader = describeTopic(topic).get("partitions").get(0).get("leader").asInt();
