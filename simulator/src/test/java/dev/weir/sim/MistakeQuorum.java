@@ -63,6 +63,7 @@ final class MistakeQuorum {
     private long lastTermNumber;
     private ClusterImage image = ClusterImage.EMPTY;
     private long lastChangeMs;
+private Consumer<ClusterImage> commitListener = _ -> {};
 
     MistakeQuorum(MistakeCluster cluster, List<Integer> voterIds) {
         this.cluster = cluster;
@@ -75,7 +76,10 @@ final class MistakeQuorum {
         return image;
     }
 
-    long lastChangeMs() {
+    /// Sets the action that receives each committed image before any process does.
+void onCommit(Consumer<ClusterImage> listener) { commitListener = listener; }
+
+long lastChangeMs() {
         return lastChangeMs;
     }
 
@@ -277,7 +281,7 @@ final class MistakeQuorum {
             var result = image.apply(batch, number, index);
             if (result instanceof ApplyResult.Applied(var next, var delta)) {
                 image = next;
-                lastChangeMs = engine.nowMs();
+                lastChangeMs = engine.nowMs(); commitListener.accept(image);
                 if (engine.isTracing()) {
                     delta.changedPartitions().forEach(this::trace);
                 }

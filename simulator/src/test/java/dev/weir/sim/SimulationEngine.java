@@ -69,6 +69,12 @@ final class SimulationEngine {
         this.seed = seed;
     }
 
+    /// Returns an engine whose random numbers are unrelated to those of adjacent seeds. With the
+    /// constructor, the next seed draws the same numbers shifted by one; recorded seeds rely on that.
+    static SimulationEngine withScrambledSeed(long seed, boolean isTracing) {
+        return new SimulationEngine(new SplittableRandom(seed).nextLong(), isTracing);
+    }
+
     /// Returns a separate random stream for this seed and `salt`. Drawing from it does not affect
     /// any other draw.
     SplittableRandom independentRandom(long salt) {

@@ -26,7 +26,9 @@ enum SimulationScenario {
     /// The logs of one data directory and their journal: [JournalSimulation].
     JOURNAL,
     /// Sequences of operator mistakes and recoveries: [MistakeSimulation].
-    MISTAKES;
+    MISTAKES,
+/// Uploads, retention and orphan collection of a tiered topic: [TieringSimulation].
+TIERING;
 
     /// Runs a seed to its end or to the first invariant violation.
     SimulationResult run(long seed, boolean isTracing) {
@@ -40,7 +42,7 @@ enum SimulationScenario {
             case VOTERS -> VoterSimulation.run(seed, isTracing);
             case TRANSACTIONS -> TransactionSimulation.run(seed, isTracing);
             case JOURNAL -> JournalSimulation.run(seed, isTracing);
-            case MISTAKES -> MistakeSimulation.run(seed, isTracing);
+            case MISTAKES -> MistakeSimulation.run(seed, isTracing); case TIERING -> TieringSimulation.run(seed, isTracing);
         };
     }
 
@@ -61,7 +63,7 @@ enum SimulationScenario {
             case VOTERS -> new VoterCounters();
             case TRANSACTIONS -> new TransactionCounters();
             case JOURNAL -> new JournalCounters();
-            case MISTAKES -> new MistakeCounters();
+            case MISTAKES -> new MistakeCounters(); case TIERING -> new TieringCounters();
         };
     }
 
@@ -76,8 +78,7 @@ enum SimulationScenario {
                     SEARCHES,
                     VOTERS,
                     TRANSACTIONS,
-                    JOURNAL,
-                    MISTAKES ->
+                    JOURNAL, MISTAKES, TIERING ->
                     "./weir-sim " + argument() + " " + seed;
         };
     }

@@ -11,7 +11,8 @@
 /// [dev.weir.sim.ClassicGroupSimulation]), produce forwarding
 /// ([dev.weir.sim.ForwardingSimulation]), leader routing ([dev.weir.sim.LeaderSearchSimulation]),
 /// restored voters ([dev.weir.sim.VoterSimulation]), transactions
-/// ([dev.weir.sim.TransactionSimulation]) and operator mistakes ([dev.weir.sim.MistakeSimulation]).
+/// ([dev.weir.sim.TransactionSimulation]), tiered storage ([dev.weir.sim.TieringSimulation])
+/// and operator mistakes ([dev.weir.sim.MistakeSimulation]).
 /// All run on [dev.weir.sim.SimulationEngine]. [dev.weir.sim.MutationTest] verifies that they
 /// detect injected bugs.
 ///
