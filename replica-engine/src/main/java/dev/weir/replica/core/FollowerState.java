@@ -63,6 +63,10 @@ final class FollowerState implements EpochState {
     /// grows only by its batches.
     private boolean needsFingerprint;
 
+    /// Whether the log is empty, and differs from the leader's below its start offset. Only a reset
+    /// can give it the leader's records, epochs and producer state at those offsets.
+    private boolean needsReset;
+
     /// Whether the log is being truncated or reset.
     private boolean truncating;
 
@@ -143,20 +147,20 @@ final class FollowerState implements EpochState {
         nextActionMs = context.nowMs() + openTimeoutMs;
         var end = context.ends().appended();
         var isEmpty = end == context.log().logStartOffset();
-        var open =
+        // An empty log of another history must still match in the last epoch that it has removed.
+        var omitsEpoch = isEmpty && (end == 0 || needsReset || isReconciled());
+var open =
                 new ReplicaMessage.OpenSession(
                         opened,
                         leaderEpoch,
                         context.identity().directoryId(),
                         lane,
                         end,
-                        isEmpty ? -1 : context.log().latestEpoch(),
+                        omitsEpoch ? -1 : context.log().latestEpoch(),
                         context.highWatermark().offset(),
                         context.isDiskFull(),
                         context.log().purgeOffset(),
-                        isEmpty || isReconciled()
-                                ? ReplicaMessage.OpenSession.RECONCILED
-                                : context.log().copiedHighWatermark(),
+                        copiedHighWatermark(isEmpty),
                         LogFingerprint.NONE);
         context.emit(
                 needsFingerprint && !isEmpty
@@ -164,7 +168,12 @@ final class FollowerState implements EpochState {
                         : new ReplicaEffect.Send(leaderId, lane, open));
     }
 
-    /// Returns whether the log has matched a leader since the last unclean election and the last
+    /// The leader resets a log that does not end above this value; see [RecopyPolicy].
+    private long copiedHighWatermark(boolean isEmpty) {
+if (needsReset) { return context.ends().appended(); }
+return isEmpty || isReconciled() ? ReplicaMessage.OpenSession.RECONCILED : context.log().copiedHighWatermark(); }
+
+/// Returns whether the log has matched a leader since the last unclean election and the last
     /// quorum recovery. Membership in the ISR or ELR proves only the former, because a recovery can
     /// restore an outdated ISR.
     private boolean isReconciled() {
@@ -283,11 +292,12 @@ final class FollowerState implements EpochState {
         }
         var end = context.ends().appended();
         var logStart = context.log().logStartOffset();
-        var truncationOffset =
-                Math.max(
-                        logStart,
-                        Math.min(diverged.endOffset(), endOffsetForEpoch(diverged.epoch())));
-        if (truncationOffset >= end) {
+        var divergedOffset = Math.min(diverged.endOffset(), endOffsetForEpoch(diverged.epoch()));
+var truncationOffset = Math.max(logStart, divergedOffset);
+if (logStart == end && end > 0 && !isReconciled()) {
+if (!context.mayTruncateTo(divergedOffset)) { rejectTruncation(divergedOffset); return; }
+needsReset = true; }
+if (truncationOffset >= end) {
             fail();
             return;
         }
@@ -360,8 +370,7 @@ final class FollowerState implements EpochState {
                 truncating,
                 "the log was truncated without a request; its end offset",
                 context.ends().appended());
-        truncating = false;
-        failures = 0;
+        truncating = false; needsReset = false; failures = 0;
         rejectedTruncations = 0;
         nextActionMs = context.nowMs();
     }
@@ -417,7 +426,7 @@ final class FollowerState implements EpochState {
     /// Completes a push whose batches, if any, are now in the log.
     private void accept(ReplicaMessage.Push push) {
         accepted = true;
-        needsFingerprint = false;
+        needsFingerprint = false; needsReset = false;
         failures = 0;
         rejectedTruncations = 0;
         adoptOffsets(push);
