@@ -58,7 +58,8 @@ final class OrphanCollection {
         if (!arePagesIntact) {
             return true;
         }
-        if (!objects.listWhile(name -> visit(rule, name))) {
+        // Manifests go first, so that no adoption or restore finds one whose objects are gone.
+if (!objects.listWhile(ObjectKind.MANIFEST, name -> visit(rule, name)) || !objects.listWhile(name -> visit(rule, name))) {
             return false;
         }
         if (!rule.areAllListed()) {

@@ -94,7 +94,8 @@ public record TopicPurge(
         return wasEmpty.get() ? new Outcome.Done() : new Outcome.Incomplete();
     }
 
-    private boolean isInUse(PartitionKeys keys, StoredObject object) {
+    /// A newer manifest or page that cannot be read may refer to any object.
+private boolean isInUse(PartitionKeys keys, StoredObject object) {
         var id = keys.parse(object.key()).map(ObjectName::id).orElse(null);
         if (id == null) {
             return false;
@@ -105,12 +106,12 @@ public record TopicPurge(
         // If tiering was enabled again in this history, even the oldest object has a higher
         // version.
         var objects = new PartitionObjects(store, keys);
-        return objects.manifest(id).stream()
-                .flatMap(manifest -> manifest.ranges().stream())
-                .flatMap(range -> objects.entries(range).stream())
-                .filter(entry -> !entry.isLost())
-                .findFirst()
-                .filter(oldest -> oldest.id().version() <= maxVersion)
-                .isPresent();
+        var manifest = objects.manifest(id).orElse(null);
+if (manifest == null) { return true; }
+for (var range : manifest.ranges()) {
+var entries = objects.entries(range);
+var oldest = entries.stream().filter(entry -> !entry.isLost()).findFirst();
+if (entries.isEmpty() || oldest.isPresent()) { return oldest.map(entry -> entry.id().version() <= maxVersion).orElse(true); } }
+return false;
     }
 }

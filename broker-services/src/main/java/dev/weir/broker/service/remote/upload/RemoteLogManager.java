@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.service.remote.upload;
 
+import dev.weir.metadata.record.RemoteLogTombstoneRemoved;
 import dev.weir.broker.foundation.problem.core.HealthCode;
 import dev.weir.broker.foundation.problem.core.NodeProblem;
 import dev.weir.broker.foundation.problem.core.Severity;
@@ -96,7 +97,7 @@ final class RemoteLogManager implements ImageListener {
     @Override
     public void onDelta(ClusterImage image, ImageDelta delta) {
         if (!delta.changedConfigs().isEmpty()
-                || !delta.deletedTopics().isEmpty()
+                || !delta.deletedTopics().isEmpty() || delta.records().stream().anyMatch(RemoteLogTombstoneRemoved.class::isInstance)
                 || !delta.changedBrokers().isEmpty()) {
             onSnapshot(image);
         }

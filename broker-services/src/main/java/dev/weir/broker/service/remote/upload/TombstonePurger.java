@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.service.remote.upload;
 
+import dev.weir.metadata.config.TopicTieringConfig;
 import dev.weir.common.limits.ResourceOwner;
 import dev.weir.metadata.config.RemoteStorageConfig;
 import dev.weir.metadata.controller.core.ControllerCommand.RemoteLogCommand;
@@ -118,7 +119,10 @@ final class TombstonePurger {
         }
         long endMs = node.clock().monotonicMs() + TURN_MS;
         try {
-            var purge =
+            if (TopicTieringConfig.isEnabled(node.metadata().image().configs(), tombstone.topicId())) {
+// After a rollback, the leaders may have adopted some of the objects. They collect the others.
+submit(new RemoteLogCommand.RemoveTombstones(List.of(tombstone))).join(); return; }
+var purge =
                     new TopicPurge(
                             node.storage().store(),
                             node.storage().formationId(),
