@@ -63,7 +63,7 @@ final class MistakeQuorum {
     private long lastTermNumber;
     private ClusterImage image = ClusterImage.EMPTY;
     private long lastChangeMs;
-private Consumer<ClusterImage> commitListener = _ -> {};
+    private Consumer<ClusterImage> commitListener = _ -> {};
 
     MistakeQuorum(MistakeCluster cluster, List<Integer> voterIds) {
         this.cluster = cluster;
@@ -77,9 +77,11 @@ private Consumer<ClusterImage> commitListener = _ -> {};
     }
 
     /// Sets the action that receives each committed image before any process does.
-void onCommit(Consumer<ClusterImage> listener) { commitListener = listener; }
+    void onCommit(Consumer<ClusterImage> listener) {
+        commitListener = listener;
+    }
 
-long lastChangeMs() {
+    long lastChangeMs() {
         return lastChangeMs;
     }
 
@@ -281,7 +283,8 @@ long lastChangeMs() {
             var result = image.apply(batch, number, index);
             if (result instanceof ApplyResult.Applied(var next, var delta)) {
                 image = next;
-                lastChangeMs = engine.nowMs(); commitListener.accept(image);
+                lastChangeMs = engine.nowMs();
+                commitListener.accept(image);
                 if (engine.isTracing()) {
                     delta.changedPartitions().forEach(this::trace);
                 }

@@ -24,8 +24,8 @@ class MutationTest {
     private static final boolean IS_ALL = "all".equals(System.getProperty("sim.mutations"));
     private static final long MAX_SEEDS = IS_ALL ? 10_000 : 200;
 
-    /// The limit for classic groups, share groups, voters, the journal, tiering and operator mistakes, whose
-    /// seeds are cheap and some of whose bugs need rare events.
+    /// The limit for classic groups, share groups, voters, the journal, tiering and operator
+    /// mistakes, whose seeds are cheap and some of whose bugs need rare events.
     private static final long MAX_CHEAP_SEEDS = 10_000;
 
     /// Some bugs in transactions occur in about one seed of a hundred. They are searched for only
@@ -46,7 +46,8 @@ class MutationTest {
                     new Suite(SimulationScenario.VOTERS, VoterMutations.QUICK),
                     new Suite(SimulationScenario.TRANSACTIONS, TransactionMutations.QUICK),
                     new Suite(SimulationScenario.JOURNAL, JournalMutations.QUICK),
-                    new Suite(SimulationScenario.MISTAKES, MistakeMutations.QUICK), new Suite(SimulationScenario.TIERING, TieringMutations.QUICK));
+                    new Suite(SimulationScenario.MISTAKES, MistakeMutations.QUICK),
+                    new Suite(SimulationScenario.TIERING, TieringMutations.QUICK));
 
     private static final List<Suite> RARE =
             List.of(
@@ -97,7 +98,8 @@ class MutationTest {
                             || scenario == SimulationScenario.SHARE
                             || scenario == SimulationScenario.VOTERS
                             || scenario == SimulationScenario.JOURNAL
-                            || scenario == SimulationScenario.MISTAKES || scenario == SimulationScenario.TIERING;
+                            || scenario == SimulationScenario.MISTAKES
+                            || scenario == SimulationScenario.TIERING;
             long maxSeeds =
                     isCheap
                             ? MAX_CHEAP_SEEDS

@@ -70,7 +70,8 @@ final class SimulationEngine {
     }
 
     /// Returns an engine whose random numbers are unrelated to those of adjacent seeds. With the
-    /// constructor, the next seed draws the same numbers shifted by one; recorded seeds rely on that.
+    /// constructor, the next seed draws the same numbers shifted by one; recorded seeds rely on
+    /// that.
     static SimulationEngine withScrambledSeed(long seed, boolean isTracing) {
         return new SimulationEngine(new SplittableRandom(seed).nextLong(), isTracing);
     }

@@ -27,8 +27,8 @@ enum SimulationScenario {
     JOURNAL,
     /// Sequences of operator mistakes and recoveries: [MistakeSimulation].
     MISTAKES,
-/// Uploads, retention and orphan collection of a tiered topic: [TieringSimulation].
-TIERING;
+    /// Uploads, retention and orphan collection of a tiered topic: [TieringSimulation].
+    TIERING;
 
     /// Runs a seed to its end or to the first invariant violation.
     SimulationResult run(long seed, boolean isTracing) {
@@ -42,7 +42,8 @@ TIERING;
             case VOTERS -> VoterSimulation.run(seed, isTracing);
             case TRANSACTIONS -> TransactionSimulation.run(seed, isTracing);
             case JOURNAL -> JournalSimulation.run(seed, isTracing);
-            case MISTAKES -> MistakeSimulation.run(seed, isTracing); case TIERING -> TieringSimulation.run(seed, isTracing);
+            case MISTAKES -> MistakeSimulation.run(seed, isTracing);
+            case TIERING -> TieringSimulation.run(seed, isTracing);
         };
     }
 
@@ -63,7 +64,8 @@ TIERING;
             case VOTERS -> new VoterCounters();
             case TRANSACTIONS -> new TransactionCounters();
             case JOURNAL -> new JournalCounters();
-            case MISTAKES -> new MistakeCounters(); case TIERING -> new TieringCounters();
+            case MISTAKES -> new MistakeCounters();
+            case TIERING -> new TieringCounters();
         };
     }
 
@@ -78,7 +80,9 @@ TIERING;
                     SEARCHES,
                     VOTERS,
                     TRANSACTIONS,
-                    JOURNAL, MISTAKES, TIERING ->
+                    JOURNAL,
+                    MISTAKES,
+                    TIERING ->
                     "./weir-sim " + argument() + " " + seed;
         };
     }

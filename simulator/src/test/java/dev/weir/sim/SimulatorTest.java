@@ -3,7 +3,6 @@ package dev.weir.sim;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -14,6 +13,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 import java.util.ArrayList;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.LongStream;
 
 /// Runs a range of seeds of each [SimulationScenario] and checks that no invariant is violated.
 ///
@@ -83,17 +83,26 @@ class SimulatorTest {
         assertInvariantsHold(SimulationScenario.MISTAKES, 15);
     }
 
-    @Test @Timeout(value = 1, unit = TimeUnit.HOURS)
-void tieringInvariantsHoldInEverySeed() { assertInvariantsHold(SimulationScenario.TIERING, 10); }
+    @Test
+    @Timeout(value = 1, unit = TimeUnit.HOURS)
+    void tieringInvariantsHoldInEverySeed() {
+        assertInvariantsHold(SimulationScenario.TIERING, 10);
+    }
 
-@Test
-void adjacentScrambledSeedsShareNoRandomNumbers() {
-var numbers = LongStream.rangeClosed(1, 100).flatMap(seed -> SimulationEngine.withScrambledSeed(seed, false).random.longs(1_000));
+    @Test
+    void adjacentScrambledSeedsShareNoRandomNumbers() {
+        var numbers =
+                LongStream.rangeClosed(1, 100)
+                        .flatMap(
+                                seed ->
+                                        SimulationEngine.withScrambledSeed(seed, false)
+                                                .random
+                                                .longs(1_000));
 
-assertThat(numbers.distinct().count()).isEqualTo(100_000);
-}
+        assertThat(numbers.distinct().count()).isEqualTo(100_000);
+    }
 
-/// In these seeds, the last copy of an acknowledged record is presumed uncommitted. In seed
+    /// In these seeds, the last copy of an acknowledged record is presumed uncommitted. In seed
     /// 7375, it is in a log that cannot be opened. In seed 7383, it is instead only in the page
     /// cache of a node that has lost its journal. In seed 900170, compaction copied a batch with a
     /// corrupt base offset. In seed 1011616, recovery deleted the segment after a corrupt one.
@@ -192,7 +201,13 @@ assertThat(numbers.distinct().count()).isEqualTo(100_000);
 
     /// Continues after the seeds of the long tier.
     @ParameterizedTest
-    @CsvSource({"CLUSTER, 81, 390", "GROUPS, 151, 350", "SHARE, 231, 1000", "TRANSACTIONS, 31, 70", "TIERING, 11, 1000"})
+    @CsvSource({
+        "CLUSTER, 81, 390",
+        "GROUPS, 151, 350",
+        "SHARE, 231, 1000",
+        "TRANSACTIONS, 31, 70",
+        "TIERING, 11, 1000"
+    })
     @Tag("simulation")
     @Timeout(value = 1, unit = TimeUnit.HOURS)
     void invariantsHoldInRemainingSeeds(SimulationScenario scenario, long from, long count) {

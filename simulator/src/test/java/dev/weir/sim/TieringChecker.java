@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.sim;
 
-import dev.weir.metadata.controller.core.RemoteLogCommit;
 import dev.weir.common.RemoteLogState;
 import dev.weir.log.PartitionLog;
+import dev.weir.log.ReadResult;
 import dev.weir.metadata.config.ConfigResolver;
 import dev.weir.metadata.config.TopicTieringConfig;
+import dev.weir.metadata.controller.core.RemoteLogCommit;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.record.PartitionState;
 import dev.weir.remote.format.ObjectId;
@@ -13,6 +14,8 @@ import dev.weir.remote.format.ObjectKind;
 import dev.weir.remote.format.PartitionKeys;
 import dev.weir.replica.TierStatus;
 import dev.weir.replica.shell.LocalPartition;
+import dev.weir.sim.TieringLedger.Guarantee;
+
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
@@ -22,8 +25,6 @@ import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
-import dev.weir.sim.TieringLedger.Guarantee;
-import dev.weir.log.ReadResult;
 
 /// Checks the invariants of a [TieringSimulation].
 ///
@@ -41,191 +42,304 @@ import dev.weir.log.ReadResult;
 /// | `ORPHAN` | After the faults, an object that nothing refers to remains. |
 final class TieringChecker {
 
-private final MistakeCluster cluster;
-private final TieringCounters counters;
-private final TieringLedger ledger;
-private final TieringBucket bucket;
-private final PartitionKeys keys; private final Set<RemoteLogCommit> proposed = new HashSet<>();
-private final Map<ObjectId, ObjectId> manifestsByVersionAndEpoch = new HashMap<>();
+    private final MistakeCluster cluster;
+    private final TieringCounters counters;
+    private final TieringLedger ledger;
+    private final TieringBucket bucket;
+    private final PartitionKeys keys;
+    private final Set<RemoteLogCommit> proposed = new HashSet<>();
+    private final Map<ObjectId, ObjectId> manifestsByVersionAndEpoch = new HashMap<>();
 
-/// The objects that must outlast the delay of their tombstone.
-private final Set<String> awaitingPurge = new HashSet<>();
+    /// The objects that must outlast the delay of their tombstone.
+    private final Set<String> awaitingPurge = new HashSet<>();
 
-private PartitionState state;
-private TopicTieringConfig config;
-private TieringBucket.Contents committed = TieringBucket.Contents.none();
-private boolean wasRolledBack;
-private boolean mayHaveLostMarkers;
+    private PartitionState state;
+    private TopicTieringConfig config;
+    private TieringBucket.Contents committed = TieringBucket.Contents.none();
+    private Set<String> deletedByLostHistory = Set.of();
+    private boolean wasRolledBack;
+    private boolean mayHaveLostMarkers;
 
-/// Whether the committed state is from before a rollback, so that its objects may be gone.
-private boolean isOutdated;
+    /// Whether the committed state is from before a rollback, so that its objects may be gone.
+    private boolean isOutdated;
 
-TieringChecker(MistakeCluster cluster, TieringCounters counters, TieringLedger ledger, TieringBucket bucket, PartitionKeys keys) {
-this.cluster = cluster; this.counters = counters; this.ledger = ledger; this.bucket = bucket; this.keys = keys;
-state = cluster.image().topics().partition(keys.partition()).orElseThrow();
-config = configOf(cluster.image());
-}
+    TieringChecker(
+            MistakeCluster cluster,
+            TieringCounters counters,
+            TieringLedger ledger,
+            TieringBucket bucket,
+            PartitionKeys keys) {
+        this.cluster = cluster;
+        this.counters = counters;
+        this.ledger = ledger;
+        this.bucket = bucket;
+        this.keys = keys;
+        state = cluster.image().topics().partition(keys.partition()).orElseThrow();
+        config = configOf(cluster.image());
+    }
 
-PartitionState state() { return state; }
+    PartitionState state() {
+        return state;
+    }
 
-TopicTieringConfig config() { return config; }
+    TopicTieringConfig config() {
+        return config;
+    }
 
-boolean wasRolledBack() { return wasRolledBack; }
+    boolean wasRolledBack() {
+        return wasRolledBack;
+    }
 
-private TopicTieringConfig configOf(ClusterImage image) { return TopicTieringConfig.of(new ConfigResolver(image, 1, Map.of()), keys.partition().topicId()); }
+    private TopicTieringConfig configOf(ClusterImage image) {
+        return TopicTieringConfig.of(
+                new ConfigResolver(image, 1, Map.of()), keys.partition().topicId());
+    }
 
-void onProposed(RemoteLogCommit commit) { proposed.add(commit); }
+    void onProposed(RemoteLogCommit commit) {
+        proposed.add(commit);
+    }
 
-void onPut(String key) {
-if (wasRolledBack || !key.startsWith(keys.prefix(ObjectKind.MANIFEST))) { return; }
-var id = keys.parse(key).orElseThrow().id();
-var other = manifestsByVersionAndEpoch.put(new ObjectId(id.version(), id.leaderEpoch(), 0), id);
-if (other != null && !other.equals(id)) { throw new InvariantViolation("TWO_MANIFESTS", id + " and " + other); }
-}
+    void onPut(String key) {
+        if (wasRolledBack || !key.startsWith(keys.prefix(ObjectKind.MANIFEST))) {
+            return;
+        }
+        var id = keys.parse(key).orElseThrow().id();
+        var other =
+                manifestsByVersionAndEpoch.put(new ObjectId(id.version(), id.leaderEpoch(), 0), id);
+        if (other != null && !other.equals(id)) {
+            throw new InvariantViolation("TWO_MANIFESTS", id + " and " + other);
+        }
+    }
 
-void onDelete(String key) {
-if ((!isOutdated && committed.keys().contains(key)) || awaitingPurge.contains(key)) { throw new InvariantViolation("OBJECT_MISSING", key + " is deleted while it is needed"); }
-}
+    void onDelete(String key) {
+        if ((!isOutdated && committed.keys().contains(key)) || awaitingPurge.contains(key)) {
+            throw new InvariantViolation("OBJECT_MISSING", key + " is deleted while it is needed");
+        }
+    }
 
-/// Records that the delay of a tombstone has passed.
-void onPurgeDue(long maxVersion) { awaitingPurge.removeIf(key -> keys.parse(key).orElseThrow().id().version() <= maxVersion); }
+    /// Records that the delay of a tombstone has passed.
+    void onPurgeDue(long maxVersion) {
+        awaitingPurge.removeIf(key -> keys.parse(key).orElseThrow().id().version() <= maxVersion);
+    }
 
-/// Receives each image as soon as it is committed.
-void onImage(ClusterImage image) {
-ledger.expire(config, cluster.wallMs());
-var before = state;
-boolean wasEnabled = config.isEnabled();
-config = configOf(image);
-state = image.topics().partition(keys.partition()).orElse(before);
-if (wasEnabled && !config.isEnabled()) { onDisabled(); }
-if (state.uncleanEpoch() > before.uncleanEpoch()) {
-counters.uncleanElections++;
-mayHaveLostMarkers = true;
-ledger.weaken(Guarantee.REPLICATED, Guarantee.KEPT);
-}
-if (!state.remoteLog().equals(before.remoteLog())) { onCommit(before.remoteLog(), state.remoteLog(), before.leaderEpoch()); }
-if (state.leaderEpoch() > before.leaderEpoch() && leader().filter(it -> it.log().logEndOffset() < state.remoteLog().endOffset()).isPresent()) { counters.divergedLeaders++; }
-}
+    /// Receives each image as soon as it is committed.
+    void onImage(ClusterImage image) {
+        ledger.expire(config, cluster.wallMs());
+        var before = state;
+        boolean wasEnabled = config.isEnabled();
+        config = configOf(image);
+        state = image.topics().partition(keys.partition()).orElse(before);
+        if (wasEnabled && !config.isEnabled()) {
+            onDisabled();
+        }
+        if (state.uncleanEpoch() > before.uncleanEpoch()) {
+            counters.uncleanElections++;
+            mayHaveLostMarkers = true;
+            ledger.weaken(Guarantee.REPLICATED, Guarantee.KEPT);
+        }
+        if (!state.remoteLog().equals(before.remoteLog())) {
+            onCommit(before.remoteLog(), state.remoteLog(), before.leaderEpoch());
+        }
+        if (state.leaderEpoch() > before.leaderEpoch()
+                && leader().filter(it -> it.log().logEndOffset() < state.remoteLog().endOffset())
+                        .isPresent()) {
+            counters.divergedLeaders++;
+        }
+    }
 
-private void onDisabled() {
-if (!isOutdated) { awaitingPurge.addAll(committed.keys()); }
-committed = TieringBucket.Contents.none();
-ledger.entries().forEach(entry -> entry.isRemovable |= entry.guarantee != Guarantee.REPLICATED);
-}
+    private void onDisabled() {
+        if (!isOutdated) {
+            awaitingPurge.addAll(committed.keys());
+        }
+        committed = TieringBucket.Contents.none();
+        ledger.entries()
+                .forEach(entry -> entry.isRemovable |= entry.guarantee != Guarantee.REPLICATED);
+    }
 
-private void onCommit(RemoteLogState before, RemoteLogState next, int leaderEpoch) {
-if (cluster.engine().isTracing()) { cluster.trace("committed version %d: [%d, %d), last epoch %d".formatted(next.version(), next.startOffset(), next.endOffset(), next.lastLeaderEpoch())); }
-boolean isAdoption = !next.isEmpty() && next.manifestEpoch() != leaderEpoch;
-if (next.version() <= before.version() || (!next.isEmpty() && next.endOffset() < before.endOffset()) || (config.isEnabled() && !proposed.contains(new RemoteLogCommit(keys.partition(), leaderEpoch, before.version(), next)))) {
-throw new InvariantViolation("STALE_COMMIT", next + " replaces " + before);
-}
-int lostBefore = committed.lostRanges();
-committed = bucket.contents(keys, next);
-isOutdated = false;
-for (var key : committed.keys()) {
-if (!bucket.objects().containsKey(key)) { throw new InvariantViolation("OBJECT_MISSING", key + " is committed after its deletion"); }
-}
-committed.records().tailMap(before.endOffset()).values().forEach(this::onUploaded);
-counters.commits++;
-counters.adoptions += isAdoption ? 1 : 0;
-counters.commitsWithPages += committed.pages() > 0 ? 1 : 0;
-counters.lostRanges += Math.max(0, committed.lostRanges() - lostBefore);
-counters.emptiedLogs += next.isEmpty() && !before.isEmpty() ? 1 : 0;
-counters.expiries += !before.isEmpty() && next.startOffset() > before.startOffset() ? 1 : 0;
-}
+    private void onCommit(RemoteLogState before, RemoteLogState next, int leaderEpoch) {
+        if (cluster.engine().isTracing()) {
+            cluster.trace(
+                    "committed version %d: [%d, %d), last epoch %d"
+                            .formatted(
+                                    next.version(),
+                                    next.startOffset(),
+                                    next.endOffset(),
+                                    next.lastLeaderEpoch()));
+        }
+        boolean isAdoption = !next.isEmpty() && next.manifestEpoch() != leaderEpoch;
+        if (next.version() <= before.version()
+                || (!next.isEmpty() && next.endOffset() < before.endOffset())
+                || (config.isEnabled()
+                        && !proposed.contains(
+                                new RemoteLogCommit(
+                                        keys.partition(), leaderEpoch, before.version(), next)))) {
+            throw new InvariantViolation("STALE_COMMIT", next + " replaces " + before);
+        }
+        int lostBefore = committed.lostRanges();
+        committed = bucket.contents(keys, next);
+        isOutdated = false;
+        for (var key : committed.keys()) {
+            if (!bucket.objects().containsKey(key) && !deletedByLostHistory.contains(key)) {
+                throw new InvariantViolation(
+                        "OBJECT_MISSING", key + " is committed after its deletion");
+            }
+        }
+        committed.records().tailMap(before.endOffset()).values().forEach(this::onUploaded);
+        counters.commits++;
+        counters.adoptions += isAdoption ? 1 : 0;
+        counters.commitsWithPages += committed.pages() > 0 ? 1 : 0;
+        counters.lostRanges += Math.max(0, committed.lostRanges() - lostBefore);
+        counters.emptiedLogs += next.isEmpty() && !before.isEmpty() ? 1 : 0;
+        counters.expiries += !before.isEmpty() && next.startOffset() > before.startOffset() ? 1 : 0;
+    }
 
-private void onUploaded(TieringBucket.Stored record) {
-var entry = ledger.entry(record.value());
-entry.onStored(record.offset(), Guarantee.UPLOADED);
-boolean isCorrect = switch (entry.outcome) {
-case NOT_TRANSACTIONAL -> true;
-case OPEN -> record.isAborted() && mayHaveLostMarkers;
-case COMMITTED -> !record.isAborted() || mayHaveLostMarkers;
-case ABORTED -> record.isAborted();
-};
-counters.abortedUploads += entry.outcome == TieringLedger.Outcome.ABORTED ? 1 : 0;
-if (!isCorrect) { throw new InvariantViolation("WRONG_OUTCOME", record + " is " + entry.outcome); }
-}
+    private void onUploaded(TieringBucket.Stored record) {
+        var entry = ledger.entry(record.value());
+        entry.onStored(record.offset(), Guarantee.UPLOADED);
+        boolean isCorrect =
+                switch (entry.outcome) {
+                    case NOT_TRANSACTIONAL -> true;
+                    case OPEN -> record.isAborted() && mayHaveLostMarkers;
+                    case COMMITTED -> !record.isAborted() || mayHaveLostMarkers;
+                    case ABORTED -> record.isAborted();
+                };
+        counters.abortedUploads += entry.outcome == TieringLedger.Outcome.ABORTED ? 1 : 0;
+        if (!isCorrect) {
+            throw new InvariantViolation("WRONG_OUTCOME", record + " is " + entry.outcome);
+        }
+    }
 
-/// Records that the metadata returns to an earlier image.
-///
-/// A single lost version looks like an upload that was never committed, so its records count as
-/// not uploaded. After more versions, the bucket must keep all records.
-void onRollback(ClusterImage image, boolean losesDisks) {
-ledger.expire(config, cluster.wallMs());
-var lost = state.remoteLog();
-state = image.topics().partition(keys.partition()).orElseThrow();
-config = configOf(image);
-var restored = state.remoteLog();
-committed = bucket.contents(keys, restored);
-wasRolledBack = true;
-mayHaveLostMarkers = true;
-isOutdated = !lost.equals(restored);
-awaitingPurge.clear();
-for (var entry : ledger.entries()) {
-entry.isDeleted = false;
-boolean isUploaded = entry.guarantee == Guarantee.UPLOADED && (lost.version() > restored.version() + 1 || entry.offset < restored.endOffset());
-if (!isUploaded && entry.guarantee != Guarantee.NONE) { entry.guarantee = losesDisks ? Guarantee.NONE : Guarantee.KEPT; }
-}
-}
+    /// Records that the metadata returns to an earlier image.
+    ///
+    /// A single lost version looks like an upload that was never committed, so its records count as
+    /// not uploaded. After more versions, the bucket must keep all records.
+    void onRollback(ClusterImage image, boolean losesDisks) {
+        ledger.expire(config, cluster.wallMs());
+        var lost = state.remoteLog();
+        state = image.topics().partition(keys.partition()).orElseThrow();
+        config = configOf(image);
+        var restored = state.remoteLog();
+        committed = bucket.contents(keys, restored);
+        wasRolledBack = true;
+        mayHaveLostMarkers = true;
+        isOutdated = !lost.equals(restored);
+        awaitingPurge.clear();
+        deletedByLostHistory = bucket.deletedKeys();
+        for (var entry : ledger.entries()) {
+            entry.isDeleted = false;
+            boolean isUploaded =
+                    entry.guarantee == Guarantee.UPLOADED
+                            && (lost.version() > restored.version() + 1
+                                    || entry.offset < restored.endOffset());
+            if (!isUploaded && entry.guarantee != Guarantee.NONE) {
+                entry.guarantee = losesDisks ? Guarantee.NONE : Guarantee.KEPT;
+            }
+        }
+    }
 
-Optional<LocalPartition> leader() { return cluster.leaderOf(keys.partition()).flatMap(it -> it.local(keys.partition())); }
+    /// Deletes the manifests above the committed version, as an operator does after copying their
+    /// records to another topic. Returns whether there was one.
+    boolean discardNewerManifests() {
+        var copied = bucket.values();
+        ledger.entries().forEach(entry -> entry.isRemovable |= copied.contains(entry.value));
+        return bucket.objects()
+                .keySet()
+                .removeIf(
+                        key ->
+                                key.startsWith(keys.prefix(ObjectKind.MANIFEST))
+                                        && keys.parse(key).orElseThrow().id().version()
+                                                > state.remoteLog().version());
+    }
 
-/// Returns the leader's state if it has applied the last image.
-Optional<TierStatus> leaderStatus() {
-return cluster.leaderOf(keys.partition()).filter(it -> it.applied().offset() == cluster.image().offset()).flatMap(_ -> leader()).flatMap(LocalPartition::tierStatus);
-}
+    Optional<LocalPartition> leader() {
+        return cluster.leaderOf(keys.partition()).flatMap(it -> it.local(keys.partition()));
+    }
 
-/// Checks the records of both tiers, and returns their values by offset. The leader must have a
-/// [status][#leaderStatus].
-///
-/// @param isComplete whether the leader has had the time to adopt what a rollback has lost
-NavigableMap<Long, String> checkServed(boolean isComplete) {
-ledger.expire(config, cluster.wallMs());
-var leader = leader().orElseThrow();
-var all = localRecords(leader.log());
-for (var record : committed.records().values()) {
-if (record.offset() < leader.log().logStartOffset()) {
-counters.remoteOnlyReads++;
-all.put(record.offset(), record.value());
-} else if (!record.value().equals(all.get(record.offset()))) {
-throw new InvariantViolation("TIERS_DIFFER", "the leader has " + all.get(record.offset()) + " instead of " + record);
-}
-}
-var served = all.tailMap(leader.status().logStartOffset(), true);
-for (var entry : ledger.entries()) {
-boolean isServed = entry.value.equals(served.get(entry.offset));
-if (isServed && entry.isDeleted) { throw new InvariantViolation("RESURRECTED", entry + " is readable"); }
-if (!isServed && entry.requires(Guarantee.REPLICATED) && (isComplete || !wasRolledBack)) {
-throw new InvariantViolation("RECORD_LOST", entry + " is in neither tier; the local start is " + leader.log().logStartOffset());
-}
-}
-return served;
-}
+    /// Returns the leader's state if it has applied the last image.
+    Optional<TierStatus> leaderStatus() {
+        return cluster.leaderOf(keys.partition())
+                .filter(it -> it.applied().offset() == cluster.image().offset())
+                .flatMap(_ -> leader())
+                .flatMap(LocalPartition::tierStatus);
+    }
 
-/// Checks that every record that was acknowledged or uploaded still has a copy.
-void checkKept(Collection<String> served) {
-var kept = bucket.values();
-kept.addAll(served);
-var missing = new ArrayList<>(ledger.entries());
-missing.removeIf(entry -> !entry.requires(Guarantee.KEPT) || kept.contains(entry.value));
-for (var machine : cluster.machines()) {
-var values = missing.isEmpty() ? Set.<String>of() : ExportableRecords.on(machine);
-missing.removeIf(entry -> values.contains(entry.value));
-}
-if (!missing.isEmpty()) { throw new InvariantViolation("RECORD_LOST", "no copy remains of " + missing.getFirst()); }
-}
+    /// Checks the records of both tiers, and returns their values by offset. The leader must have a
+    /// [status][#leaderStatus].
+    ///
+    /// @param isComplete whether the leader has had the time to adopt what a rollback has lost
+    NavigableMap<Long, String> checkServed(boolean isComplete) {
+        ledger.expire(config, cluster.wallMs());
+        var leader = leader().orElseThrow();
+        var all = localRecords(leader.log());
+        for (var record : committed.records().values()) {
+            if (record.offset() < leader.log().logStartOffset()) {
+                counters.remoteOnlyReads++;
+                all.put(record.offset(), record.value());
+            } else if (!record.value().equals(all.get(record.offset()))) {
+                throw new InvariantViolation(
+                        "TIERS_DIFFER",
+                        "the leader has " + all.get(record.offset()) + " instead of " + record);
+            }
+        }
+        var served = all.tailMap(leader.status().logStartOffset(), true);
+        for (var entry : ledger.entries()) {
+            boolean isServed = entry.value.equals(served.get(entry.offset));
+            if (isServed && entry.isDeleted) {
+                throw new InvariantViolation("RESURRECTED", entry + " is readable");
+            }
+            if (!isServed
+                    && entry.requires(Guarantee.REPLICATED)
+                    && (isComplete || !wasRolledBack)) {
+                throw new InvariantViolation(
+                        "RECORD_LOST",
+                        entry
+                                + " is in neither tier; the local start is "
+                                + leader.log().logStartOffset());
+            }
+        }
+        return served;
+    }
 
-Optional<String> findOrphan() { return bucket.objects().keySet().stream().filter(key -> !committed.keys().contains(key)).findFirst(); }
+    /// Checks that every record that was acknowledged or uploaded still has a copy.
+    void checkKept(Collection<String> served) {
+        var kept = bucket.values();
+        kept.addAll(served);
+        var missing = new ArrayList<>(ledger.entries());
+        missing.removeIf(entry -> !entry.requires(Guarantee.KEPT) || kept.contains(entry.value));
+        for (var machine : cluster.machines()) {
+            var values = missing.isEmpty() ? Set.<String>of() : ExportableRecords.on(machine);
+            missing.removeIf(entry -> values.contains(entry.value));
+        }
+        if (!missing.isEmpty()) {
+            throw new InvariantViolation("RECORD_LOST", "no copy remains of " + missing.getFirst());
+        }
+    }
 
-private static NavigableMap<Long, String> localRecords(PartitionLog log) {
-var records = new TreeMap<Long, String>();
-for (long offset = log.logStartOffset(); offset < log.logEndOffset(); ) {
-var slice = ((ReadResult.Batches) log.read(offset, 1 << 10, Long.MAX_VALUE, true)).slice();
-StoredRecords.forEachRecord(slice.buffer(), record -> records.put(record.offset(), StoredRecords.text(record.value())));
-offset = slice.nextOffset();
-slice.release();
-}
-return records;
-}
+    /// The objects of a discarded history become garbage only when the partition reaches their
+    /// version.
+    Optional<String> findOrphan() {
+        return bucket.objects().keySet().stream()
+                .filter(key -> !committed.keys().contains(key))
+                .filter(
+                        key ->
+                                !wasRolledBack
+                                        || !config.isEnabled()
+                                        || keys.parse(key).orElseThrow().id().version()
+                                                <= state.remoteLog().version() + 1)
+                .findFirst();
+    }
+
+    private static NavigableMap<Long, String> localRecords(PartitionLog log) {
+        var records = new TreeMap<Long, String>();
+        for (long offset = log.logStartOffset(); offset < log.logEndOffset(); ) {
+            var slice =
+                    ((ReadResult.Batches) log.read(offset, 1 << 10, Long.MAX_VALUE, true)).slice();
+            StoredRecords.forEachRecord(
+                    slice.buffer(),
+                    record -> records.put(record.offset(), StoredRecords.text(record.value())));
+            offset = slice.nextOffset();
+            slice.release();
+        }
+        return records;
+    }
 }

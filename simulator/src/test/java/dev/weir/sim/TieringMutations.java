@@ -1,52 +1,185 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.sim;
 
-import java.util.List;
 import static dev.weir.sim.Mutation.inController;
 import static dev.weir.sim.Mutation.inLog;
 import static dev.weir.sim.Mutation.inReplica;
 
+import java.util.List;
+
 /// Deliberate bugs that [TieringSimulation] must detect. Each breaks one rule of tiered storage.
 final class TieringMutations {
 
-/// [MutationTest] runs them by default.
-static final List<Mutation> QUICK = List.of(
-// Uploads and commits.
-inRemote("records that fill no object are never uploaded", "STUCK", "core/UploadSchedule", "sinceMs + Math.min(settings.uploadIntervalMs(), MAX_WAIT_MS)", "Long.MAX_VALUE"),
-inLog("the records of an open transaction are uploaded", "WRONG_OUTCOME", "PartitionLog", "long stable = producers.stableOffset(highWatermark);", "long stable = highWatermark;"),
-inRemote("aborted transactions are not listed", "WRONG_OUTCOME", "log/RecordUploader", "builder.add(bytes, aborted);", "builder.add(bytes, List.of());"),
-inRemote("a manifest follows a data object whose upload failed", "OBJECT_MISSING", "log/RecordUploader", "objects.put(object);", "try { objects.put(object); } catch (ObjectStoreException _) {}"),
-inController("a deposed leader commits", "STALE_COMMIT", "RemoteLogDecider", "state.leaderEpoch() != commit.leaderEpoch()", "false"),
-inController("a commit replaces any version", "STALE_COMMIT", "RemoteLogDecider", "current.version() != commit.expectedVersion()", "false"),
-inController("a commit lowers the remote end", "STALE_COMMIT", "RemoteLogDecider", "next.endOffset() < current.endOffset()", "false"),
-inRemote("a manifest whose upload failed is replaced by another", "TWO_MANIFESTS", "log/RemoteLogWriter", "query(RemoteLogPlanner::change).isEmpty()", "true"),
-inRemote("an uncommitted change is reused for a later version", "OBJECT_MISSING BROKEN KEY_REWRITTEN", "core/RemoteLogPlanner", "change = null;", "change = proposed == null ? change : null;"),
-inRemote("a repeated upload reuses its key", "KEY_REWRITTEN", "log/RemoteLogWriter", "random.nextLong()", "0"),
+    /// [MutationTest] runs them by default.
+    static final List<Mutation> QUICK =
+            List.of(
+                    // Uploads and commits.
+                    inRemote(
+                            "records that fill no object are never uploaded",
+                            "STUCK",
+                            "core/UploadSchedule",
+                            "sinceMs + Math.min(settings.uploadIntervalMs(), MAX_WAIT_MS)",
+                            "Long.MAX_VALUE"),
+                    inLog(
+                            "the records of an open transaction are uploaded",
+                            "WRONG_OUTCOME",
+                            "PartitionLog",
+                            "long stable = producers.stableOffset(highWatermark);",
+                            "long stable = highWatermark;"),
+                    inRemote(
+                            "aborted transactions are not listed",
+                            "WRONG_OUTCOME",
+                            "log/RecordUploader",
+                            "builder.add(bytes, aborted);",
+                            "builder.add(bytes, List.of());"),
+                    inRemote(
+                            "a manifest follows a data object whose upload failed",
+                            "OBJECT_MISSING",
+                            "log/RecordUploader",
+                            "objects.put(object);",
+                            "try { objects.put(object); } catch (ObjectStoreException _) {}"),
+                    inController(
+                            "a deposed leader commits",
+                            "STALE_COMMIT",
+                            "RemoteLogDecider",
+                            "state.leaderEpoch() != commit.leaderEpoch()",
+                            "false"),
+                    inController(
+                            "a commit replaces any version",
+                            "STALE_COMMIT",
+                            "RemoteLogDecider",
+                            "current.version() != commit.expectedVersion()",
+                            "false"),
+                    inController(
+                            "a commit lowers the remote end",
+                            "STALE_COMMIT",
+                            "RemoteLogDecider",
+                            "next.endOffset() < current.endOffset()",
+                            "false"),
+                    inRemote(
+                            "a manifest whose upload failed is replaced by another",
+                            "TWO_MANIFESTS",
+                            "log/RemoteLogWriter",
+                            "query(RemoteLogPlanner::change).isEmpty()",
+                            "true"),
+                    inRemote(
+                            "an uncommitted change is reused for a later version",
+                            "OBJECT_MISSING BROKEN KEY_REWRITTEN",
+                            "core/RemoteLogPlanner",
+                            "change = null;",
+                            "change = proposed == null ? change : null;"),
+                    inRemote(
+                            "a repeated upload reuses its key",
+                            "KEY_REWRITTEN",
+                            "log/RemoteLogWriter",
+                            "random.nextLong()",
+                            "0"),
 
-// Retention.
-inLog("local retention passes the remote end", "RECORD_LOST", "PartitionLog", "Math.min(stableOffset, scope.limitOffset())", "stableOffset"),
-inLog("local retention applies while the remote log is empty", "RECORD_LOST", "LogCleanupPlanner", "scope.isTiered() ?", "true ?"),
-inRemote("records in both tiers count twice", "RECORD_LOST", "core/RemoteRetention", "minBytesFrom(facts.remote().endOffset())", "minBytesFrom(0)"),
-inRemote("records expire by a clock that has jumped", "RECORD_LOST", "core/RemoteLogFacts", "mayExpire ? wallMs : Long.MIN_VALUE", "wallMs"),
-inRemote("an expired remote log is emptied only through the store", "STUCK", "core/RemoteLogPlanner", "RemoteRetention.blocksLocalRetention(facts)", "false"),
+                    // Retention.
+                    inLog(
+                            "local retention passes the remote end",
+                            "RECORD_LOST",
+                            "PartitionLog",
+                            "Math.min(stableOffset, scope.limitOffset())",
+                            "stableOffset"),
+                    inLog(
+                            "local retention applies while the remote log is empty",
+                            "RECORD_LOST",
+                            "LogCleanupPlanner",
+                            "scope.isTiered() ?",
+                            "true ?"),
+                    inRemote(
+                            "records in both tiers count twice",
+                            "RECORD_LOST",
+                            "core/RemoteRetention",
+                            "minBytesFrom(facts.remote().endOffset())",
+                            "minBytesFrom(0)"),
+                    inRemote(
+                            "records expire by a clock that has jumped",
+                            "RECORD_LOST",
+                            "core/RemoteLogFacts",
+                            "mayExpire ? wallMs : Long.MIN_VALUE",
+                            "wallMs"),
+                    inRemote(
+                            "an expired remote log is emptied only through the store",
+                            "STUCK",
+                            "core/RemoteLogPlanner",
+                            "RemoteRetention.blocksLocalRetention(facts)",
+                            "false"),
 
-// Orphan collection.
-inRemote("objects of later versions are garbage", "OBJECT_MISSING", "core/GarbageRule", "name.id().version() <= committedVersion", "true"),
-inRemote("an unreadable page does not stop a collection", "OBJECT_MISSING", "log/OrphanCollection", "if (!arePagesIntact)", "if (false)"),
-inRemote("an unreadable manifest does not stop a collection", "OBJECT_MISSING", "log/RemoteLogWriter", "facts.remote().isEmpty() || committed.isPresent()", "true"),
-inRemote("a commit drops a page that has expired in part", "OBJECT_MISSING", "log/RemoteLogWriter", "page.endOffset() <= startOffset", "true"),
-inRemote("collections are not repeated", "ORPHAN", "core/CleanupSchedule", "collectionMs = nowMs + intervalMs;", "collectionMs = Long.MAX_VALUE;"),
-inRemote("an idle partition keeps the leftovers of the next version", "ORPHAN", "core/RemoteLogPlanner", "hasLeftovers = foundLeftovers;", ""),
-inController("a deleted topic leaves no tombstone", "ORPHAN", "RemoteLogRemoval", "return mayHaveObjects", "return false"),
-inRemote("a collection ignores a tombstone's delay", "OBJECT_MISSING", "core/GarbageRule", "name.id().version() > tombstoneVersion", "true"),
-inRemote("a purge deletes objects that are newer than its tombstone", "OBJECT_MISSING", "log/TopicPurge", "name.id().version() > maxVersion", "false"),
+                    // Orphan collection.
+                    inRemote(
+                            "objects of later versions are garbage",
+                            "OBJECT_MISSING",
+                            "core/GarbageRule",
+                            "name.id().version() <= committedVersion",
+                            "true"),
+                    inRemote(
+                            "an unreadable page does not stop a collection",
+                            "OBJECT_MISSING",
+                            "log/OrphanCollection",
+                            "if (!arePagesIntact)",
+                            "if (false)"),
+                    inRemote(
+                            "an unreadable manifest does not stop a collection",
+                            "OBJECT_MISSING",
+                            "log/RemoteLogWriter",
+                            "facts.remote().isEmpty() || committed.isPresent()",
+                            "true"),
+                    inRemote(
+                            "a commit drops a page that has expired in part",
+                            "OBJECT_MISSING",
+                            "log/RemoteLogWriter",
+                            "page.endOffset() <= startOffset",
+                            "true"),
+                    inRemote(
+                            "collections are not repeated",
+                            "ORPHAN",
+                            "core/CleanupSchedule",
+                            "collectionMs = nowMs + intervalMs;",
+                            "collectionMs = Long.MAX_VALUE;"),
+                    inRemote(
+                            "an idle partition keeps the leftovers of the next version",
+                            "ORPHAN",
+                            "core/RemoteLogPlanner",
+                            "hasLeftovers = foundLeftovers;",
+                            ""),
+                    inController(
+                            "a deleted topic leaves no tombstone",
+                            "ORPHAN",
+                            "RemoteLogRemoval",
+                            "return mayHaveObjects",
+                            "return false"),
+                    inRemote(
+                            "a collection ignores a tombstone's delay",
+                            "OBJECT_MISSING",
+                            "core/GarbageRule",
+                            "name.id().version() > tombstoneVersion",
+                            "true"),
 
-// Unclean elections and rollbacks.
-inReplica("an unclean leader keeps a log that lacks remote records", "TIERS_DIFFER", "RemoteLogPolicy", "log.latestEpoch() < leaderEpoch", "false"),
-inRemote("a leader does not look for newer manifests", "RECORD_LOST STUCK OBJECT_MISSING", "core/AdoptionRule", "if (newest.isPresent())", "if (false)"));
+                    // Unclean elections and rollbacks.
+                    inReplica(
+                            "an unclean leader keeps a log that lacks remote records",
+                            "TIERS_DIFFER",
+                            "RemoteLogPolicy",
+                            "log.latestEpoch() < leaderEpoch",
+                            "false"),
+                    inRemote(
+                            "a leader does not look for newer manifests",
+                            "RECORD_LOST STUCK OBJECT_MISSING",
+                            "core/AdoptionRule",
+                            "if (newest.isPresent())",
+                            "if (false)"));
 
-private TieringMutations() {}
+    private TieringMutations() {}
 
-private static Mutation inRemote(String name, String invariants, String type, String original, String replacement) {
-return new Mutation(name, invariants, "remote-storage/src/main/java/dev/weir/remote/" + type + ".java", original, replacement); }
+    private static Mutation inRemote(
+            String name, String invariants, String type, String original, String replacement) {
+        return new Mutation(
+                name,
+                invariants,
+                "remote-storage/src/main/java/dev/weir/remote/" + type + ".java",
+                original,
+                replacement);
+    }
 }

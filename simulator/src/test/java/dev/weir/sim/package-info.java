@@ -11,10 +11,10 @@
 /// [dev.weir.sim.ClassicGroupSimulation]), produce forwarding
 /// ([dev.weir.sim.ForwardingSimulation]), leader routing ([dev.weir.sim.LeaderSearchSimulation]),
 /// restored voters ([dev.weir.sim.VoterSimulation]), transactions
-/// ([dev.weir.sim.TransactionSimulation]), tiered storage ([dev.weir.sim.TieringSimulation])
-/// and operator mistakes ([dev.weir.sim.MistakeSimulation]).
-/// All run on [dev.weir.sim.SimulationEngine]. [dev.weir.sim.MutationTest] verifies that they
-/// detect injected bugs.
+/// ([dev.weir.sim.TransactionSimulation]), tiered storage ([dev.weir.sim.TieringSimulation]) and
+/// operator mistakes ([dev.weir.sim.MistakeSimulation]). All run on
+/// [dev.weir.sim.SimulationEngine]. [dev.weir.sim.MutationTest] verifies that they detect injected
+/// bugs.
 ///
 /// The same seed must always produce the same run. Code in a run must not read a real clock, start
 /// a thread, or use randomness that does not come from the seed.

@@ -53,7 +53,8 @@ public final class RemoteLogPlanner {
     private final CleanupSchedule cleanup;
     private final long electedMs;
 
-    private long tombstoneVersion; private long firstVersion;
+    private long tombstoneVersion;
+    private long firstVersion;
     private long version;
     private boolean isVerified;
     private boolean hasLeftovers;
@@ -81,9 +82,11 @@ public final class RemoteLogPlanner {
             onNewVersion(facts);
         }
         long nowMs = facts.nowMs();
-if (facts.settings().tombstoneVersion() < tombstoneVersion) { cleanup.collectSoon(nowMs); }
-tombstoneVersion = facts.settings().tombstoneVersion();
-if (facts.remote().version() < version || proposal(facts).isPresent()) {
+        if (facts.settings().tombstoneVersion() < tombstoneVersion) {
+            cleanup.collectSoon(nowMs);
+        }
+        tombstoneVersion = facts.settings().tombstoneVersion();
+        if (facts.remote().version() < version || proposal(facts).isPresent()) {
             return Optional.empty();
         }
         boolean mayUpdate = retryMs(updateFailure) <= nowMs;

@@ -59,7 +59,8 @@ final class OrphanCollection {
             return true;
         }
         // Manifests go first, so that no adoption or restore finds one whose objects are gone.
-if (!objects.listWhile(ObjectKind.MANIFEST, name -> visit(rule, name)) || !objects.listWhile(name -> visit(rule, name))) {
+        if (!objects.listWhile(ObjectKind.MANIFEST, name -> visit(rule, name))
+                || !objects.listWhile(name -> visit(rule, name))) {
             return false;
         }
         if (!rule.areAllListed()) {

@@ -101,12 +101,16 @@ final class PartitionObjects {
     /// Lists the partition's objects until `visitor` returns false. Skips keys that are not Weir's.
     ///
     /// @return whether the listing is complete
-    boolean listWhile(Predicate<ObjectName> visitor) { return listWhile(keys.prefix(), visitor); }
+    boolean listWhile(Predicate<ObjectName> visitor) {
+        return listWhile(keys.prefix(), visitor);
+    }
 
-/// Like [#listWhile(Predicate)], for the objects of one kind.
-boolean listWhile(ObjectKind kind, Predicate<ObjectName> visitor) { return listWhile(keys.prefix(kind), visitor); }
+    /// Like [#listWhile(Predicate)], for the objects of one kind.
+    boolean listWhile(ObjectKind kind, Predicate<ObjectName> visitor) {
+        return listWhile(keys.prefix(kind), visitor);
+    }
 
-private boolean listWhile(String prefix, Predicate<ObjectName> visitor) {
+    private boolean listWhile(String prefix, Predicate<ObjectName> visitor) {
         Optional<String> continuation = Optional.empty();
         do {
             var listing = store.list(prefix, continuation);

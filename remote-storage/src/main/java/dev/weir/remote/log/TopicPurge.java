@@ -95,7 +95,7 @@ public record TopicPurge(
     }
 
     /// A newer manifest or page that cannot be read may refer to any object.
-private boolean isInUse(PartitionKeys keys, StoredObject object) {
+    private boolean isInUse(PartitionKeys keys, StoredObject object) {
         var id = keys.parse(object.key()).map(ObjectName::id).orElse(null);
         if (id == null) {
             return false;
@@ -107,11 +107,16 @@ private boolean isInUse(PartitionKeys keys, StoredObject object) {
         // version.
         var objects = new PartitionObjects(store, keys);
         var manifest = objects.manifest(id).orElse(null);
-if (manifest == null) { return true; }
-for (var range : manifest.ranges()) {
-var entries = objects.entries(range);
-var oldest = entries.stream().filter(entry -> !entry.isLost()).findFirst();
-if (entries.isEmpty() || oldest.isPresent()) { return oldest.map(entry -> entry.id().version() <= maxVersion).orElse(true); } }
-return false;
+        if (manifest == null) {
+            return true;
+        }
+        for (var range : manifest.ranges()) {
+            var entries = objects.entries(range);
+            var oldest = entries.stream().filter(entry -> !entry.isLost()).findFirst();
+            if (entries.isEmpty() || oldest.isPresent()) {
+                return oldest.map(entry -> entry.id().version() <= maxVersion).orElse(true);
+            }
+        }
+        return false;
     }
 }

@@ -5,15 +5,15 @@ import static dev.weir.remote.log.TieredPartition.KEYS;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.util.List;
-import java.util.ArrayList;
-import dev.weir.remote.store.StoreOperation;
-import dev.weir.remote.format.ObjectKind;
 import dev.weir.common.RemoteLogState;
+import dev.weir.remote.format.ObjectKind;
+import dev.weir.remote.store.StoreOperation;
 
 import org.junit.jupiter.api.Test;
 
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Set;
 
 class TopicPurgeTest {
@@ -64,20 +64,41 @@ class TopicPurgeTest {
         partition.assertStoresExactly(0, 60);
     }
 
-@Test void keepsObjectsIfANewerManifestOrPageIsUnreadable() {
-partition.upload(60); partition.advance(60_000);
+    @Test
+    void keepsObjectsIfANewerManifestOrPageIsUnreadable() {
+        partition.upload(60);
+        partition.advance(60_000);
 
-for (var kind : List.of(ObjectKind.PAGE, ObjectKind.MANIFEST)) {
-partition.store.objects().replaceAll((key, bytes) -> key.startsWith(KEYS.prefix(kind)) ? new byte[1] : bytes);
-assertThat(purge(2, 0).run(() -> true)).isInstanceOf(TopicPurge.Outcome.InUse.class); } }
+        for (var kind : List.of(ObjectKind.PAGE, ObjectKind.MANIFEST)) {
+            partition
+                    .store
+                    .objects()
+                    .replaceAll(
+                            (key, bytes) ->
+                                    key.startsWith(KEYS.prefix(kind)) ? new byte[1] : bytes);
+            assertThat(purge(2, 0).run(() -> true)).isInstanceOf(TopicPurge.Outcome.InUse.class);
+        }
+    }
 
-@Test void leaderCollectsTheObjectsOfARemovedTombstoneAndBeginsWithManifests() {
-partition.upload(20); partition.state = RemoteLogState.empty(2); partition.tombstoneVersion = 2; partition.localStart = 10; partition.advance(600_000);
-var deleted = new ArrayList<String>();
-partition.store.beforeRequest((operation, key) -> { if (operation == StoreOperation.DELETE) { deleted.add(key); } });
+    @Test
+    void leaderCollectsTheObjectsOfARemovedTombstoneAndBeginsWithManifests() {
+        partition.upload(20);
+        partition.state = RemoteLogState.empty(2);
+        partition.tombstoneVersion = 2;
+        partition.localStart = 10;
+        partition.advance(600_000);
+        var deleted = new ArrayList<String>();
+        partition.store.beforeRequest(
+                (operation, key) -> {
+                    if (operation == StoreOperation.DELETE) {
+                        deleted.add(key);
+                    }
+                });
 
-partition.tombstoneVersion = 0; partition.advance(30_000);
+        partition.tombstoneVersion = 0;
+        partition.advance(30_000);
 
-partition.assertStoresExactly(10, 20);
-assertThat(deleted.getFirst()).startsWith(KEYS.prefix(ObjectKind.MANIFEST)); }
+        partition.assertStoresExactly(10, 20);
+        assertThat(deleted.getFirst()).startsWith(KEYS.prefix(ObjectKind.MANIFEST));
+    }
 }

@@ -149,7 +149,7 @@ final class FollowerState implements EpochState {
         var isEmpty = end == context.log().logStartOffset();
         // An empty log of another history must still match in the last epoch that it has removed.
         var omitsEpoch = isEmpty && (end == 0 || needsReset || isReconciled());
-var open =
+        var open =
                 new ReplicaMessage.OpenSession(
                         opened,
                         leaderEpoch,
@@ -170,10 +170,15 @@ var open =
 
     /// The leader resets a log that does not end above this value; see [RecopyPolicy].
     private long copiedHighWatermark(boolean isEmpty) {
-if (needsReset) { return context.ends().appended(); }
-return isEmpty || isReconciled() ? ReplicaMessage.OpenSession.RECONCILED : context.log().copiedHighWatermark(); }
+        if (needsReset) {
+            return context.ends().appended();
+        }
+        return isEmpty || isReconciled()
+                ? ReplicaMessage.OpenSession.RECONCILED
+                : context.log().copiedHighWatermark();
+    }
 
-/// Returns whether the log has matched a leader since the last unclean election and the last
+    /// Returns whether the log has matched a leader since the last unclean election and the last
     /// quorum recovery. Membership in the ISR or ELR proves only the former, because a recovery can
     /// restore an outdated ISR.
     private boolean isReconciled() {
@@ -293,11 +298,15 @@ return isEmpty || isReconciled() ? ReplicaMessage.OpenSession.RECONCILED : conte
         var end = context.ends().appended();
         var logStart = context.log().logStartOffset();
         var divergedOffset = Math.min(diverged.endOffset(), endOffsetForEpoch(diverged.epoch()));
-var truncationOffset = Math.max(logStart, divergedOffset);
-if (logStart == end && end > 0 && !isReconciled()) {
-if (!context.mayTruncateTo(divergedOffset)) { rejectTruncation(divergedOffset); return; }
-needsReset = true; }
-if (truncationOffset >= end) {
+        var truncationOffset = Math.max(logStart, divergedOffset);
+        if (logStart == end && end > 0 && !isReconciled()) {
+            if (!context.mayTruncateTo(divergedOffset)) {
+                rejectTruncation(divergedOffset);
+                return;
+            }
+            needsReset = true;
+        }
+        if (truncationOffset >= end) {
             fail();
             return;
         }
@@ -370,7 +379,9 @@ if (truncationOffset >= end) {
                 truncating,
                 "the log was truncated without a request; its end offset",
                 context.ends().appended());
-        truncating = false; needsReset = false; failures = 0;
+        truncating = false;
+        needsReset = false;
+        failures = 0;
         rejectedTruncations = 0;
         nextActionMs = context.nowMs();
     }
@@ -426,7 +437,8 @@ if (truncationOffset >= end) {
     /// Completes a push whose batches, if any, are now in the log.
     private void accept(ReplicaMessage.Push push) {
         accepted = true;
-        needsFingerprint = false; needsReset = false;
+        needsFingerprint = false;
+        needsReset = false;
         failures = 0;
         rejectedTruncations = 0;
         adoptOffsets(push);

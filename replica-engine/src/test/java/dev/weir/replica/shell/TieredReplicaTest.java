@@ -150,21 +150,22 @@ class TieredReplicaTest {
         assertThat(cluster.node(2).quarantined()).containsExactly("c");
     }
 
-    /// The metadata has lost the remote log, so the leader writes other records below the others' start.
-@ParameterizedTest
-@ValueSource(strings = {"x y", "x y z"})
-void followerThatDivergesBelowItsStartCopiesTheWholeLog(String values) {
-diverge(values.split(" "));
-cluster.remote = RemoteLogState.NONE;
+    /// The metadata has lost the remote log, so the leader writes other records below the others'
+    /// start.
+    @ParameterizedTest
+    @ValueSource(strings = {"x y", "x y z"})
+    void followerThatDivergesBelowItsStartCopiesTheWholeLog(String values) {
+        diverge(values.split(" "));
+        cluster.remote = RemoteLogState.NONE;
 
-electUncleanly(1);
+        electUncleanly(1);
 
-assertLocalRecords(values.split(" "));
-assertThat(cluster.isr).containsExactlyInAnyOrder(1, 2, 3);
-assertThat(cluster.node(2).log.epochs()).isEqualTo(cluster.leader().log.epochs());
-}
+        assertLocalRecords(values.split(" "));
+        assertThat(cluster.isr).containsExactlyInAnyOrder(1, 2, 3);
+        assertThat(cluster.node(2).log.epochs()).isEqualTo(cluster.leader().log.epochs());
+    }
 
-@Test
+    @Test
     void resetIsRepeatedOnceTheQuarantineHasSpace() {
         diverge("x");
         cluster.node(1).disk.limitTo(0);

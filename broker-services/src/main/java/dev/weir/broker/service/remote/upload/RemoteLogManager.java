@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.service.remote.upload;
 
-import dev.weir.metadata.record.RemoteLogTombstoneRemoved;
 import dev.weir.broker.foundation.problem.core.HealthCode;
 import dev.weir.broker.foundation.problem.core.NodeProblem;
 import dev.weir.broker.foundation.problem.core.Severity;
@@ -12,6 +11,7 @@ import dev.weir.mailbox.NamedThreadFactory;
 import dev.weir.metadata.config.TopicTieringConfig;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.ImageDelta;
+import dev.weir.metadata.record.RemoteLogTombstoneRemoved;
 import dev.weir.metadata.watch.ImageListener;
 import dev.weir.replica.Partition;
 import dev.weir.time.Scheduler;
@@ -97,7 +97,8 @@ final class RemoteLogManager implements ImageListener {
     @Override
     public void onDelta(ClusterImage image, ImageDelta delta) {
         if (!delta.changedConfigs().isEmpty()
-                || !delta.deletedTopics().isEmpty() || delta.records().stream().anyMatch(RemoteLogTombstoneRemoved.class::isInstance)
+                || !delta.deletedTopics().isEmpty()
+                || delta.records().stream().anyMatch(RemoteLogTombstoneRemoved.class::isInstance)
                 || !delta.changedBrokers().isEmpty()) {
             onSnapshot(image);
         }

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.service.remote.upload;
 
-import dev.weir.metadata.config.TopicTieringConfig;
 import dev.weir.common.limits.ResourceOwner;
 import dev.weir.metadata.config.RemoteStorageConfig;
+import dev.weir.metadata.config.TopicTieringConfig;
 import dev.weir.metadata.controller.core.ControllerCommand.RemoteLogCommand;
 import dev.weir.metadata.record.RemoteLogTombstone;
 import dev.weir.remote.core.JobFailure;
@@ -119,10 +119,14 @@ final class TombstonePurger {
         }
         long endMs = node.clock().monotonicMs() + TURN_MS;
         try {
-            if (TopicTieringConfig.isEnabled(node.metadata().image().configs(), tombstone.topicId())) {
-// After a rollback, the leaders may have adopted some of the objects. They collect the others.
-submit(new RemoteLogCommand.RemoveTombstones(List.of(tombstone))).join(); return; }
-var purge =
+            if (TopicTieringConfig.isEnabled(
+                    node.metadata().image().configs(), tombstone.topicId())) {
+                // After a rollback, the leaders may have adopted some of the objects. They collect
+                // the others.
+                submit(new RemoteLogCommand.RemoveTombstones(List.of(tombstone))).join();
+                return;
+            }
+            var purge =
                     new TopicPurge(
                             node.storage().store(),
                             node.storage().formationId(),
