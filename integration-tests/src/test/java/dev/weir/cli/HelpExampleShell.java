@@ -117,9 +117,12 @@ final class HelpExampleShell {
         var paths = new HashSet<String>();
         arguments(example).stream()
                 .flatMap(words -> parse(words).matchedArgs().stream())
-                .filter(argument -> List.of(argument.auxiliaryTypes()).contains(Path.class))
+                .filter(
+                        argument ->
+                                List.of(argument.auxiliaryTypes()).contains(Path.class)
+                                        || argument.paramLabel().equals("LOCATION"))
                 .forEach(argument -> paths.addAll(argument.originalStringValues()));
-        paths.removeIf(path -> Path.of(path).startsWith(home.getParent()));
+        paths.removeIf(path -> path.contains("://") || Path.of(path).startsWith(home.getParent()));
         return WORD.matcher(example)
                 .replaceAll(word -> paths.contains(word.group()) ? home + "/$0" : "$0");
     }

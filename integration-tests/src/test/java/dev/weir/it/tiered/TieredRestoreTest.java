@@ -352,6 +352,13 @@ class TieredRestoreTest {
             assertThat(result.exitCode()).isOne();
             assertThat(result.err()).contains("orders-0 lacks offsets 0 to 9", "is missing");
         }
+        var withoutBucket =
+                "backup restore %s --retry-timeout 1ms --tiered-from s3://lost-bucket"
+                        .formatted(backup);
+        assertThat(attempt(target, withoutBucket).err()).contains("s3://lost-bucket", "--exclude");
+        assertThat(run(target, withoutBucket + " --exclude orders").err())
+                .contains("are not restored");
+
         run(target, "backup restore " + backup + " --allow-incomplete");
         assertThat(attempt(target, "backup create " + directory.resolve("copy")).err())
                 .contains("lacks offsets 0 to 9, which are corrupt");
