@@ -10,7 +10,8 @@ import java.util.stream.Stream;
 ///
 /// @param endOffset the log end offset, exclusive
 /// @param highWatermark the end of the records that the replica knows to be committed, exclusive
-/// @param epochs the leader epochs of the records in the log, limited to the latest [#MAX_EPOCHS]
+/// @param epochs the leader epochs of the records in both tiers, limited to the latest
+///   [#MAX_EPOCHS]
 public record LogTail(long endOffset, long highWatermark, LeaderEpochHistory epochs) {
 
     /// Bounds the size of a response about many partitions.

@@ -438,11 +438,14 @@ public final class LocalPartition implements Partition {
     @Override
     public CompletableFuture<Optional<LogTail>> tail() {
         var status = status();
-        var tail =
+        // Without the epochs of the remote tier, a share group could find none in common with the
+// next leader, and would start again at the first remote record.
+long startOffset = Math.min(log.logStartOffset(), status.logStartOffset());
+var tail =
                 new LogTail(
                         log.logEndOffset(),
                         status.highWatermark(),
-                        log.epochs().truncateFromStart(log.logStartOffset()));
+                        log.epochs().truncateFromStart(startOffset));
         return CompletableFuture.completedFuture(
                 status.offlineReason().isEmpty() ? Optional.of(tail) : Optional.empty());
     }

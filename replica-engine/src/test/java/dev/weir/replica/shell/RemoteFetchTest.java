@@ -62,6 +62,11 @@ class RemoteFetchTest {
     }
 
     @Test
+void tailHasTheEpochOfTheLastRemoteRecord() {
+assertThat(fixture.partition.tail().resultNow().orElseThrow().epochs().epochAt(9)).hasValue(0);
+}
+
+@Test
     void cancelledFetchStopsWaiting() {
         fixture.partition.fetch(params(0, true), outcomes::add).cancel();
         assertThat(download).isCancelled();
