@@ -289,8 +289,11 @@ final class FetchSession {
             if (!canHold || !inFlight.tryHold(cached, data)) {
                 cached.observe(data.slice());
             }
-        } else {
+        } else if (cached.isFresh()) {
             reject(inFlight, cached, outcome);
+        } else {
+            // The error is for a later offset. The client would discard the records before it.
+            inFlight.requireResponse();
         }
         if (inFlight.isSatisfied()) {
             // The records of partitions that are committed together share one response.
