@@ -27,7 +27,8 @@ import java.util.concurrent.Executor;
 ///
 /// A new chunk is *pinned*, which prevents its eviction until it has been sent or [#PIN_MS] have
 /// passed. Further downloads wait for memory meanwhile. Otherwise, many readers could evict each
-/// other's chunks forever. Other entries are evicted in LRU order.
+/// other's chunks forever. Other entries are evicted in LRU order, but a user cannot evict the
+/// recently used ones of a user who holds less.
 ///
 /// Not thread-safe: accessed under the lock of the [DownloadScheduler].
 final class ChunkCache {
@@ -86,6 +87,13 @@ final class ChunkCache {
     /// Limits only read-ahead, for which one owner can thus use half of the cache.
     private final FairShare pinnedBytes;
 
+    private final FairShare chunkBytes = new FairShare(Long.MAX_VALUE);
+    private final FairShare indexBytes = new FairShare(Long.MAX_VALUE);
+
+    /// The part of [#indexBytes] that is reserved for downloads. A reservation is often a hundred
+    /// times the size of its result, so on a small heap a few of them would evict all indexes.
+    private final FairShare reservedIndexBytes = new FairShare(Long.MAX_VALUE);
+
     /// @param afterUnlock runs a task once the lock has been released
     ChunkCache(RemoteReadBudgets budgets, Clock clock, Executor afterUnlock) {
         this.budgets = budgets;
@@ -131,19 +139,50 @@ final class ChunkCache {
     boolean tryReserve(Entry entry, boolean isRequired) {
         long bytes = chargeFor(entry.part, entry.part.downloadBytes());
         var budget = budget(entry);
-        var evictable = evictable(entry.part);
-        while (!budget.hasSpace(bytes) && !evictable.isEmpty()) {
-            remove(evictable.getFirst());
+        long reservedBytes = reservedIndexBytes.usedBy(entry.owner);
+        if (!entry.part.isChunk()
+                && reservedBytes > 0
+                && reservedBytes + bytes > budget.limitBytes() / 2) {
+            return false;
+        }
+        var candidates = evictable(entry.part).iterator();
+        boolean hasSpace = budget.hasSpace(bytes);
+        while (!hasSpace && candidates.hasNext()) {
+            var candidate = candidates.next();
+            if (mayEvict(entry, candidate)) {
+                candidates.remove();
+                remove(candidate);
+                hasSpace = budget.hasSpace(bytes);
+            }
         }
         if (!(isRequired ? budget.tryAcquire(bytes) : budget.tryAcquireWithinShare(bytes))) {
             return false;
         }
-        entry.chargedBytes = bytes;
+        setCharge(entry, bytes);
         if (entry.part.isChunk()) {
             pinnedUntilMs.put(entry, Long.MAX_VALUE);
             pinnedBytes.add(entry.owner, bytes);
         }
         return true;
+    }
+
+    private boolean mayEvict(Entry added, Entry candidate) {
+        var held = heldBytes(added.part);
+        return held.usedBy(candidate.owner.withoutClientId())
+                        >= held.usedBy(added.owner.withoutClientId())
+                || added.lastUsedMs - candidate.lastUsedMs > PIN_MS;
+    }
+
+    private void setCharge(Entry entry, long bytes) {
+        heldBytes(entry.part).add(entry.owner, bytes - entry.chargedBytes);
+        if (!entry.part.isChunk() && entry.content == null) {
+            reservedIndexBytes.add(entry.owner, bytes - entry.chargedBytes);
+        }
+        entry.chargedBytes = bytes;
+    }
+
+    private FairShare heldBytes(RemotePart part) {
+        return part.isChunk() ? chunkBytes : indexBytes;
     }
 
     /// Returns the size of the further chunks that an owner may read ahead.
@@ -159,7 +198,8 @@ final class ChunkCache {
             long bytes = chargeFor(entry.part, heapBytes);
             budget(entry).charge(bytes);
             release(budget(entry), entry.chargedBytes);
-            entry.chargedBytes = bytes;
+            reservedIndexBytes.add(entry.owner, -entry.chargedBytes);
+            setCharge(entry, bytes);
             evictableIndexes.add(entry);
         } else {
             pinnedUntilMs.put(entry, entry.lastUsedMs + PIN_MS);
@@ -209,9 +249,9 @@ final class ChunkCache {
         if (entry.content instanceof DownloadResult.Records records) {
             records.memory().release();
         }
-        entry.content = null;
         release(budget(entry), entry.chargedBytes);
-        entry.chargedBytes = 0;
+        setCharge(entry, 0);
+        entry.content = null;
     }
 
     /// Ends the pins and drops the idle entries that are due at a monotonic time.

@@ -33,6 +33,7 @@ import java.util.function.Supplier;
 /// Each owner has a FIFO queue, and the queues are served in turn. A download starts when it fits
 /// into its owner's [FairShare] of the threads and of the cache, and the node is within its rate
 /// limit. It outlives the read that requested it, because it may take longer than a fetch waits.
+/// For the same reason, it is followed by the next one that the read needs, down to the chunk.
 /// Read-ahead is never queued.
 ///
 /// Thread-safe; never blocks. The cache, [#enqueue], [#share] and [#tryStartOptional] may be used
@@ -77,6 +78,9 @@ final class DownloadScheduler {
         final ChunkCache.Entry entry;
         final Set<Waiter> waiters = new LinkedHashSet<>();
         Stage stage = Stage.QUEUED;
+
+        /// The read that needs the part; null for read-ahead.
+        RemoteReader.@Nullable Request request;
 
         /// When the download started or failed.
         long sinceMs;
@@ -155,6 +159,7 @@ final class DownloadScheduler {
         if (download == null) {
             return null;
         }
+        download.request = request;
         startOrQueue(download);
         return download.entry;
     }
@@ -361,6 +366,9 @@ final class DownloadScheduler {
             failures.onSuccess(entry.part);
             cache.fill(entry, result);
             finish(download);
+            if (download.request != null) {
+                enqueueChild(download.request, entry.part);
+            }
             return;
         }
         download.stage = Stage.FAILED;
@@ -374,6 +382,21 @@ final class DownloadScheduler {
             discard(download);
         } else {
             cache.invalidateParents(entry);
+        }
+    }
+
+    /// A reader that does not wait would otherwise need an attempt for each level, and would start
+    /// again whenever the parent is evicted between two attempts.
+    private void enqueueChild(RemoteReader.Request request, RemotePart parent) {
+        var next =
+                new PartLocator(cache)
+                        .locate(request, Math.max(request.offset(), parent.startOffset()));
+        if (next != null
+                && next.entry() == null
+                && next.part().kind().compareTo(parent.kind()) < 0
+                && !next.part().isLost()
+                && !failures.isCorrupt(next.part())) {
+            var _ = enqueue(request, next.part());
         }
     }
 
