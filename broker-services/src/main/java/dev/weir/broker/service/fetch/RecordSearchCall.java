@@ -63,7 +63,11 @@ final class RecordSearchCall {
     CompletableFuture<SearchQuery.Result> start() {
         if (query.times().sinceMs() > 0) {
             var lookup = new OffsetQuery.ForTimestamp(query.times().sinceMs(), query.isolation());
-            replica.listOffsets(lookup, OptionalInt.empty(), caller.owner(), this::onTimeLookup);
+            replica.listOffsets(
+                    lookup,
+                    OptionalInt.empty(),
+                    caller.owner(),
+                    CallScopedReads.untilEnd(result, this::onTimeLookup));
         } else {
             readBounds(replica.status().highWatermark(), query.fromOffset());
         }
@@ -156,31 +160,34 @@ final class RecordSearchCall {
         var params =
                 new FetchParams(offset, READ_BYTES, OptionalInt.empty(), false, query.isolation())
                         .forOwner(caller.owner());
-        replica.fetch(
-                params,
-                outcome -> {
-                    int memoryBytes =
-                            outcome instanceof FetchOutcome.Data data
-                                    ? data.slice().memoryBytes()
-                                    : 0;
-                    memory.release();
-                    long countedBytes = matchBytes > MAX_UNCOUNTED_BYTES ? matchBytes : 0;
-                    if (!memory.tryAdd(memoryBytes + countedBytes)) {
-                        release(outcome);
-                        if (countedBytes > 0) {
-                            reject(OverloadErrors.ofMatches(matchBytes));
-                        } else {
-                            memory.await(memoryBytes, () -> read(offset, matchBytes, handler));
-                        }
-                        return;
-                    }
-                    try {
-                        workers.execute(() -> handle(outcome, handler));
-                    } catch (RejectedExecutionException full) {
-                        release(outcome);
-                        reject(OverloadErrors.ofWorkers());
-                    }
-                });
+        var fetch =
+                replica.fetch(
+                        params,
+                        outcome -> {
+                            int memoryBytes =
+                                    outcome instanceof FetchOutcome.Data data
+                                            ? data.slice().memoryBytes()
+                                            : 0;
+                            memory.release();
+                            long countedBytes = matchBytes > MAX_UNCOUNTED_BYTES ? matchBytes : 0;
+                            if (!memory.tryAdd(memoryBytes + countedBytes)) {
+                                release(outcome);
+                                if (countedBytes > 0) {
+                                    reject(OverloadErrors.ofMatches(matchBytes));
+                                } else {
+                                    memory.await(
+                                            memoryBytes, () -> read(offset, matchBytes, handler));
+                                }
+                                return;
+                            }
+                            try {
+                                workers.execute(() -> handle(outcome, handler));
+                            } catch (RejectedExecutionException full) {
+                                release(outcome);
+                                reject(OverloadErrors.ofWorkers());
+                            }
+                        });
+        CallScopedReads.cancelAtEnd(result, fetch);
     }
 
     private void handle(FetchOutcome outcome, Consumer<FetchOutcome> handler) {

@@ -20,6 +20,7 @@ import dev.weir.replica.FetchParams;
 import dev.weir.replica.ListOffsetsOutcome;
 import dev.weir.replica.Partition;
 import dev.weir.replica.PendingFetch;
+import dev.weir.replica.core.OffsetQuery;
 import dev.weir.time.Clock;
 
 import org.jspecify.annotations.Nullable;
@@ -113,9 +114,7 @@ final class UnaryReadCall implements OpenStreamRegistry.Stream {
 
     private void resolveStart() {
         switch (query.start()) {
-            case ReadStartPosition.Lookup(var lookup) ->
-                    replica.listOffsets(
-                            lookup, errors.requestEpoch(), caller.owner(), this::onFound);
+            case ReadStartPosition.Lookup(var lookup) -> lookUp(lookup);
             case ReadStartPosition.At(long offset) when offset < 0 -> {
                 var status = replica.status();
                 reject(errors.outOfRange(offset, status.logStartOffset(), status.highWatermark()));
@@ -128,6 +127,14 @@ final class UnaryReadCall implements OpenStreamRegistry.Stream {
     @Override
     public void stop() {
         reject(StreamErrors.stopping());
+    }
+
+    private void lookUp(OffsetQuery lookup) {
+        replica.listOffsets(
+                lookup,
+                errors.requestEpoch(),
+                caller.owner(),
+                CallScopedReads.untilEnd(result, this::onFound));
     }
 
     private void onFound(ListOffsetsOutcome outcome) {
@@ -143,6 +150,7 @@ final class UnaryReadCall implements OpenStreamRegistry.Stream {
                 new FetchParams(offset, maxBytes, errors.requestEpoch(), wait, query.isolation())
                         .forOwner(caller.owner());
         var fetch = replica.fetch(params, outcome -> onOutcome(offset, outcome));
+        CallScopedReads.cancelAtEnd(result, fetch);
         if (wait) {
             long waitMs = Math.max(0, waitUntilMs - Clock.SYSTEM.monotonicMs());
             var timer = service.timers.schedule(waitMs, () -> onWaitExpired(fetch, offset));
@@ -152,7 +160,6 @@ final class UnaryReadCall implements OpenStreamRegistry.Stream {
                             (_, _) -> {
                                 service.streams.remove(this);
                                 timer.cancel(false);
-                                fetch.cancel();
                             });
         }
     }
@@ -168,7 +175,7 @@ final class UnaryReadCall implements OpenStreamRegistry.Stream {
         if (outcome instanceof FetchOutcome.OffsetOutOfRange
                 && query.start() instanceof ReadStartPosition.Lookup(var lookup)
                 && remainingStartLookups.getAndDecrement() > 0) {
-            replica.listOffsets(lookup, errors.requestEpoch(), caller.owner(), this::onFound);
+            lookUp(lookup);
             return;
         }
         if (!(outcome instanceof FetchOutcome.Data data)) {

@@ -166,8 +166,7 @@ public final class ShareLogReader {
                         false,
                         IsolationLevel.READ_UNCOMMITTED);
         // A delivery gives back the records that must be downloaded, so that they do not delay
-        // those of
-        // other partitions. Only the read of a single batch waits.
+        // those of other partitions. Only the read of a single batch waits.
         params =
                 maxBytes < MIN_READ_BYTES
                         ? params.forOwner(caller.owner())
