@@ -3,8 +3,6 @@ package dev.weir.broker;
 
 import dev.weir.replica.RemoteReader;
 
-import java.util.OptionalLong;
-
 /// A [RemoteReader] proxy that lets partitions be opened before the node's services exist. Reads
 /// before [#setDelegate] get a retriable error.
 ///
@@ -20,10 +18,5 @@ final class DeferredRemoteReader implements RemoteReader {
     @Override
     public Result read(Request request) {
         return delegate.read(request);
-    }
-
-    @Override
-    public OptionalLong estimateTimestampMs(Request request) {
-        return delegate.estimateTimestampMs(request);
     }
 }

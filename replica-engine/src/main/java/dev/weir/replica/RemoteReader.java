@@ -9,7 +9,6 @@ import dev.weir.log.segment.LogSlice;
 
 import java.util.List;
 import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 
 /// Reads the records that have left a leader's disk from the remote tier (KIP-405).
@@ -84,10 +83,4 @@ public interface RemoteReader {
 
     /// Reads from memory, or starts the next download that the request needs.
     Result read(Request request);
-
-    /// Returns the largest timestamp of the records that were uploaded together with the requested
-    /// one, or empty if that is not in memory. A later call may then find it.
-    default OptionalLong estimateTimestampMs(Request request) {
-        return OptionalLong.empty();
-    }
 }

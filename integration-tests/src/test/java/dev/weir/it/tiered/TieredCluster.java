@@ -56,9 +56,16 @@ public final class TieredCluster implements AutoCloseable {
 
     /// Starts nodes whose store is the directory `bucket`. Renaming that causes an outage.
     public static TieredCluster onDirectory(Path directory, int nodes) {
+        return onDirectory(directory, nodes, Map.of());
+    }
+
+    /// Like [#onDirectory(Path, int)], with further settings for every node.
+    public static TieredCluster onDirectory(
+            Path directory, int nodes, Map<String, String> settings) {
         return new TieredCluster(
                 directory,
                 nodes,
+                settings,
                 Map.of("remote.storage.url", "file://" + directory.resolve("bucket")));
     }
 
@@ -70,6 +77,7 @@ public final class TieredCluster implements AutoCloseable {
         return new TieredCluster(
                 directory,
                 nodes,
+                Map.of(),
                 Map.of(
                         "remote.storage.url",
                         "s3://" + S3Server.BUCKET + "/" + UUID.randomUUID(),
@@ -79,19 +87,19 @@ public final class TieredCluster implements AutoCloseable {
                         S3Server.REGION));
     }
 
-    private TieredCluster(Path directory, int nodes, Map<String, String> location) {
+    private TieredCluster(
+            Path directory, int nodes, Map<String, String> settings, Map<String, String> location) {
         cluster =
                 TestCluster.builder(directory)
                         .nodes(nodes)
                         .settings(
-                                id ->
-                                        Map.of(
-                                                "remote.storage.file.enable",
-                                                "true",
-                                                "log.retention.check.interval.ms",
-                                                "100",
-                                                "broker.rack",
-                                                "rack-" + id))
+                                id -> {
+                                    var all = new HashMap<>(settings);
+                                    all.put("remote.storage.file.enable", "true");
+                                    all.put("log.retention.check.interval.ms", "100");
+                                    all.put("broker.rack", "rack-" + id);
+                                    return all;
+                                })
                         .start();
         client = WeirClient.connect(cluster.bootstrap());
         kafka = Admin.create(kafkaConfig(Map.of()));

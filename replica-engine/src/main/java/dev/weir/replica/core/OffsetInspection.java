@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica.core;
 
-import java.util.OptionalLong;
-
 /// Describes what a log contains at one offset, committed or not: a record, or the reason why there
 /// is none. Used for diagnostics.
 public sealed interface OffsetInspection {
@@ -46,9 +44,8 @@ public sealed interface OffsetInspection {
 
     /// The offset is only in the remote tier, and its record was not read.
     ///
-    /// @param maxTimestampMs an upper bound for the record's timestamp, if one is known
     /// @param failure why the read failed; empty if none was attempted
-    record Remote(OptionalLong maxTimestampMs, String failure) implements OffsetInspection {}
+    record Remote(String failure) implements OffsetInspection {}
 
     /// The header of a stored batch.
     ///

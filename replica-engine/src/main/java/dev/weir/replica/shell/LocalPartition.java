@@ -414,9 +414,9 @@ public final class LocalPartition implements Partition {
                         // The local log comes first, because retention may move the record
                         // meanwhile.
                         var local = OffsetInspector.inspect(log, startOffset, offset);
-                        return reader.remoteLookupAt(offset, ResourceOwner.SYSTEM)
-                                .map(RemoteLookup::estimate)
-                                .orElse(local);
+                        return reader.remoteLookupAt(offset, ResourceOwner.SYSTEM).isPresent()
+                                ? new OffsetInspection.Remote("")
+                                : local;
                     },
                     services.threads().readers());
         } catch (RejectedExecutionException e) {
@@ -439,9 +439,9 @@ public final class LocalPartition implements Partition {
     public CompletableFuture<Optional<LogTail>> tail() {
         var status = status();
         // Without the epochs of the remote tier, a share group could find none in common with the
-// next leader, and would start again at the first remote record.
-long startOffset = Math.min(log.logStartOffset(), status.logStartOffset());
-var tail =
+        // next leader, and would start again at the first remote record.
+        long startOffset = Math.min(log.logStartOffset(), status.logStartOffset());
+        var tail =
                 new LogTail(
                         log.logEndOffset(),
                         status.highWatermark(),

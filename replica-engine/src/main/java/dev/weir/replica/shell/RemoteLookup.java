@@ -11,7 +11,6 @@ import dev.weir.replica.core.ReplicaStateSnapshot;
 
 import java.util.List;
 import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
@@ -118,15 +117,8 @@ record RemoteLookup(
                                 failure.getCause() instanceof FailedException e
                                         ? CompletableFuture.completedFuture(
                                                 new OffsetInspection.Remote(
-                                                        OptionalLong.empty(),
                                                         String.valueOf(e.getMessage())))
                                         : CompletableFuture.failedFuture(failure));
-    }
-
-    /// Describes the record at the start offset as far as possible without waiting.
-    OffsetInspection estimate() {
-        return new OffsetInspection.Remote(
-                remote.estimateTimestampMs(request(startOffset, Long.MIN_VALUE)), "");
     }
 
     private RemoteReader.Request request(long offset, long minTimestampMs) {

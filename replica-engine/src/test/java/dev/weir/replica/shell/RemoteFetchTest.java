@@ -62,11 +62,12 @@ class RemoteFetchTest {
     }
 
     @Test
-void tailHasTheEpochOfTheLastRemoteRecord() {
-assertThat(fixture.partition.tail().resultNow().orElseThrow().epochs().epochAt(9)).hasValue(0);
-}
+    void tailHasTheEpochOfTheLastRemoteRecord() {
+        assertThat(fixture.partition.tail().resultNow().orElseThrow().epochs().epochAt(9))
+                .hasValue(0);
+    }
 
-@Test
+    @Test
     void cancelledFetchStopsWaiting() {
         fixture.partition.fetch(params(0, true), outcomes::add).cancel();
         assertThat(download).isCancelled();
@@ -124,7 +125,7 @@ assertThat(fixture.partition.tail().resultNow().orElseThrow().epochs().epochAt(9
     @Test
     void inspectionForHealthDoesNotWait() {
         assertThat(fixture.partition.contentAt(3))
-                .isCompletedWithValue(new OffsetInspection.Remote(OptionalLong.empty(), ""));
+                .isCompletedWithValue(new OffsetInspection.Remote(""));
         assertThat(fixture.partition.contentAt(3, ResourceOwner.SYSTEM)).isNotDone();
     }
 

@@ -8,15 +8,16 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.weir.broker.operations.diagnostics.status.core.ClusterStatus;
 import dev.weir.broker.operations.diagnostics.status.core.GroupLag;
 import dev.weir.broker.operations.diagnostics.status.core.GroupLag.RecordPosition;
+import dev.weir.common.limits.ResourceOwner;
 import dev.weir.replica.Partition;
 import dev.weir.replica.core.OffsetInspection;
 import dev.weir.replica.storage.PartitionRegistry;
 
 import java.util.LinkedHashMap;
-import java.util.OptionalLong;
 import java.util.SequencedMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.LongFunction;
+import java.util.function.Supplier;
 
 /// Finds the next record that a consumer would receive at its committed offset. The age of that
 /// record is the consumer's time lag.
@@ -25,6 +26,8 @@ import java.util.function.LongFunction;
 /// and gaps left by compaction can follow there. No consumer of committed records receives them, so
 /// the search skips them. One search reads a limited number of batches, and the next one for the
 /// same position resumes where it stopped.
+///
+/// A search that reaches the remote tier continues in the [RemoteSearchQueue].
 ///
 /// Thread-safe; never blocks.
 public final class UnreadRecordFinder {
@@ -35,6 +38,7 @@ public final class UnreadRecordFinder {
     private record Search(RecordPosition start, int leaderEpoch) {}
 
     private final PartitionRegistry partitions;
+    private final RemoteSearchQueue remoteSearches = new RemoteSearchQueue();
 
     /// The offset that each search has reached, least recently used first.
     @GuardedBy("this")
@@ -53,10 +57,11 @@ public final class UnreadRecordFinder {
             return completedFuture(0L);
         }
         var search = new Search(position, partition.status().leaderEpoch());
-        return resume(partition, search, MAX_BATCHES).exceptionally(_ -> 0L);
+        return resume(partition, search, MAX_BATCHES, false).exceptionally(_ -> 0L);
     }
 
-    private CompletableFuture<Long> resume(Partition partition, Search search, int maxBatches) {
+    private CompletableFuture<Long> resume(
+            Partition partition, Search search, int maxBatches, boolean mayDownload) {
         long offset = offsetOf(search);
         if (offset >= partition.status().lastStableOffset()) {
             // The caller has seen offsets after the start. If this leader has not, it is new.
@@ -68,26 +73,22 @@ public final class UnreadRecordFinder {
         LongFunction<CompletableFuture<Long>> skipTo =
                 next -> {
                     advance(search, next);
-                    return resume(partition, search, maxBatches - 1);
+                    return resume(partition, search, maxBatches - 1, mayDownload);
                 };
+        if (mayDownload) {
+            return partition
+                    .contentAt(offset, ResourceOwner.SYSTEM)
+                    .thenCompose(content -> evaluate(content, skipTo));
+        }
+        Supplier<CompletableFuture<Long>> download =
+                () -> resume(partition, search, maxBatches, true);
         return partition
                 .contentAt(offset)
                 .thenCompose(
                         content ->
-                                content instanceof OffsetInspection.Remote(var maxTimestampMs, _)
-                                        ? estimate(partition, maxTimestampMs)
+                                content instanceof OffsetInspection.Remote
+                                        ? remoteSearches.submit(download)
                                         : evaluate(content, skipTo));
-    }
-
-    /// A report never waits for the bucket, so the lag in the remote tier is a lower bound. Until
-    /// the manifest is in memory, it is the age of the first local record.
-    private static CompletableFuture<Long> estimate(
-            Partition partition, OptionalLong maxTimestampMs) {
-        return maxTimestampMs.isPresent()
-                ? completedFuture(Math.max(0, maxTimestampMs.getAsLong()))
-                : partition
-                        .contentAt(partition.localStartOffset())
-                        .thenCompose(first -> evaluate(first, _ -> completedFuture(0L)));
     }
 
     private static CompletableFuture<Long> evaluate(

@@ -7,7 +7,6 @@ import dev.weir.time.Scheduler;
 
 import java.util.List;
 import java.util.Optional;
-import java.util.OptionalLong;
 
 /// Serves reads of remote logs from the [ChunkCache], and requests the parts that it lacks (ADR
 /// 0067).
@@ -134,25 +133,6 @@ final class RemoteLogReader implements RemoteReader, AutoCloseable {
         } finally {
             records.memory().release();
         }
-    }
-
-    @Override
-    public OptionalLong estimateTimestampMs(Request request) {
-        return downloads.locked(
-                () -> {
-                    var location = locator.locate(request, request.offset());
-                    if (location == null) {
-                        return OptionalLong.empty();
-                    }
-                    var part = location.part();
-                    if (location.entry() == null && !part.isChunk()) {
-                        var _ = downloads.tryStartOptional(request, List.of(part), 0);
-                    }
-                    var range = part.range();
-                    return range == null
-                            ? OptionalLong.empty()
-                            : OptionalLong.of(range.maxTimestampMs());
-                });
     }
 
     /// See [DownloadFailures#reports].

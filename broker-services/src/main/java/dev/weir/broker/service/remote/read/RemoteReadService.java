@@ -22,7 +22,6 @@ import org.jspecify.annotations.Nullable;
 
 import java.util.Optional;
 import java.util.OptionalInt;
-import java.util.OptionalLong;
 import java.util.function.Supplier;
 
 /// Connects a node's replicas to the object store for reads, and reports the downloads that fail.
@@ -52,11 +51,6 @@ public final class RemoteReadService implements RemoteReader, AutoCloseable {
     @Override
     public Result read(Request request) {
         return reader().read(request);
-    }
-
-    @Override
-    public OptionalLong estimateTimestampMs(Request request) {
-        return reader().estimateTimestampMs(request);
     }
 
     private synchronized RemoteLogReader reader() {

@@ -131,48 +131,58 @@ class RemoteLogReaderTest {
     }
 
     @Test
-void replayReadsAheadIfEachObjectHasOneChunk() {
-log.upload(200, 1);
-int rounds = 0;
-for (long offset = 0; offset < 200; offset++) {
-var read = log.read(offset, Long.MIN_VALUE, 1 << 20);
-for (; !read.isDone() && !node.running.isEmpty(); rounds++) { node.runRound(); }
-assertThat(send(read.resultNow())).isEqualTo(offset);
-}
-assertThat(rounds).isLessThan(100);
-}
+    void replayReadsAheadIfEachObjectHasOneChunk() {
+        log.upload(200, 1);
+        int rounds = 0;
+        for (long offset = 0; offset < 200; offset++) {
+            var read = log.read(offset, Long.MIN_VALUE, 1 << 20);
+            for (; !read.isDone() && !node.running.isEmpty(); rounds++) {
+                node.runRound();
+            }
+            assertThat(send(read.resultNow())).isEqualTo(offset);
+        }
+        assertThat(rounds).isLessThan(100);
+    }
 
-/// A share delivery reads like this, and so does a sessionless fetch that also has live records.
-@Test
-void readerThatNeverWaitsFindsItsRecordsAtTheSecondAttempt() {
-var requests = Stream.generate(() -> node.newLog().upload(1, 1).request(0, Long.MIN_VALUE, 1)).limit(30).toList();
-requests.forEach(node.reader::read);
-node.runDownloads();
-assertThat(requests).map(node.reader::read).hasOnlyElementsOfType(RemoteReader.Batches.class).allMatch(result -> send(result) == 0);
-}
+    /// A share delivery reads like this, and so does a sessionless fetch that also has live
+    /// records.
+    @Test
+    void readerThatNeverWaitsFindsItsRecordsAtTheSecondAttempt() {
+        var requests =
+                Stream.generate(() -> node.newLog().upload(1, 1).request(0, Long.MIN_VALUE, 1))
+                        .limit(30)
+                        .toList();
+        requests.forEach(node.reader::read);
+        node.runDownloads();
+        assertThat(requests)
+                .map(node.reader::read)
+                .hasOnlyElementsOfType(RemoteReader.Batches.class)
+                .allMatch(result -> send(result) == 0);
+    }
 
-/// The fixture has about the memory for indexes of a node with a heap of 100 MB.
-@Test
-void runningDownloadsOfManifestsDoNotEvictTheIndexes() {
-var logs = Stream.generate(() -> node.newLog().upload(1, 2)).limit(30).toList();
-send(node.finish(log.upload(1, 2).read(0)));
-logs.stream().map(each -> each.read(0)).toList().forEach(read -> send(node.finish(read)));
-long gets = node.gets();
-send(node.finish(log.read(1)));
-assertThat(node.gets() - gets).isOne();
-}
+    /// The fixture has about the memory for indexes of a node with a heap of 100 MB.
+    @Test
+    void runningDownloadsOfManifestsDoNotEvictTheIndexes() {
+        var logs = Stream.generate(() -> node.newLog().upload(1, 2)).limit(30).toList();
+        send(node.finish(log.upload(1, 2).read(0)));
+        logs.stream().map(each -> each.read(0)).toList().forEach(read -> send(node.finish(read)));
+        long gets = node.gets();
+        send(node.finish(log.read(1)));
+        assertThat(node.gets() - gets).isOne();
+    }
 
-@Test
-void userWithABacklogDoesNotEvictTheChunkThatAnotherIsReading() {
-var other = node.newLog().upload(1, 1).readBy(RemoteReadFixture.BOB);
-send(node.finish(other.read(0)));
-send(node.finish(log.upload(1, 100).read(0)));
-LongStream.range(1, 100).forEach(offset -> node.reader.read(log.request(offset, Long.MIN_VALUE, 1)));
-node.runDownloads();
-assertThat(send(other.read(0).resultNow())).isZero();
-}
+    @Test
+    void userWithABacklogDoesNotEvictTheChunkThatAnotherIsReading() {
+        var other = node.newLog().upload(1, 1).readBy(RemoteReadFixture.BOB);
+        send(node.finish(other.read(0)));
+        send(node.finish(log.upload(1, 100).read(0)));
+        LongStream.range(1, 100)
+                .forEach(offset -> node.reader.read(log.request(offset, Long.MIN_VALUE, 1)));
+        node.runDownloads();
+        assertThat(send(other.read(0).resultNow())).isZero();
+    }
 
-@Test
+    @Test
     void doesNotReadAheadIntoTheLocalLog() {
         log.upload(1, 40).localStartOffset = 10;
         LongStream.range(0, 10)
@@ -355,17 +365,6 @@ assertThat(send(other.read(0).resultNow())).isZero();
         LongStream.range(0, 64)
                 .forEach(offset -> send(node.finish(log.read(offset, Long.MIN_VALUE, 1 << 20))));
         assertThat(node.time.monotonicMs() - startMs).isBetween(14_000L, 16_000L);
-    }
-
-    @Test
-    void estimatesTimestampWithoutWaitingOrDownloadingRecords() {
-        var request = log.upload(3, 4).request(5, Long.MIN_VALUE, 1);
-        assertThat(node.reader.estimateTimestampMs(request)).isEmpty();
-        node.runDownloads();
-        assertThat(node.reader.estimateTimestampMs(request)).hasValue(7);
-        node.runDownloads();
-        assertThat(node.reader.estimateTimestampMs(request)).hasValue(5);
-        assertThat(node.running).isEmpty();
     }
 
     @Test

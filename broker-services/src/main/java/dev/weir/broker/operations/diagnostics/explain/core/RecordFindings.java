@@ -71,7 +71,7 @@ public final class RecordFindings {
                                                     + " has since been re-created or had an unclean"
                                                     + " leader election")
                                     .withMeasure(Measure.OFFSET, end));
-            case OffsetInspection.Remote(_, String failure) ->
+            case OffsetInspection.Remote(String failure) ->
                     List.of(
                             Finding.of(
                                             FindingCode.RECORD_NOT_DOWNLOADED,
