@@ -342,6 +342,20 @@ tests:
               runbook: docs/guides/runbook.md#weirsharerecordsremoved
               summary: 'A share group on node 2 lost unfinished records to retention or truncation'
       - {eval_time: 8m, alertname: WeirClusterDegraded, exp_alerts: []}
+  - name: WeirRemoteReadFailing
+    interval: 1m
+    input_series:
+      - {series: 'weir_cluster_findings{job="weir",instance="node-1",code="REMOTE_READ_FAILING",severity="degraded",node="2"}', values: '_ 1x80'}
+    alert_rule_test:
+      - {eval_time: 5m, alertname: WeirRemoteReadFailing, exp_alerts: []}
+      - eval_time: 8m
+        alertname: WeirRemoteReadFailing
+        exp_alerts:
+          - exp_labels: {severity: warning, job: weir, node: "2"}
+            exp_annotations:
+              runbook: docs/guides/runbook.md#weirremotereadfailing
+              summary: 'Node 2 cannot read records from the object store'
+      - {eval_time: 8m, alertname: WeirClusterDegraded, exp_alerts: []}
   - name: WeirRemoteUploadStuck
     interval: 1m
     input_series:

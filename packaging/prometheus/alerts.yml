@@ -181,6 +181,13 @@ groups:
         annotations:
           summary: 'A share group on node {{ $labels.node }} lost unfinished records to retention or truncation'
           runbook: docs/guides/runbook.md#weirsharerecordsremoved
+      - alert: WeirRemoteReadFailing
+        expr: max by (job, node) (weir_cluster_findings{code="REMOTE_READ_FAILING"}) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: 'Node {{ $labels.node }} cannot read records from the object store'
+          runbook: docs/guides/runbook.md#weirremotereadfailing
       - alert: WeirRemoteUploadStuck
         expr: max by (job, node) (weir_cluster_findings{code="REMOTE_UPLOAD_STUCK"}) > 0
         for: 5m
@@ -245,7 +252,7 @@ groups:
       - alert: WeirClusterDegraded
         expr: >-
           max by (job, code, node) (weir_cluster_findings{severity="degraded",
-          code!~"NODE_DOWN|PARTITIONS_UNDER_REPLICATED|REASSIGNMENTS_BLOCKED|POSSIBLE_DATA_LOSS|QUORUM_RECOVERED|REPLICAS_AHEAD|DISK_NEARLY_FULL|NODE_STALLED|REPLICAS_CORRUPT|GROUP_LAGGING|GROUP_WITHOUT_MEMBERS|DEAD_LETTERS_FAILING|SHARE_RECORDS_REMOVED|REMOTE_UPLOAD_STUCK|REMOTE_RECORDS_LOST|REMOTE_CLEANUP_STUCK|CLOCK_UNRELIABLE|CERTIFICATE_EXPIRING|GC_OVERLOADED|LIMIT_NEARLY_REACHED"}) > 0
+          code!~"NODE_DOWN|PARTITIONS_UNDER_REPLICATED|REASSIGNMENTS_BLOCKED|POSSIBLE_DATA_LOSS|QUORUM_RECOVERED|REPLICAS_AHEAD|DISK_NEARLY_FULL|NODE_STALLED|REPLICAS_CORRUPT|GROUP_LAGGING|GROUP_WITHOUT_MEMBERS|DEAD_LETTERS_FAILING|SHARE_RECORDS_REMOVED|REMOTE_READ_FAILING|REMOTE_UPLOAD_STUCK|REMOTE_RECORDS_LOST|REMOTE_CLEANUP_STUCK|CLOCK_UNRELIABLE|CERTIFICATE_EXPIRING|GC_OVERLOADED|LIMIT_NEARLY_REACHED"}) > 0
         for: 5m
         labels: {severity: warning}
         annotations:
