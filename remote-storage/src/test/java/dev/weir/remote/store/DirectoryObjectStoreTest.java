@@ -16,7 +16,7 @@ import java.util.List;
 import java.util.UUID;
 import java.util.stream.IntStream;
 
-class DirectoryObjectStoreTest extends ObjectStoreContract {
+class DirectoryObjectStoreTest extends ObjectStoreContractTest {
 
     @TempDir Path directory;
     private Path root;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.remote.store;
 
-class InMemoryObjectStoreTest extends ObjectStoreContract {
+class InMemoryObjectStoreTest extends ObjectStoreContractTest {
     @Override
     ObjectStore newStore() {
         return new InMemoryObjectStore();

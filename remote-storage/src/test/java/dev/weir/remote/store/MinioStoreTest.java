@@ -15,7 +15,7 @@ import java.nio.file.Path;
 
 @Tag("tiered-storage")
 @Isolated("changes the credentials in the system properties")
-class MinioStoreTest extends S3ServerContract {
+class MinioStoreTest extends S3ServerContractTest {
     private static S3Server server;
 
     @BeforeAll

@@ -17,7 +17,7 @@ import java.util.Optional;
 import java.util.concurrent.ConcurrentLinkedQueue;
 
 @Isolated("changes the credentials in the system properties")
-class S3ProxyStoreTest extends S3ServerContract {
+class S3ProxyStoreTest extends S3ServerContractTest {
 
     @Override
     S3Server server() {

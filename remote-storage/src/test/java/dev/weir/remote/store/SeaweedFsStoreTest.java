@@ -11,7 +11,7 @@ import java.nio.file.Path;
 
 @Tag("tiered-storage")
 @Isolated("changes the credentials in the system properties")
-class SeaweedFsStoreTest extends S3ServerContract {
+class SeaweedFsStoreTest extends S3ServerContractTest {
     private static S3Server server;
 
     @BeforeAll

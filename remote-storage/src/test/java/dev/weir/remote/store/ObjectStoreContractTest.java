@@ -18,7 +18,7 @@ import java.util.Random;
 import java.util.stream.IntStream;
 
 /// The behavior that all implementations of [ObjectStore] share.
-abstract class ObjectStoreContract {
+abstract class ObjectStoreContractTest {
 
     ObjectStore store;
 

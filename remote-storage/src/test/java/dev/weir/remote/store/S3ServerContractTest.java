@@ -12,7 +12,7 @@ import java.util.Optional;
 import java.util.regex.Pattern;
 
 /// The behavior of [S3ObjectStore] with each real server.
-abstract class S3ServerContract extends ObjectStoreContract {
+abstract class S3ServerContractTest extends ObjectStoreContractTest {
 
     abstract S3Server server();
 
