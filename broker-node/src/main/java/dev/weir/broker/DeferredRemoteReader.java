@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker;
 
+import dev.weir.common.TopicIdPartition;
 import dev.weir.replica.RemoteReader;
 
 /// A [RemoteReader] proxy that lets partitions be opened before the node's services exist. Reads
@@ -19,4 +20,7 @@ final class DeferredRemoteReader implements RemoteReader {
     public Result read(Request request) {
         return delegate.read(request);
     }
+
+
+@Override public boolean isStartOffsetKnown(TopicIdPartition partition, int leaderEpoch) { return delegate.isStartOffsetKnown(partition, leaderEpoch); }
 }

@@ -292,6 +292,7 @@ public final class ServiceWiring implements AutoCloseable {
         var produce = wireProduce(producerIds);
 
         var fetch = wireFetch();
+remoteLogs = UploadWiring.create(dependencies);
         remoteReads = wireRemoteReads();
 
         var metadataPeers = new MetadataPeers(peers);
@@ -313,7 +314,7 @@ public final class ServiceWiring implements AutoCloseable {
         var reassignments = wireReassignments(submitter, clusterStatus.incidents());
         wireAdmin(submitter, clusterStatus.statusService(), reassignments);
 
-        remoteLogs = UploadWiring.create(dependencies);
+        
         subscribe(remoteLogs);
         var recentlyFenced = new RecentlyFencedNodes(Clock.SYSTEM);
         subscribe(recentlyFenced);
@@ -386,7 +387,7 @@ public final class ServiceWiring implements AutoCloseable {
                         node.remoteStorage(),
                         () -> configs.resolver(dependencies.metadata().image()),
                         budgets.remoteReads(),
-                        timers);
+                        timers, remoteLogs::isStartOffsetKnown);
         node.problems().addSource(reads::problem);
         metrics.gauge(
                 NodeMetric.REMOTE_CACHE_BYTES,

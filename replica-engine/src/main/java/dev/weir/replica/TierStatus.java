@@ -11,6 +11,7 @@ import java.util.List;
 ///
 /// @param divergesFromRemote whether the local log ends below the remote log, or has other records
 ///   at its offsets; nothing may be uploaded then
+/// @param uncleanEpoch the last leader epoch that began with an unclean election, or 0
 /// @param localStartOffset the first offset in the local log, whether or not it is deleted
 /// @param deletedEndOffset the end of the records deleted on request, exclusive
 /// @param lastStableOffset the end of the records that may be uploaded, exclusive
@@ -20,7 +21,7 @@ import java.util.List;
 public record TierStatus(
         int leaderEpoch,
         RemoteLogState remote,
-        boolean divergesFromRemote,
+        boolean divergesFromRemote, int uncleanEpoch,
         long localStartOffset,
         long deletedEndOffset,
         long lastStableOffset,

@@ -31,6 +31,7 @@ import java.util.stream.Stream;
 /// @param remoteReads the budgets for reading tiered storage
 /// @param slowRequests the budget for Kafka Produce requests that arrive slowly
 /// @param uploads the budget for the batches that are being uploaded to the object store
+/// @param uploadJobs the budget for the manifests, pages and listings of the upload threads
 /// @param received the budgets for connections and their received but unprocessed bytes
 /// @param unauthenticated the budget for requests whose own login has not succeeded
 /// @param schemaWork the memory for parsing schemas, and for validating and converting records
@@ -46,7 +47,7 @@ public record NodeBudgets(
         MemoryBudget fetchSessions,
         RemoteReadBudgets remoteReads,
         MemoryBudget slowRequests,
-        MemoryBudget uploads,
+        MemoryBudget uploads, MemoryBudget uploadJobs,
         GrpcReceiveBudgets received,
         MemoryBudget unauthenticated,
         MemoryBudget schemaWork,

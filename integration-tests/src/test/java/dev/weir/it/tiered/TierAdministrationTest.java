@@ -77,15 +77,11 @@ class TierAdministrationTest {
             assertThat(tiered.readGrpc("orders", 1)).containsExactly("d");
 
             tiered.cluster.deleteTopic("orders");
-            await("the removal of the tombstone")
-                    .until(
-                            () ->
-                                    run(tiered, "cluster config --remove-config remote.storage.url")
-                                                    .exitCode()
-                                            == 0);
-            try (var files = Files.walk(directory.resolve("bucket"))) {
-                assertThat(files.filter(Files::isRegularFile)).isEmpty();
-            }
+            await("an empty bucket").ignoreExceptions().untilAsserted(() -> { try (var files = Files.walk(directory.resolve("bucket"))) { assertThat(files.filter(Files::isRegularFile)).isEmpty(); } });
+var removeUrl = "cluster config --remove-config remote.storage.url";
+assertThat(run(tiered, removeUrl).err()).contains("at least 10 minutes");
+tiered.configure(Map.of("remote.log.delete.delay.ms", "-1"));
+run(tiered, removeUrl).succeeded();
         }
     }
 

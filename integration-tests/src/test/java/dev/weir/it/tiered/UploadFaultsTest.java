@@ -1,6 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.it.tiered;
 
+import dev.weir.cli.CliRunResult;
+import java.util.UUID;
+import dev.weir.remote.format.HeartbeatObject;
+import dev.weir.common.timeline.TimelinePosition;
 import static dev.weir.testkit.Await.await;
 
 import static org.assertj.core.api.Assertions.assertThat;
@@ -125,13 +129,7 @@ class UploadFaultsTest {
             assertThat(tiered.readKafka(TOPIC, 1)).containsExactly("new");
 
             tiered.cluster.deleteTopic(TOPIC);
-            await("no tombstones")
-                    .ignoreExceptions()
-                    .untilAsserted(
-                            () ->
-                                    tiered.configure(
-                                            Map.of("remote.storage.url", location.url() + "-2")));
-            assertThat(keys(store, "")).isEmpty();
+            await("an empty bucket").until(() -> keys(store, "").isEmpty());
         }
     }
 
@@ -222,20 +220,59 @@ class UploadFaultsTest {
                     .contains("orders-0", "newer manifest");
             assertThat(keys(store, "")).isEqualTo(before);
 
-            keys(store, "/manifest/").forEach(store::delete);
+            CliRunResult.of("backup restore file://%s --topic orders --as orders-bucket --bootstrap %s".formatted(directory.resolve("bucket"), tiered.cluster.bootstrap())).succeeded();
+var manifests = before.getFirst().split("/", -1)[1] + "/0/manifest/";
+keys(store, manifests).forEach(store::delete);
             tiered.client
                     .admin()
                     .deleteRecords(
                             Map.of(
                                     new dev.weir.client.TopicPartition(TOPIC, 0),
                                     StartPosition.at(1)));
-            await("an upload").until(() -> !keys(store, "/manifest/").isEmpty());
+            await("an upload").until(() -> !keys(store, manifests).isEmpty());
             await("no findings").until(() -> node.node().problems().current().isEmpty());
-            assertThat(tiered.readGrpc(TOPIC, 1)).containsExactly("other");
+            assertThat(tiered.readGrpc(TOPIC, 1)).containsExactly("other"); assertThat(tiered.readKafka("orders-bucket", 3)).containsExactly("a", "b", "c");
         }
     }
 
-    @Test
+    @Test void quorumRecoveryLosesNoUploadAndResetsNoConsumer() throws Exception {
+try (var tiered = TieredCluster.onDirectory(directory, 1)) {
+var node = tiered.cluster.member(1);
+var metadata = node.config().metadataDir();
+var bucket = directory.resolve("bucket").toFile(); var hidden = directory.resolve("hidden").toFile();
+tiered.createTopic(TOPIC, 1);
+node.restart(() -> copy(metadata, directory.resolve("snapshot")));
+upload(tiered, "a"); upload(tiered, "b");
+var file = Files.write(directory.resolve("weir.properties"), List.of("node.id=1", "data.dir=" + node.config().dataDir()));
+node.restart(() -> {
+assertThat(metadata.toFile().renameTo(directory.resolve("lost").toFile())).isTrue();
+copy(directory.resolve("snapshot"), metadata);
+CliRunResult.of("recover-quorum --after-rollback --execute --config " + file).succeeded();
+assertThat(bucket.renameTo(hidden)).isTrue(); });
+
+tiered.produce(TOPIC, List.of("c"));
+try (var consumer = tiered.consumer(List.of(new TopicPartition(TOPIC, 0)), Map.of())) {
+assertThat(consumer.poll(Duration.ofSeconds(3))).isEmpty();
+assertThat(hidden.renameTo(bucket)).isTrue();
+assertThat(TieredCluster.poll(consumer, 3)).containsExactly("a", "b", "c"); }
+tiered.awaitOnlyRemote(TOPIC, 0, 3); } }
+
+@Test void heartbeatOfAnotherClusterStopsExpiryAndPurges() throws Exception {
+try (var tiered = TieredCluster.onDirectory(directory, 1)) {
+tiered.createTopic(TOPIC, 1); upload(tiered, "a");
+var store = new StoreLocation.Directory(directory.resolve("bucket")).open();
+var formationId = UUID.fromString(store.listDirectories("").getFirst());
+store.put(HeartbeatObject.key(formationId), new HeartbeatObject(new TimelinePosition(formationId, UUID.randomUUID(), 1), System.currentTimeMillis()).encode());
+var before = keys(store, "");
+tiered.cluster.member(1).restart();
+
+configureTopic(tiered, "retention.ms", "1");
+assertThat(awaitProblem(tiered, HealthCode.REMOTE_LOG_CONFLICT)).contains("heartbeat/");
+tiered.configure(Map.of("remote.log.delete.delay.ms", "0")); tiered.cluster.deleteTopic(TOPIC);
+assertThat(awaitProblem(tiered, HealthCode.REMOTE_CLEANUP_STUCK)).contains("heartbeat/");
+assertThat(keys(store, "")).isEqualTo(before); } }
+
+@Test
     void corruptBatchIsReportedBeforeItIsSkipped() throws Exception {
         try (var tiered = TieredCluster.onDirectory(directory, 1)) {
             tierCorruptLog(tiered, 1);

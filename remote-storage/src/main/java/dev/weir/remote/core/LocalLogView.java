@@ -9,13 +9,14 @@ import java.util.List;
 /// @param deletedEndOffset the end of the records deleted on request
 /// @param stableOffset the last stable offset, which is the end of the records that may be uploaded
 /// @param diverges whether the log lacks the last record of the remote log
+/// @param uncleanEpoch the last leader epoch that began with an unclean election, or 0
 /// @param segments in offset order; the first ones may be below the start offset
 public record LocalLogView(
         long startOffset,
         long deletedEndOffset,
         long stableOffset,
         long endOffset,
-        boolean diverges,
+        boolean diverges, int uncleanEpoch,
         List<Segment> segments) {
 
     /// @param maxTimestampMs -1 if no record has a timestamp

@@ -11,13 +11,8 @@ package dev.weir.remote.core;
 public record LostOffsets(
         long startOffset, long endOffset, String reason, long rangeCount, boolean isRecoverable) {
 
-    /// Adds ranges at higher offsets.
-    public LostOffsets plus(LostOffsets later) {
-        return new LostOffsets(
-                startOffset,
-                endOffset,
-                reason,
-                rangeCount + later.rangeCount,
-                isRecoverable || later.isRecoverable);
+    /// Adds other ranges.
+public LostOffsets plus(LostOffsets other) { var first = startOffset <= other.startOffset ? this : other;
+return new LostOffsets(first.startOffset, first.endOffset, first.reason, rangeCount + other.rangeCount, isRecoverable || other.isRecoverable);
     }
 }

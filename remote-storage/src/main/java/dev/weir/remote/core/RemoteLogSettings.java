@@ -31,7 +31,7 @@ public record RemoteLogSettings(
     }
 
     /// Returns the total retention with which a manifest was written. A missing limit counts as 0.
-    static RetentionLimit retentionOf(Manifest manifest) {
+    public static RetentionLimit retentionOf(Manifest manifest) {
         var configs = manifest.topic().configs();
         return new RetentionLimit(
                 Long.parseLong(configs.getOrDefault(ConfigKeys.RETENTION_MS.name(), "0")),

@@ -21,7 +21,7 @@ public record RetentionLimit(long ageMs, long bytes) {
     }
 
     /// Returns whether these limits can delete a record that `other` keeps.
-    boolean isStricterThan(RetentionLimit other) {
+    public boolean isStricterThan(RetentionLimit other) {
         // As an unsigned number, -1 is the largest.
         return Long.compareUnsigned(ageMs, other.ageMs) < 0
                 || Long.compareUnsigned(bytes, other.bytes) < 0;

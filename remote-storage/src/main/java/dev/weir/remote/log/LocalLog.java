@@ -39,7 +39,10 @@ public interface LocalLog {
     /// Waits for the memory to hold this many bytes of batches.
     default void reserve(long bytes) {}
 
-    /// Frees the reserved memory, and all batches that were read.
+    /// Counts heap that the job may hold until it ends. Does not wait.
+default void chargeHeap(long bytes) {}
+
+/// Frees the reserved memory, and all batches that were read.
     default void release() {}
 
     /// Returns whether the job should end early, because its turn is over or the leadership has

@@ -4,7 +4,7 @@ package dev.weir.remote.log;
 import dev.weir.remote.core.GarbageRule;
 import dev.weir.remote.core.LostOffsets;
 import dev.weir.remote.core.RemoteLogFacts;
-import dev.weir.remote.core.RemoteLogPlanner;
+import dev.weir.remote.core.RemoteLogLimits;
 import dev.weir.remote.format.Manifest;
 import dev.weir.remote.format.ManifestRange;
 import dev.weir.remote.format.ObjectKind;
@@ -18,13 +18,29 @@ import java.util.stream.LongStream;
 
 /// One pass over a partition's objects, which deletes garbage and finds missing objects. It deletes
 /// nothing if a page is unreadable. Not thread-safe.
+///
+/// A partition can have more objects than a node can keep track of. Their hashes are therefore divided
+/// into slots, and a pass handles the manifests and a range of slots.
 final class OrphanCollection {
 
     /// The partition's uploads wait for a pass, so it ends after this many deletions, plus one for
     /// every hundred objects that the next pass has to list again.
     private static final int MIN_DELETIONS = 100;
 
-    private final RemoteLogFacts facts;
+    private static final int SLOT_BITS = 16;
+private static final int SLOTS = 1 << SLOT_BITS;
+
+/// The combined result of the passes so far.
+///
+/// @param listedObjects about how many objects they have listed
+record Progress(int nextSlot, int listedObjects, boolean hasLeftovers, Optional<LostOffsets> lost) {
+
+static final Progress NONE = new Progress(0, 0, false, Optional.empty());
+
+boolean isComplete() { return nextSlot >= SLOTS; } }
+
+private final Progress earlier; private final int passes; private final int endSlot;
+private final RemoteLogFacts facts;
     private final PartitionObjects objects;
     private final List<ManifestRange> ranges;
 
@@ -34,14 +50,17 @@ final class OrphanCollection {
     private int deletions;
 
     /// @param committed empty if the remote log is empty
-    OrphanCollection(RemoteLogFacts facts, PartitionObjects objects, Optional<Manifest> committed) {
+    OrphanCollection(RemoteLogFacts facts, PartitionObjects objects, Optional<Manifest> committed, RemoteLogLimits limits, Progress earlier) {
         this.facts = facts;
         this.objects = objects;
-        ranges = committed.map(Manifest::ranges).orElse(List.of());
+        ranges = committed.map(Manifest::ranges).orElse(List.of()); this.earlier = earlier;
+long pagedObjects = (long) committed.map(each -> each.pages().size()).orElse(0) * limits.pageEntries();
+passes = Math.clamp(Math.ceilDiv(pagedObjects, limits.objectsPerPass()), 1, SLOTS);
+endSlot = earlier.nextSlot() + Math.ceilDiv(SLOTS, passes);
     }
 
-    /// Returns whether the pass is complete. If not, another one must follow.
-    boolean run() {
+    /// Another pass must follow unless the result is complete.
+Progress run() {
         var references = LongStream.builder();
         if (!facts.remote().isEmpty()) {
             references.add(
@@ -50,32 +69,32 @@ final class OrphanCollection {
         boolean arePagesIntact =
                 scan(
                         name -> {
-                            references.add(GarbageRule.hash(name));
+                            if (isInPass(name)) { references.add(GarbageRule.hash(name)); }
                             return true;
                         });
         var rule = new GarbageRule(facts, references.build());
-        objectCount = rule.referenceCount();
-        if (!arePagesIntact) {
-            return true;
+        objects.chargeHeap(2L * Long.BYTES * rule.referenceCount()); objectCount = rule.referenceCount() * passes;
+        if (!arePagesIntact) { return progress(SLOTS);
         }
         // Manifests go first, so that no adoption or restore finds one whose objects are gone.
         if (!objects.listWhile(ObjectKind.MANIFEST, name -> visit(rule, name))
                 || !objects.listWhile(name -> visit(rule, name))) {
-            return false;
+            return earlier;
         }
         if (!rule.areAllListed()) {
-            scan(rule::isListed);
-        }
-        return true;
-    }
+            scan(name -> !isInPass(name) || rule.isListed(name)); } return progress(endSlot); }
 
-    void reportTo(RemoteLogPlanner planner) {
-        planner.onCollected(objectCount, hasLeftovers, lost, facts.nowMs());
-    }
+private Progress progress(int nextSlot) {
+return new Progress(nextSlot, Math.clamp((long) earlier.listedObjects() + objectCount, 0, Integer.MAX_VALUE), hasLeftovers, lost); }
+
+private boolean isInPass(ObjectName name) {
+// The multiplication spreads ids that are not random, such as those of pages.
+long slot = (GarbageRule.hash(name) * 0x9E3779B97F4A7C15L) >>> (Long.SIZE - SLOT_BITS);
+return name.kind() == ObjectKind.MANIFEST || (slot >= earlier.nextSlot() && slot < endSlot); }
 
     private boolean visit(GarbageRule rule, ObjectName name) {
         hasLeftovers |= name.id().version() == facts.remote().version() + 1;
-        if (rule.onListed(name)) {
+        if (isInPass(name) && rule.onListed(name)) {
             objects.delete(name);
             deletions++;
         }
@@ -86,8 +105,7 @@ final class OrphanCollection {
     ///
     /// @return whether all pages are readable
     private boolean scan(Predicate<ObjectName> exists) {
-        lost = Optional.empty();
-        boolean arePagesIntact = true;
+        lost = earlier.lost(); boolean arePagesIntact = true;
         for (var range : ranges) {
             var entries = objects.entries(range);
             if (range instanceof PageSummary page
@@ -97,9 +115,9 @@ final class OrphanCollection {
             }
             for (var entry : entries) {
                 var name = entry.object();
-                if (name.isEmpty()) {
+                if (name.isEmpty() && earlier.nextSlot() == 0) {
                     addLost(entry, "no replica had an intact copy to upload", false);
-                } else if (!exists.test(name.get())) {
+                } else if (name.isPresent() && !exists.test(name.get())) {
                     addLost(entry, objects.key(name.get()) + " is missing", true);
                 }
             }
@@ -110,6 +128,6 @@ final class OrphanCollection {
     private void addLost(ManifestRange range, String reason, boolean isRecoverable) {
         var next =
                 new LostOffsets(range.startOffset(), range.endOffset(), reason, 1, isRecoverable);
-        lost = Optional.of(lost.map(earlier -> earlier.plus(next)).orElse(next));
+        lost = Optional.of(lost.map(found -> found.plus(next)).orElse(next));
     }
 }

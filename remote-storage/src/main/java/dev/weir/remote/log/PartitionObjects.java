@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.remote.log;
 
+import java.util.function.LongConsumer;
 import dev.weir.remote.format.Chunk;
 import dev.weir.remote.format.ChunkIndex;
 import dev.weir.remote.format.DataEntry;
@@ -28,23 +29,29 @@ import java.util.function.Supplier;
 /// read. Not thread-safe.
 final class PartitionObjects {
 
-    private final ObjectStore store;
+    /// A job holds a manifest's bytes, its content, and both for its successor.
+private static final int MANIFEST_COPIES = 3;
+
+private final ObjectStore store; private final LongConsumer heap;
     private final PartitionKeys keys;
     private Optional<ManifestPage> lastPage = Optional.empty();
 
-    PartitionObjects(ObjectStore store, PartitionKeys keys) {
+    PartitionObjects(ObjectStore store, PartitionKeys keys) { this(store, keys, _ -> {}); }
+
+/// @param heap see [LocalLog#chargeHeap]. It gets what has no fixed size, unlike a page or a listing.
+PartitionObjects(ObjectStore store, PartitionKeys keys, LongConsumer heap) { this.heap = heap;
         this.store = store;
         this.keys = keys;
     }
 
     /// Returns a manifest, or empty if it is missing or corrupt.
-    Optional<Manifest> manifest(ObjectId id) {
-        return ifIntact(
+    Optional<Manifest> manifest(ObjectId id) { var manifest = ifIntact(
                 () ->
                         Manifest.decode(
                                 id,
-                                store.get(keys.key(ObjectKind.MANIFEST, id), Manifest.MAX_BYTES)));
-    }
+                                store.get(keys.key(ObjectKind.MANIFEST, id), Manifest.MAX_BYTES))); manifest.ifPresent(each -> chargeHeap(MANIFEST_COPIES * each.heapBytes())); return manifest; }
+
+void chargeHeap(long bytes) { heap.accept(bytes); }
 
     /// Returns a page, or empty if it is missing or corrupt.
     Optional<ManifestPage> page(PageSummary summary) {
@@ -85,7 +92,7 @@ final class PartitionObjects {
                                                     key, entry.indexPosition(), entry.indexBytes()))
                                     .chunks()
                                     .getLast();
-                    return Chunk.decode(
+                    chargeHeap(last.lengthBytes()); return Chunk.decode(
                             last,
                             ByteBuffer.wrap(
                                     store.getRange(key, last.position(), last.lengthBytes())));
@@ -143,7 +150,7 @@ final class PartitionObjects {
         return keys.key(name);
     }
 
-    private static <T> Optional<T> ifIntact(Supplier<T> read) {
+    static <T> Optional<T> ifIntact(Supplier<T> read) {
         try {
             return Optional.of(read.get());
         } catch (ObjectStoreException.NotFound

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.remote.log;
 
+import dev.weir.remote.core.RemoteLogSettings;
+import java.util.function.Supplier;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 
 import dev.weir.common.RemoteLogState;
@@ -54,6 +56,7 @@ public final class RemoteLogWriter {
     private final RemoteLogLimits limits;
     private final RandomGenerator random;
     private final RecordUploader uploader;
+private OrphanCollection.Progress collected = OrphanCollection.Progress.NONE;
 
     @GuardedBy("this")
     private final RemoteLogPlanner planner;
@@ -101,21 +104,28 @@ public final class RemoteLogWriter {
     /// Runs the job that is due, if any. A failed job is retried after a delay.
     ///
     /// @return the error, if the store or the local log failed. Other exceptions are thrown.
-    public Optional<String> runNextJob(RemoteLogFacts facts, ObjectStore store, LocalLog log) {
+    public Optional<String> runNextJob(RemoteLogFacts facts, ObjectStore store, LocalLog log) { return runNextJob(facts, store, log, Optional::empty); }
+
+/// Like [#runNextJob(RemoteLogFacts, ObjectStore, LocalLog)], but has a conflict in place of the job
+/// while another cluster uses the objects.
+///
+/// @param otherCluster see [ClusterHeartbeat#findOtherCluster]
+public Optional<String> runNextJob(RemoteLogFacts facts, ObjectStore store, LocalLog log, Supplier<Optional<String>> otherCluster) {
         var job = query(state -> state.nextJob(facts)).orElse(null);
         if (job == null) {
             return Optional.empty();
         }
-        var objects = new PartitionObjects(store, keys);
+        var objects = new PartitionObjects(store, keys, log::chargeHeap);
         var error = Optional.of("an internal error occurred; see the node's log");
         try {
-            switch (job) {
+            var conflict = otherCluster.get().map(reason -> new Verdict.Conflict(reason, true));
+if (conflict.isPresent()) { report(state -> state.onVerdict(conflict.get())); } else { switch (job) {
                 case VERIFY -> verify(facts, objects, log, committed(facts, objects));
                 case UPDATE -> update(facts, objects, log);
                 case DELETE ->
                         query(state -> state.takeDropped(facts.nowMs())).forEach(objects::delete);
                 case COLLECT -> collect(facts, objects, log);
-            }
+            } }
             error = Optional.empty();
         } catch (ObjectStoreException | JobException e) {
             error = Optional.of(String.valueOf(e.getMessage()));
@@ -148,7 +158,7 @@ public final class RemoteLogWriter {
         var listed = new TreeSet<ObjectId>();
         objects.forEachManifest(
                 id -> {
-                    if (id.version() > firstVersion
+                    if (id.version() >= firstVersion
                             && listed.add(id)
                             && listed.size() > MAX_LISTED_MANIFESTS) {
                         listed.removeFirst();
@@ -169,10 +179,9 @@ public final class RemoteLogWriter {
     private void collect(RemoteLogFacts facts, PartitionObjects objects, LocalLog log) {
         var committed = committed(facts, objects);
         if (verify(facts, objects, log, committed)) {
-            var collection = new OrphanCollection(facts, objects, committed);
-            if (collection.run()) {
-                report(collection::reportTo);
-            }
+            var progress = new OrphanCollection(facts, objects, committed, limits, collected).run();
+collected = progress.isComplete() ? OrphanCollection.Progress.NONE : progress;
+if (progress.isComplete()) { report(state -> state.onCollected(progress.listedObjects(), progress.hasLeftovers(), progress.lost(), facts.nowMs())); }
         }
     }
 
@@ -214,13 +223,14 @@ public final class RemoteLogWriter {
         boolean expires = committed.filter(manifest -> start > manifest.startOffset()).isPresent();
         var added = newEntries(facts, objects, log, expires);
         boolean hasLeftovers = query(RemoteLogPlanner::hasLeftovers);
-        if (!added.isEmpty() || expires || (hasLeftovers && committed.isPresent())) {
+        boolean retainsMore = committed.map(RemoteLogSettings::retentionOf).filter(stored -> stored.isStricterThan(facts.settings().totalRetention())).isPresent();
+if (!added.isEmpty() || expires || retainsMore || (hasLeftovers && committed.isPresent())) {
             var change = new Change(nextId(facts), facts.settings().topic(), start, added);
             report(state -> state.onChange(change, facts.nowMs()));
         } else if (hasLeftovers) {
             report(RemoteLogPlanner::onEmptied);
         } else if (committed.isPresent()) {
-            var head = new Head(oldest(objects, committed.get()), facts.hiddenEndOffset());
+            var head = new Head(oldest(objects, committed.get()), facts.hiddenEndOffset(), RemoteLogSettings.retentionOf(committed.get()));
             report(state -> state.onHead(head));
         }
     }
@@ -283,7 +293,7 @@ public final class RemoteLogWriter {
                 committed.isPresent()
                         ? dropped(objects, committed.get(), next.startOffset())
                         : Optional.of(List.<ObjectName>of());
-        var head = new Head(oldest(objects, next), next.startOffset());
+        var head = new Head(oldest(objects, next), next.startOffset(), RemoteLogSettings.retentionOf(next));
         var paginated = next.paginate(limits.pageEntries());
         objects.put(paginated);
         report(state -> state.onManifestWritten(paginated.manifest(), head, dropped));

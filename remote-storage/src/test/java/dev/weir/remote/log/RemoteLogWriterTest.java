@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.remote.log;
 
+import dev.weir.remote.format.ObjectId;
 import static dev.weir.remote.log.TieredPartition.BATCH_BYTES;
 import static dev.weir.remote.log.TieredPartition.INTERVAL_MS;
 import static dev.weir.remote.log.TieredPartition.KEYS;
@@ -132,7 +133,7 @@ class RemoteLogWriterTest {
         partition.append(5);
         partition.runJobs();
         partition.truncate(5);
-        partition.elect();
+        partition.elect(); partition.uncleanEpoch = partition.epoch;
         partition.advance(MINUTE_MS);
         partition.assertStoresExactly(0, 5);
     }
@@ -332,4 +333,20 @@ class RemoteLogWriterTest {
         partition.advance(MINUTE_MS);
         partition.assertStoresExactly(0, 15);
     }
+
+@Test void collectsALargePartitionInPassesOfBoundedMemory() {
+partition.upload(1_500); partition.advance(60_000);
+var entries = partition.entries();
+for (int i = 10; i < 30; i++) { partition.store.delete(TieredPartition.KEYS.key(ObjectKind.DATA, entries.get(i).id())); }
+var kept = Set.copyOf(partition.store.objects().keySet());
+for (int i = 0; i < 50; i++) { partition.store.put(TieredPartition.KEYS.key(ObjectKind.DATA, new ObjectId(1, 0, i)), new byte[1]); }
+partition.heapCharges.clear();
+
+partition.elect(); partition.advance(6_000);
+
+assertThat(Set.copyOf(partition.store.objects().keySet())).isEqualTo(kept);
+var lost = partition.writer.status().lost().orElseThrow();
+assertThat(lost.startOffset()).isEqualTo(50); assertThat(lost.rangeCount()).isEqualTo(20);
+long manifestBytes = partition.manifest().heapBytes();
+assertThat(partition.heapCharges).anyMatch(bytes -> bytes >= manifestBytes).filteredOn(bytes -> bytes < manifestBytes).hasSize(5).allMatch(bytes -> bytes < 128 * 16); }
 }

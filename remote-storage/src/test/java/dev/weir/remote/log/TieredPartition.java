@@ -61,13 +61,13 @@ final class TieredPartition {
     RemoteLogState state = RemoteLogState.NONE;
     RetentionLimit retention = RetentionLimit.NONE;
     RetentionLimit localRetention = RetentionLimit.NONE;
-    long localStart;
+    long localStart; final List<Long> heapCharges = new ArrayList<>();
     long deletedEnd;
     long logEnd;
     long openTransactionOffset = Long.MAX_VALUE;
     long tombstoneVersion;
     long nowMs = 1_000_000_000;
-    int epoch;
+    int epoch; int uncleanEpoch; Optional<String> otherCluster = Optional.empty();
     boolean isThrottled;
     boolean mayExpire = true;
     boolean isUploading = true;
@@ -77,6 +77,8 @@ final class TieredPartition {
 
     final LocalLog log =
             new LocalLog() {
+@Override public void chargeHeap(long bytes) { heapCharges.add(bytes); }
+
                 @Override
                 public Read read(long offset, int maxBytes) {
                     assertThat(offset).isGreaterThanOrEqualTo(localStart);
@@ -155,8 +157,7 @@ final class TieredPartition {
                         deletedEnd,
                         Math.min(logEnd, openTransactionOffset),
                         logEnd,
-                        false,
-                        segments),
+                        false, uncleanEpoch, segments),
                 new RemoteLogSettings(
                         new ManifestTopic("orders", 1, Map.of()),
                         isUploading,
@@ -174,7 +175,7 @@ final class TieredPartition {
     void runJobs() {
         for (int jobs = 0; writer.hasJob(facts()); jobs++) {
             assertThat(jobs).as("jobs without a pause").isLessThan(100);
-            var _ = writer.runNextJob(facts(), store, log);
+            var _ = writer.runNextJob(facts(), store, log, () -> otherCluster);
         }
     }
 

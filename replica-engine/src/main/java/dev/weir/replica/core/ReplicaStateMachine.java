@@ -197,7 +197,7 @@ public final class ReplicaStateMachine {
                 lastStableOffset,
                 deletedEnd(),
                 committed.remote(),
-                divergesFromRemote(),
+                divergesFromRemote(), committed.uncleanEpoch(),
                 ends.durable(),
                 ends.appended(),
                 followsInSync(),

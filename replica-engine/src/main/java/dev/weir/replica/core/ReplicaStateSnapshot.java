@@ -18,6 +18,7 @@ import java.util.OptionalInt;
 /// @param remote the part of the log that is in remote storage, according to the applied metadata
 /// @param divergesFromRemote whether the local log ends below the remote log, or has other records
 ///   at its offsets
+/// @param uncleanEpoch the last leader epoch that began with an unclean election, or 0
 /// @param durableEndOffset the end of the records on this node's stable storage, exclusive
 /// @param logEndOffset the end of the log, exclusive
 /// @param isInSyncFollower whether this is a follower that is in the ISR and has an accepted
@@ -38,7 +39,7 @@ public record ReplicaStateSnapshot(
         long lastStableOffset,
         long deletedEndOffset,
         RemoteLogState remote,
-        boolean divergesFromRemote,
+        boolean divergesFromRemote, int uncleanEpoch,
         long durableEndOffset,
         long logEndOffset,
         boolean isInSyncFollower,

@@ -467,7 +467,7 @@ public final class LocalPartition implements Partition {
                 new TierStatus(
                         view.role().leaderEpoch(),
                         view.remote(),
-                        view.divergesFromRemote(),
+                        view.divergesFromRemote(), view.uncleanEpoch(),
                         localStartOffset,
                         view.deletedEndOffset(),
                         reader.lastStableOffset(view),

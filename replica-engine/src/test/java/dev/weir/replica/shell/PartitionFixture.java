@@ -62,7 +62,7 @@ public final class PartitionFixture {
     final List<String> released = new ArrayList<>();
     Executor firstAppends = Runnable::run;
     Executor readers = Runnable::run;
-    RemoteReader remote = RemoteReader.NONE;
+    RemoteReader remote = RemoteReader.NONE; boolean isStartOffsetKnown = true;
     long nowNs;
     long wallMs = TestBatches.WALL_MS;
     boolean isClockReliable = true;
@@ -96,7 +96,9 @@ public final class PartitionFixture {
                                 none.onBytesHeld(),
                                 none.producerBudget(),
                                 new KeyHashMemory(128 << 10),
-                                request -> remote.read(request)),
+                                new RemoteReader() { @Override public Result read(Request request) { return remote.read(request); }
+
+@Override public boolean isStartOffsetKnown(TopicIdPartition id, int leaderEpoch) { return isStartOffsetKnown; } }),
                         failures::add,
                         () -> {},
                         new Clocks(Clock.of(() -> nowNs, () -> wallMs))

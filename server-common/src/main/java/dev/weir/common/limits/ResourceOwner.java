@@ -11,7 +11,7 @@ package dev.weir.common.limits;
 ///
 /// @param name the user name or IP address; empty for [#SYSTEM] and [#UNKNOWN]
 /// @param clientId the client id, truncated to [#MAX_CLIENT_ID_LENGTH] characters; empty unless
-///   `kind` is [Kind#ADDRESS]
+///   `kind` is [Kind#ADDRESS], or it names one of the owner's queues in a thread pool
 public record ResourceOwner(Kind kind, String name, String clientId)
         implements Comparable<ResourceOwner> {
 

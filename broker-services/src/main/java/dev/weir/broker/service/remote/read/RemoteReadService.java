@@ -33,15 +33,18 @@ public final class RemoteReadService implements RemoteReader, AutoCloseable {
     private final RemoteStorage storage;
     private final Supplier<ConfigResolver> configs;
     private final RemoteReadBudgets budgets;
-    private final Scheduler timers;
+    private final Scheduler timers; private final StartOffsetCheck startOffsets;
     private volatile @Nullable RemoteLogReader reader;
 
-    /// @param configs returns this node's settings in the newest image
+    /// Answers [RemoteReader#isStartOffsetKnown].
+@FunctionalInterface public interface StartOffsetCheck { boolean isKnown(TopicIdPartition partition, int leaderEpoch); }
+
+/// @param configs returns this node's settings in the newest image
     public RemoteReadService(
             RemoteStorage storage,
             Supplier<ConfigResolver> configs,
             RemoteReadBudgets budgets,
-            Scheduler timers) {
+            Scheduler timers, StartOffsetCheck startOffsets) { this.startOffsets = startOffsets;
         this.storage = storage;
         this.configs = configs;
         this.budgets = budgets;
@@ -53,7 +56,11 @@ public final class RemoteReadService implements RemoteReader, AutoCloseable {
         return reader().read(request);
     }
 
-    private synchronized RemoteLogReader reader() {
+
+
+    @Override public boolean isStartOffsetKnown(TopicIdPartition partition, int leaderEpoch) { return startOffsets.isKnown(partition, leaderEpoch); }
+
+private synchronized RemoteLogReader reader() {
         var current = reader;
         if (current == null) {
             current = new RemoteLogReader(new Environment(), budgets, Clock.SYSTEM, timers);

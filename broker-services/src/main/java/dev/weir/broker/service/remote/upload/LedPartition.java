@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.service.remote.upload;
 
+import dev.weir.broker.service.remote.UploadLane;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.common.limits.ResourceOwner;
 import dev.weir.metadata.controller.core.RemoteLogCommit;
@@ -40,7 +41,10 @@ final class LedPartition {
     /// The replica applies a commit shortly after the image has it.
     private static final long APPLY_POLL_MS = 50;
 
-    /// The result of [#check].
+    /// A replica may take this long to open its log and to become the leader.
+private static final long MAX_OPENING_MS = 2 * 60_000;
+
+/// The result of [#check].
     ///
     /// @param nextCheckMs the monotonic time by which the partition must be checked again
     record Check(
@@ -54,15 +58,15 @@ final class LedPartition {
 
     private final TopicIdPartition id;
     private final int leaderEpoch;
-    private final ResourceOwner owner;
+    private final HeartbeatPoller heartbeat;
     private final UploadDependencies node;
     private final CopyRateLimiter rate;
-    private final Runnable onJobEnded;
+    private final JobSlot jobs;
     private final UploadProgress progress = new UploadProgress();
 
     private @Nullable RemoteLogWriter writer;
     private boolean hasRequestedOpen;
-    private volatile boolean isBusy;
+    private OptionalLong unobservedSinceMs = OptionalLong.empty(); private volatile boolean isStartOffsetKnown;
     private volatile boolean isClosed;
     private volatile OptionalLong jobStartMs = OptionalLong.empty();
     private volatile long lastTurnMs = Long.MIN_VALUE;
@@ -73,14 +77,13 @@ final class LedPartition {
             int leaderEpoch,
             ResourceOwner owner,
             UploadDependencies node,
-            CopyRateLimiter rate,
-            Runnable onJobEnded) {
+            CopyRateLimiter rate, HeartbeatPoller heartbeat, Runnable onJobEnded) {
         this.id = id;
         this.leaderEpoch = leaderEpoch;
-        this.owner = owner;
+        this.heartbeat = heartbeat;
         this.node = node;
         this.rate = rate;
-        this.onJobEnded = onJobEnded;
+        jobs = new JobSlot(lane -> node.storage().uploadExecutor(owner, lane), onJobEnded);
     }
 
     int leaderEpoch() {
@@ -96,18 +99,36 @@ final class LedPartition {
         isClosed = true;
     }
 
-    /// Starts the job that is due, if none is running.
-    Check check() {
-        var seen = observe().orElse(null);
-        if (seen == null) {
-            openLog();
-            return new Check(
-                    PartitionReport.NONE,
-                    TierSizes.ZERO,
-                    Optional.empty(),
-                    node.clock().monotonicMs() + POLL_MS);
-        }
-        var facts = seen.facts();
+    /// Returns whether the store is known to have no records below the log start offset that the metadata
+/// has lost. Thread-safe.
+boolean isStartOffsetKnown() { return isStartOffsetKnown; }
+
+/// Starts the job that is due, if none is running. A failure affects only this partition.
+Check check() {
+try { return observe().map(this::check).orElseGet(this::awaitReplica); }
+catch (RuntimeException e) {
+LOG.atError().addKeyValue("partition", id).setCause(e).log("Failed to check the remote log because of an internal error");
+return withoutFacts(Optional.of("an internal error occurred; see the node's log")); } }
+
+private Check awaitReplica() {
+long nowMs = node.clock().monotonicMs();
+long sinceMs = unobservedSinceMs.orElse(nowMs);
+unobservedSinceMs = OptionalLong.of(sinceMs);
+openLog();
+return withoutFacts(nowMs - sinceMs < MAX_OPENING_MS ? Optional.empty() : Optional.of("the leader's log is not open, or lacks the disk space to restart at the end of the remote log")); }
+
+private Check withoutFacts(Optional<String> stuck) {
+var topics = node.metadata().image().topics();
+var name = topics.topic(id.topicId()).map(topic -> topic.name() + "-" + id.partition()).orElseGet(id::toString);
+long remoteBytes = topics.partition(id).map(state -> state.remoteLog().sizeBytes()).orElse(0L);
+return new Check(new PartitionReport(name, stuck, Optional.empty(), Optional.empty(), Optional.empty()), new TierSizes(0, remoteBytes, 0), Optional.empty(), node.clock().monotonicMs() + POLL_MS); }
+
+private UploadLane lane(RemoteLogFacts facts) {
+if (!isStartOffsetKnown) { return UploadLane.START_OFFSET; }
+return facts.backlogBytes() >= node.limits().objectBytes() ? UploadLane.BACKLOG : UploadLane.ROUTINE; }
+
+private Check check(Observation seen) { unobservedSinceMs = OptionalLong.empty();
+var facts = seen.facts();
         if (writer == null) {
             writer =
                     new RemoteLogWriter(
@@ -118,10 +139,9 @@ final class LedPartition {
                             facts);
         }
         var current = writer;
-        if (!isBusy && seen.isCurrent() && current.hasJob(facts)) {
-            isBusy = true;
-            node.storage().uploadExecutor(owner).execute(() -> runJob(current));
-        }
+        if (facts.explainsLocalStart() || current.status().isVerified()) { isStartOffsetKnown = true; }
+if (!jobs.isBusy() && seen.isCurrent() && current.hasJob(facts)) { jobs.set(() -> runJob(current)); }
+jobs.join(lane(facts));
         long nowMs = facts.nowMs();
         long version = facts.remote().version();
         var commit =
@@ -141,7 +161,7 @@ final class LedPartition {
         long nextMs = current.nextCheckMs(facts);
         if (!seen.isCurrent()) {
             nextMs = nowMs + APPLY_POLL_MS;
-        } else if (isBusy || isWaiting || commit.isPresent()) {
+        } else if (jobs.isBusy() || isWaiting || commit.isPresent()) {
             // Partitions that wait for the rate limit are checked together, so that they take
             // turns.
             nextMs = Math.min(nextMs, (Math.floorDiv(nowMs, POLL_MS) + 1) * POLL_MS);
@@ -224,8 +244,7 @@ final class LedPartition {
                     .log("Failed to update the remote log because of an internal error");
         } finally {
             jobStartMs = OptionalLong.empty();
-            isBusy = false;
-            onJobEnded.run();
+            
         }
     }
 
@@ -235,13 +254,12 @@ final class LedPartition {
         if (!seen.facts().isThrottled()) {
             lastTurnMs = startMs;
         }
-        var log =
+        try (var log =
                 new ReplicaLocalLog(
                         seen.replica(),
                         seen.status(),
-                        node.memory(),
+                        node.memory(), node.heap(),
                         rate,
-                        () -> isClosed || node.clock().monotonicMs() - startMs >= TURN_MS);
-        return current.runNextJob(seen.facts(), node.storage().store(), log);
+                        () -> isClosed || node.clock().monotonicMs() - startMs >= TURN_MS)) { return current.runNextJob(seen.facts(), node.storage().store(), log, heartbeat::findOtherCluster); }
     }
 }

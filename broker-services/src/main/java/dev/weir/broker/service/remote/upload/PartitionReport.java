@@ -20,9 +20,7 @@ record PartitionReport(
         Optional<String> cleanupError,
         Optional<LostOffsets> lost) {
 
-    static final PartitionReport NONE =
-            new PartitionReport(
-                    "", Optional.empty(), Optional.empty(), Optional.empty(), Optional.empty());
+    
 
     /// Stores fail single requests routinely, and a deposed leader briefly sees a conflict.
     private static final long MIN_FAILURE_MS = 5_000;

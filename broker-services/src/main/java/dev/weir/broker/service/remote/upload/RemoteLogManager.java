@@ -58,7 +58,7 @@ final class RemoteLogManager implements ImageListener {
     private final Scheduler scheduler;
     private final CopyRateLimiter rate;
     private final CommitSender commits;
-    private final TombstonePurger purger;
+    private final TombstonePurger purger; private final HeartbeatPoller heartbeat;
     private final DiskFillEstimator disks;
 
     private final Set<TopicIdPartition> changed = ConcurrentHashMap.newKeySet();
@@ -72,7 +72,7 @@ final class RemoteLogManager implements ImageListener {
     private TierSizes totalSizes = TierSizes.ZERO;
     private volatile TierSizes publishedSizes = TierSizes.ZERO;
     private volatile List<NodeProblem> problems = List.of();
-    private long nextTickMs = Long.MIN_VALUE;
+    private boolean hasTieredTopics; private long nextTickMs = Long.MIN_VALUE;
     private @Nullable Future<?> timer;
 
     RemoteLogManager(UploadDependencies node, Scheduler scheduler) {
@@ -80,7 +80,7 @@ final class RemoteLogManager implements ImageListener {
         this.scheduler = scheduler;
         rate = new CopyRateLimiter(node.clock());
         commits = new CommitSender(node.nodeId(), node.metadata().gateway());
-        purger = new TombstonePurger(node);
+        heartbeat = new HeartbeatPoller(node); purger = new TombstonePurger(node, heartbeat);
         var threads = new NamedThreadFactory("remote-disk-space");
         disks =
                 new DiskFillEstimator(
@@ -109,7 +109,11 @@ final class RemoteLogManager implements ImageListener {
         }
     }
 
-    List<NodeProblem> problems() {
+    /// See [LedPartition#isStartOffsetKnown].
+boolean isStartOffsetKnown(TopicIdPartition id, int leaderEpoch) { var entry = entries.get(id);
+return entry != null && entry.partition().leaderEpoch() == leaderEpoch && entry.partition().isStartOffsetKnown(); }
+
+List<NodeProblem> problems() {
         return problems;
     }
 
@@ -205,10 +209,9 @@ final class RemoteLogManager implements ImageListener {
                             diskTrend(nowMs),
                             purger.check());
         }
-        if (entries.isEmpty()) {
-            return isTick && node.metadata().image().topics().tombstones().isEmpty()
-                    ? Long.MAX_VALUE
-                    : nextTickMs;
+        boolean hasTombstones = !node.metadata().image().topics().tombstones().isEmpty();
+long heartbeatMs = hasTieredTopics || hasTombstones ? heartbeat.check(nowMs) : Long.MAX_VALUE;
+if (entries.isEmpty()) { return isTick && !hasTombstones ? heartbeatMs : nextTickMs;
         }
         return Math.min(
                 Math.min(nextTickMs, commits.send(nowMs)), byDeadline.getFirst().nextCheckMs());
@@ -226,10 +229,10 @@ final class RemoteLogManager implements ImageListener {
     private void scan() {
         var configs = node.configs();
         rate.setRate(configs.forBroker(TieringConfigKeys.COPY_BYTES_PER_SECOND).number());
-        changed.addAll(entries.keySet());
+        changed.addAll(entries.keySet()); hasTieredTopics = false;
         for (var topic : configs.image().topics().all()) {
             if (TopicTieringConfig.isEnabled(configs.configs(), topic.topicId())) {
-                IntStream.range(0, topic.partitions().size())
+                hasTieredTopics = true; IntStream.range(0, topic.partitions().size())
                         .forEach(
                                 index -> changed.add(new TopicIdPartition(topic.topicId(), index)));
             }
@@ -265,9 +268,7 @@ final class RemoteLogManager implements ImageListener {
                                     id,
                                     state.leaderEpoch(),
                                     owner,
-                                    node,
-                                    rate,
-                                    () -> onChanged(id)),
+                                    node, rate, heartbeat, () -> onChanged(id)),
                             TierSizes.ZERO,
                             Long.MIN_VALUE));
         }

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.service.remote.upload;
 
+import dev.weir.common.TopicIdPartition;
+import dev.weir.metadata.config.TopicTieringConfig;
 import dev.weir.broker.foundation.problem.core.HealthCode;
 import dev.weir.broker.foundation.problem.core.NodeProblem;
 import dev.weir.mailbox.NamedThreadFactory;
@@ -37,6 +39,9 @@ public final class RemoteLogService implements ImageListener, AutoCloseable {
                     new ThreadPoolExecutor.DiscardPolicy());
     private volatile @Nullable RemoteLogManager manager;
 
+/// False until the first image has arrived.
+private volatile boolean hasNoStore;
+
     public RemoteLogService(UploadDependencies node) {
         this.node = node;
         thread.setRemoveOnCancelPolicy(true);
@@ -48,7 +53,7 @@ public final class RemoteLogService implements ImageListener, AutoCloseable {
         if (current == null && RemoteStorageConfig.of(image.configs()).isPresent()) {
             current = new RemoteLogManager(node, Scheduler.of(thread));
             manager = current;
-        }
+        } hasNoStore = current == null;
         if (current != null) {
             current.onSnapshot(image);
         }
@@ -72,7 +77,13 @@ public final class RemoteLogService implements ImageListener, AutoCloseable {
                 : current.problems().stream().filter(each -> each.code() == code).findFirst();
     }
 
-    /// Returns the totals of the tiered partitions that this node leads.
+    /// See [dev.weir.replica.RemoteReader#isStartOffsetKnown].
+public boolean isStartOffsetKnown(TopicIdPartition id, int leaderEpoch) {
+if (hasNoStore) { return true; }
+var current = manager;
+return (current != null && current.isStartOffsetKnown(id, leaderEpoch)) || !TopicTieringConfig.isEnabled(node.metadata().image().configs(), id.topicId()); }
+
+/// Returns the totals of the tiered partitions that this node leads.
     public TierSizes sizes() {
         var current = manager;
         return current == null ? TierSizes.ZERO : current.sizes();

@@ -72,7 +72,7 @@ public final class ReplicaFacts {
                 status.deletedEndOffset(),
                 status.lastStableOffset(),
                 status.logEndOffset(),
-                status.divergesFromRemote(),
+                status.divergesFromRemote(), status.uncleanEpoch(),
                 segments);
     }
 }

@@ -24,31 +24,33 @@ import java.util.function.BooleanSupplier;
 ///
 /// The batches are copied to native memory, so a slow store holds neither read buffers nor deleted
 /// segments. Not thread-safe; blocks.
-final class ReplicaLocalLog implements LocalLog {
+final class ReplicaLocalLog implements LocalLog, AutoCloseable {
+
+/// The heap for a page, and for a listing with the response from which it is parsed.
+private static final long JOB_HEAP_BYTES = 2 << 20;
 
     private static final long READ_TIMEOUT_MS = 60_000;
 
     private final Partition replica;
     private final TierStatus status;
-    private final MemoryBudget memory;
+    private final MemoryBudget memory; private final MemoryBudget heap;
     private final CopyRateLimiter rate;
     private final BooleanSupplier isTurnOver;
 
     private @Nullable Arena arena;
     private long chargedBytes;
-    private long usedBytes;
+    private long usedBytes; private long heapBytes;
 
     ReplicaLocalLog(
             Partition replica,
             TierStatus status,
-            MemoryBudget memory,
-            CopyRateLimiter rate,
+            MemoryBudget memory, MemoryBudget heap, CopyRateLimiter rate,
             BooleanSupplier isTurnOver) {
         this.replica = replica;
         this.status = status;
         this.memory = memory;
         this.rate = rate;
-        this.isTurnOver = isTurnOver;
+        this.isTurnOver = isTurnOver; this.heap = heap; chargeHeap(JOB_HEAP_BYTES);
     }
 
     @Override
@@ -167,4 +169,8 @@ final class ReplicaLocalLog implements LocalLog {
     public boolean shouldYield() {
         return rate.delayMs() > 0 || isTurnOver.getAsBoolean();
     }
+
+@Override public void chargeHeap(long bytes) { heap.charge(bytes); heapBytes += bytes; }
+
+@Override public void close() { heap.release(heapBytes); }
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.service.remote.upload;
 
+import java.util.Set;
 import dev.weir.common.limits.ResourceOwner;
 import dev.weir.metadata.config.RemoteStorageConfig;
 import dev.weir.metadata.config.TopicTieringConfig;
@@ -19,7 +20,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
 
 /// On the active controller's node, starts the delay of each tombstone, deletes its objects after
 /// the delay, and then removes it. All steps can be repeated, so two nodes may overlap.
@@ -33,13 +34,20 @@ final class TombstonePurger {
     /// A large topic then lets the other tombstones have a turn.
     private static final long TURN_MS = 5 * 60_000;
 
-    private final UploadDependencies node;
+    /// An upload that was in progress can write objects for this long, so its tombstone must remain.
+private static final long LATE_UPLOAD_MS = 10 * 60_000;
+
+private final UploadDependencies node; private final HeartbeatPoller heartbeat;
+
+/// The tombstones without objects that wait for late uploads.
+private final Set<RemoteLogTombstone> emptied = ConcurrentHashMap.newKeySet();
+
     private final Map<RemoteLogTombstone, JobFailure> failures = new ConcurrentHashMap<>();
     private CompletableFuture<?> starting = CompletableFuture.completedFuture(true);
     private CompletableFuture<?> purging = CompletableFuture.completedFuture(true);
     private volatile boolean isClosed;
 
-    TombstonePurger(UploadDependencies node) {
+    TombstonePurger(UploadDependencies node, HeartbeatPoller heartbeat) { this.heartbeat = heartbeat;
         this.node = node;
     }
 
@@ -47,7 +55,7 @@ final class TombstonePurger {
     Optional<String> check() {
         var tombstones = node.metadata().image().topics().tombstones().values();
         if (tombstones.isEmpty() || !node.metadata().status().isActiveController()) {
-            failures.clear();
+            failures.clear(); emptied.clear();
             return Optional.empty();
         }
         long nowMs = node.clock().monotonicMs();
@@ -59,14 +67,13 @@ final class TombstonePurger {
         if (!added.isEmpty() && starting.isDone() && node.clock().mayExpire().getAsBoolean()) {
             starting = submit(new RemoteLogCommand.StartDeleteDelay(added, node.clock().wallMs()));
         }
-        failures.keySet().removeIf(each -> !isDue(each));
+        failures.keySet().removeIf(each -> !isDue(each)); emptied.removeIf(each -> !isDue(each) || haveUploadsEnded(each));
         if (purging.isDone()) {
             var due =
                     tombstones.stream()
                             .filter(
                                     each ->
-                                            isDue(each)
-                                                    && failureOf(each)
+                                            isDue(each) && !emptied.contains(each) && failureOf(each)
                                                                     .map(JobFailure::retryMs)
                                                                     .orElse(nowMs)
                                                             <= nowMs)
@@ -113,11 +120,13 @@ final class TombstonePurger {
                 && node.clock().mayExpire().getAsBoolean();
     }
 
-    private void purge(RemoteLogTombstone tombstone) {
+    private boolean haveUploadsEnded(RemoteLogTombstone tombstone) { return node.clock().wallMs() - tombstone.delayStartMs() >= LATE_UPLOAD_MS; }
+
+private void purge(RemoteLogTombstone tombstone) {
         if (!isDue(tombstone)) {
             return;
         }
-        long endMs = node.clock().monotonicMs() + TURN_MS;
+        boolean isFinal = haveUploadsEnded(tombstone);
         try {
             if (TopicTieringConfig.isEnabled(
                     node.metadata().image().configs(), tombstone.topicId())) {
@@ -133,12 +142,12 @@ final class TombstonePurger {
                             tombstone.topicId(),
                             tombstone.maxVersion(),
                             tombstone.delayStartMs());
-            var isFirst = new AtomicBoolean(true);
-            switch (purge.run(
-                    () ->
-                            isDue(tombstone)
-                                    && (isFirst.getAndSet(false)
-                                            || node.clock().monotonicMs() < endMs))) {
+            var otherCluster = heartbeat.findOtherCluster();
+if (otherCluster.isPresent()) { onFailure(tombstone, otherCluster.get()); return; }
+// The turn begins with the first deletion, because checking many partitions can take longer.
+var endMs = new AtomicLong(Long.MAX_VALUE);
+switch (purge.run(() -> { long nowMs = node.clock().monotonicMs(); return isDue(tombstone) && nowMs < endMs.accumulateAndGet(nowMs + TURN_MS, Math::min); })) {
+case TopicPurge.Outcome.Done _ when !isFinal -> { failures.remove(tombstone); emptied.add(tombstone); }
                 case TopicPurge.Outcome.Done _ -> {
                     LOG.info(
                             "Deleted the objects of the formerly tiered topic {}",
