@@ -21,6 +21,8 @@ final class DeferredRemoteReader implements RemoteReader {
         return delegate.read(request);
     }
 
-
-@Override public boolean isStartOffsetKnown(TopicIdPartition partition, int leaderEpoch) { return delegate.isStartOffsetKnown(partition, leaderEpoch); }
+    @Override
+    public boolean isStartOffsetKnown(TopicIdPartition partition, int leaderEpoch) {
+        return delegate.isStartOffsetKnown(partition, leaderEpoch);
+    }
 }

@@ -292,7 +292,7 @@ public final class ServiceWiring implements AutoCloseable {
         var produce = wireProduce(producerIds);
 
         var fetch = wireFetch();
-remoteLogs = UploadWiring.create(dependencies);
+        remoteLogs = UploadWiring.create(dependencies);
         remoteReads = wireRemoteReads();
 
         var metadataPeers = new MetadataPeers(peers);
@@ -314,7 +314,6 @@ remoteLogs = UploadWiring.create(dependencies);
         var reassignments = wireReassignments(submitter, clusterStatus.incidents());
         wireAdmin(submitter, clusterStatus.statusService(), reassignments);
 
-        
         subscribe(remoteLogs);
         var recentlyFenced = new RecentlyFencedNodes(Clock.SYSTEM);
         subscribe(recentlyFenced);
@@ -387,7 +386,8 @@ remoteLogs = UploadWiring.create(dependencies);
                         node.remoteStorage(),
                         () -> configs.resolver(dependencies.metadata().image()),
                         budgets.remoteReads(),
-                        timers, remoteLogs::isStartOffsetKnown);
+                        timers,
+                        remoteLogs::isStartOffsetKnown);
         node.problems().addSource(reads::problem);
         metrics.gauge(
                 NodeMetric.REMOTE_CACHE_BYTES,

@@ -29,7 +29,8 @@ final class UploadWiring {
                                 data.partitions(),
                                 List.copyOf(data.paths().values()),
                                 node.remoteStorage(),
-                                node.budgets().uploads(), node.budgets().uploadJobs(),
+                                node.budgets().uploads(),
+                                node.budgets().uploadJobs(),
                                 Clocks.SYSTEM.withExpiryGuard(data.clock()::mayExpire)));
         for (var code : RemoteLogService.HEALTH_CODES) {
             node.problems().addSource(() -> service.problem(code));

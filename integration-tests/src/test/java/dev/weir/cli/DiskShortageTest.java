@@ -116,21 +116,28 @@ class DiskShortageTest {
                 .until(() -> Files.size(metadataDir(1).resolve(Ballast.FILE)) == 16 << 20);
     }
 
-    @Test void fullNodeUploadsItsBacklogAndFreesItsSegments() throws IOException {
-start(1);
-var bucket = directory.resolve("bucket");
-operator.run("cluster config --config remote.storage.url=file://" + bucket).succeeded();
-Files.move(bucket, directory.resolve("hidden"));
-createWithRecords("tiered");
-operator.run("topic alter tiered --config remote.storage.enable=true --config local.retention.ms=1").succeeded();
-awaitSegments(1); fillAll(Resource.BYTES);
-CliRunResult.await(() -> operator.run("cluster health"), out -> out.contains("DISK_FULL"));
+    @Test
+    void fullNodeUploadsItsBacklogAndFreesItsSegments() throws IOException {
+        start(1);
+        var bucket = directory.resolve("bucket");
+        operator.run("cluster config --config remote.storage.url=file://" + bucket).succeeded();
+        Files.move(bucket, directory.resolve("hidden"));
+        createWithRecords("tiered");
+        operator.run(
+                        "topic alter tiered --config remote.storage.enable=true --config"
+                                + " local.retention.ms=1")
+                .succeeded();
+        awaitSegments(1);
+        fillAll(Resource.BYTES);
+        CliRunResult.await(() -> operator.run("cluster health"), out -> out.contains("DISK_FULL"));
 
-Files.move(directory.resolve("hidden"), bucket);
+        Files.move(directory.resolve("hidden"), bucket);
 
-awaitSegments(0); assertReadable("tiered"); }
+        awaitSegments(0);
+        assertReadable("tiered");
+    }
 
-@Test
+    @Test
     void voterWithoutSpaceForItsLogObservesAndThenVotesAgain() throws IOException {
         start(3);
         createWithRecords("deleted");
@@ -301,7 +308,8 @@ awaitSegments(0); assertReadable("tiered"); }
             var mount = Files.createDirectories(operator.dataDir(id));
             ShellCommand.run(
                     "mount", "-t", "tmpfs", "-o", "size=160m,nr_inodes=600", "none", mount + "");
-            mounts.add(mount); operator.set(id, "remote.storage.file.enable", "true");
+            mounts.add(mount);
+            operator.set(id, "remote.storage.file.enable", "true");
             operator.set(id, "log.retention.check.interval.ms", "100");
         }
         cluster.start(nodes == 1 ? new int[] {1} : new int[] {1, 2, 3});

@@ -84,9 +84,10 @@ public interface RemoteReader {
     /// Reads from memory, or starts the next download that the request needs.
     Result read(Request request);
 
-
-/// Returns whether an empty remote log proves that the offsets below the local log have expired. In
-/// a tiered topic, it does only once the leader has looked for uploads that a rollback of the metadata
-/// has lost.
-default boolean isStartOffsetKnown(TopicIdPartition partition, int leaderEpoch) { return true; }
+    /// Returns whether an empty remote log proves that the offsets below the local log have
+    /// expired. In a tiered topic, it does only once the leader has looked for uploads that a
+    /// rollback of the metadata has lost.
+    default boolean isStartOffsetKnown(TopicIdPartition partition, int leaderEpoch) {
+        return true;
+    }
 }

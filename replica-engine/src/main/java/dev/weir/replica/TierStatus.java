@@ -21,7 +21,8 @@ import java.util.List;
 public record TierStatus(
         int leaderEpoch,
         RemoteLogState remote,
-        boolean divergesFromRemote, int uncleanEpoch,
+        boolean divergesFromRemote,
+        int uncleanEpoch,
         long localStartOffset,
         long deletedEndOffset,
         long lastStableOffset,

@@ -211,8 +211,9 @@ final class TieringChecker {
 
     /// Records that the metadata returns to an earlier image.
     ///
-    /// After an unclean election, a single lost version looks like an upload that was never committed, so its records count as
-    /// not uploaded. After more versions, the bucket must keep all records.
+    /// After an unclean election, a single lost version looks like an upload that was never
+    /// committed, so its records count as not uploaded. After more versions, the bucket must keep
+    /// all records.
     void onRollback(ClusterImage image, boolean losesDisks) {
         ledger.expire(config, cluster.wallMs());
         var lost = state.remoteLog();
@@ -240,8 +241,8 @@ final class TieringChecker {
     /// Deletes the manifests above the committed version, as an operator does after copying their
     /// records to another topic. Returns whether there was one.
     boolean discardNewerManifests() {
-// The finding can also name a manifest whose version an empty state has taken.
-long lastKept = state.remoteLog().version() - (state.remoteLog().isEmpty() ? 1 : 0);
+        // The finding can also name a manifest whose version an empty state has taken.
+        long lastKept = state.remoteLog().version() - (state.remoteLog().isEmpty() ? 1 : 0);
         var copied = bucket.values();
         ledger.entries().forEach(entry -> entry.isRemovable |= copied.contains(entry.value));
         return bucket.objects()

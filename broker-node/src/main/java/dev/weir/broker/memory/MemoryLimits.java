@@ -313,7 +313,8 @@ public record MemoryLimits(long heapBytes, long unitBytes) {
                         heap.addOptional("remote-indexes", heapBytes / REMOTE_INDEXES_DIVISOR),
                         heap.addLowPriority("remote-read-queue", heapBytes / REMOTE_QUEUE_DIVISOR)),
                 heap.addOptional("slow-produce-requests", limitForShare(4 * unitBytes)),
-                direct.add("remote-uploads", heapBytes / UPLOADS_DIVISOR), heap.add("remote-upload-jobs", heapBytes / UPLOADS_DIVISOR),
+                direct.add("remote-uploads", heapBytes / UPLOADS_DIVISOR),
+                heap.add("remote-upload-jobs", heapBytes / UPLOADS_DIVISOR),
                 new GrpcReceiveBudgets(
                         direct.add("receive-buffers", heapBytes / RECEIVE_BUFFERS_DIVISOR),
                         direct.addOptional("grpc-windows", heapBytes / GRPC_BUFFERS_DIVISOR),

@@ -92,7 +92,8 @@ final class TieredTopicFinder implements AutoCloseable {
     /// Describes the topics below a `remote.storage.url` as if they were a backup.
     ///
     /// @param named that URL, optionally followed by the formation id of one cluster
-    /// @param liveIds the topics of the target cluster, which need no restore
+    /// @param liveIds the topics of the target cluster, which are restored only if they are named
+    ///   with their id
     /// @return empty if no cluster has objects there
     /// @throws BackupException unless exactly one cluster has a selected topic
     Optional<BackupManifest> findWithoutBackup(
@@ -118,8 +119,11 @@ final class TieredTopicFinder implements AutoCloseable {
         var manifest = BackupManifest.empty("");
         for (var id : formationIds) {
             var candidate = new SourceBucket(location, opened, id, retrier);
-            var found = candidate.topics(topicId -> !liveIds.contains(topicId), listener);
-            var versions = versionsOf(found, new HashSet<>(), _ -> true);
+            var found =
+                    candidate.topics(
+                            topicId -> !liveIds.contains(topicId) || isNamedById(topicId, filter),
+                            listener);
+            var versions = versionsOf(found, new HashSet<>(), each -> !liveIds.contains(each.id()));
             if (versions.stream().anyMatch(each -> filter.test(each.label()))) {
                 choices.add(
                         "%s (last upload: %s)"
@@ -132,7 +136,7 @@ final class TieredTopicFinder implements AutoCloseable {
         }
         if (choices.isEmpty()) {
             throw new BackupException(
-                    "%s holds no backup, and no deleted or lost tiered topic that matches: check the names; the objects of a deleted topic are kept only for remote.log.delete.delay.ms"
+                    "%s holds no backup, and no deleted or lost tiered topic that matches: check the names; the objects of a deleted topic are kept only for remote.log.delete.delay.ms, and an existing topic must be named as NAME@ID, with the first 8 digits of its id"
                             .formatted(named.url()));
         }
         if (choices.size() > 1) {
@@ -141,6 +145,11 @@ final class TieredTopicFinder implements AutoCloseable {
                             .formatted(named.url(), String.join(", ", choices)));
         }
         return Optional.of(manifest);
+    }
+
+    private static boolean isNamedById(String topicId, TopicFilter filter) {
+        return filter.included().stream()
+                .anyMatch(label -> label.endsWith("@" + topicId.substring(0, 8)));
     }
 
     private static StoreLocation parentOf(StoreLocation location) {

@@ -77,11 +77,18 @@ class TierAdministrationTest {
             assertThat(tiered.readGrpc("orders", 1)).containsExactly("d");
 
             tiered.cluster.deleteTopic("orders");
-            await("an empty bucket").ignoreExceptions().untilAsserted(() -> { try (var files = Files.walk(directory.resolve("bucket"))) { assertThat(files.filter(Files::isRegularFile)).isEmpty(); } });
-var removeUrl = "cluster config --remove-config remote.storage.url";
-assertThat(run(tiered, removeUrl).err()).contains("at least 10 minutes");
-tiered.configure(Map.of("remote.log.delete.delay.ms", "-1"));
-run(tiered, removeUrl).succeeded();
+            await("an empty bucket")
+                    .ignoreExceptions()
+                    .untilAsserted(
+                            () -> {
+                                try (var files = Files.walk(directory.resolve("bucket"))) {
+                                    assertThat(files.filter(Files::isRegularFile)).isEmpty();
+                                }
+                            });
+            var removeUrl = "cluster config --remove-config remote.storage.url";
+            assertThat(run(tiered, removeUrl).err()).contains("at least 10 minutes");
+            tiered.configure(Map.of("remote.log.delete.delay.ms", "-1"));
+            run(tiered, removeUrl).succeeded();
         }
     }
 

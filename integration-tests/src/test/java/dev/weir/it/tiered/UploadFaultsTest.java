@@ -1,10 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.it.tiered;
 
-import dev.weir.cli.CliRunResult;
-import java.util.UUID;
-import dev.weir.remote.format.HeartbeatObject;
-import dev.weir.common.timeline.TimelinePosition;
 import static dev.weir.testkit.Await.await;
 
 import static org.assertj.core.api.Assertions.assertThat;
@@ -12,9 +8,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import dev.weir.broker.foundation.problem.core.HealthCode;
+import dev.weir.cli.CliRunResult;
 import dev.weir.client.ConfigResource;
 import dev.weir.client.NewTopic;
 import dev.weir.client.StartPosition;
+import dev.weir.common.timeline.TimelinePosition;
+import dev.weir.remote.format.HeartbeatObject;
 import dev.weir.remote.store.ObjectStore;
 import dev.weir.remote.store.S3FaultProxy;
 import dev.weir.remote.store.S3FaultProxy.Action;
@@ -45,6 +44,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 
 /// Tests uploads, retention and the deletion of objects on real nodes, while the store fails.
@@ -220,9 +220,16 @@ class UploadFaultsTest {
                     .contains("orders-0", "newer manifest");
             assertThat(keys(store, "")).isEqualTo(before);
 
-            CliRunResult.of("backup restore file://%s --topic orders --as orders-bucket --bootstrap %s".formatted(directory.resolve("bucket"), tiered.cluster.bootstrap())).succeeded();
-var manifests = before.getFirst().split("/", -1)[1] + "/0/manifest/";
-keys(store, manifests).forEach(store::delete);
+            var topicId = before.getFirst().split("/", -1)[1];
+            CliRunResult.of(
+                            "backup restore file://%s --topic orders@%.8s --as orders-bucket --bootstrap %s"
+                                    .formatted(
+                                            directory.resolve("bucket"),
+                                            topicId,
+                                            tiered.cluster.bootstrap()))
+                    .succeeded();
+            var manifests = topicId + "/0/manifest/";
+            keys(store, manifests).forEach(store::delete);
             tiered.client
                     .admin()
                     .deleteRecords(
@@ -231,48 +238,75 @@ keys(store, manifests).forEach(store::delete);
                                     StartPosition.at(1)));
             await("an upload").until(() -> !keys(store, manifests).isEmpty());
             await("no findings").until(() -> node.node().problems().current().isEmpty());
-            assertThat(tiered.readGrpc(TOPIC, 1)).containsExactly("other"); assertThat(tiered.readKafka("orders-bucket", 3)).containsExactly("a", "b", "c");
+            assertThat(tiered.readGrpc(TOPIC, 1)).containsExactly("other");
+            assertThat(tiered.readKafka("orders-bucket", 3)).containsExactly("a", "b", "c");
         }
     }
 
-    @Test void quorumRecoveryLosesNoUploadAndResetsNoConsumer() throws Exception {
-try (var tiered = TieredCluster.onDirectory(directory, 1)) {
-var node = tiered.cluster.member(1);
-var metadata = node.config().metadataDir();
-var bucket = directory.resolve("bucket").toFile(); var hidden = directory.resolve("hidden").toFile();
-tiered.createTopic(TOPIC, 1);
-node.restart(() -> copy(metadata, directory.resolve("snapshot")));
-upload(tiered, "a"); upload(tiered, "b");
-var file = Files.write(directory.resolve("weir.properties"), List.of("node.id=1", "data.dir=" + node.config().dataDir()));
-node.restart(() -> {
-assertThat(metadata.toFile().renameTo(directory.resolve("lost").toFile())).isTrue();
-copy(directory.resolve("snapshot"), metadata);
-CliRunResult.of("recover-quorum --after-rollback --execute --config " + file).succeeded();
-assertThat(bucket.renameTo(hidden)).isTrue(); });
+    @Test
+    void quorumRecoveryLosesNoUploadAndResetsNoConsumer() throws Exception {
+        try (var tiered = TieredCluster.onDirectory(directory, 1)) {
+            var node = tiered.cluster.member(1);
+            var metadata = node.config().metadataDir();
+            var bucket = directory.resolve("bucket").toFile();
+            var hidden = directory.resolve("hidden").toFile();
+            tiered.createTopic(TOPIC, 1);
+            node.restart(() -> copy(metadata, directory.resolve("snapshot")));
+            upload(tiered, "a");
+            upload(tiered, "b");
+            var file =
+                    Files.write(
+                            directory.resolve("weir.properties"),
+                            List.of("node.id=1", "data.dir=" + node.config().dataDir()));
+            node.restart(
+                    () -> {
+                        assertThat(metadata.toFile().renameTo(directory.resolve("lost").toFile()))
+                                .isTrue();
+                        copy(directory.resolve("snapshot"), metadata);
+                        CliRunResult.of(
+                                        "recover-quorum --after-rollback --execute --config "
+                                                + file)
+                                .succeeded();
+                        assertThat(bucket.renameTo(hidden)).isTrue();
+                    });
 
-tiered.produce(TOPIC, List.of("c"));
-try (var consumer = tiered.consumer(List.of(new TopicPartition(TOPIC, 0)), Map.of())) {
-assertThat(consumer.poll(Duration.ofSeconds(3))).isEmpty();
-assertThat(hidden.renameTo(bucket)).isTrue();
-assertThat(TieredCluster.poll(consumer, 3)).containsExactly("a", "b", "c"); }
-tiered.awaitOnlyRemote(TOPIC, 0, 3); } }
+            tiered.produce(TOPIC, List.of("c"));
+            try (var consumer = tiered.consumer(List.of(new TopicPartition(TOPIC, 0)), Map.of())) {
+                assertThat(consumer.poll(Duration.ofSeconds(3))).isEmpty();
+                assertThat(hidden.renameTo(bucket)).isTrue();
+                assertThat(TieredCluster.poll(consumer, 3)).containsExactly("a", "b", "c");
+            }
+            tiered.awaitOnlyRemote(TOPIC, 0, 3);
+        }
+    }
 
-@Test void heartbeatOfAnotherClusterStopsExpiryAndPurges() throws Exception {
-try (var tiered = TieredCluster.onDirectory(directory, 1)) {
-tiered.createTopic(TOPIC, 1); upload(tiered, "a");
-var store = new StoreLocation.Directory(directory.resolve("bucket")).open();
-var formationId = UUID.fromString(store.listDirectories("").getFirst());
-store.put(HeartbeatObject.key(formationId), new HeartbeatObject(new TimelinePosition(formationId, UUID.randomUUID(), 1), System.currentTimeMillis()).encode());
-var before = keys(store, "");
-tiered.cluster.member(1).restart();
+    @Test
+    void heartbeatOfAnotherClusterStopsExpiryAndPurges() throws Exception {
+        try (var tiered = TieredCluster.onDirectory(directory, 1)) {
+            tiered.createTopic(TOPIC, 1);
+            upload(tiered, "a");
+            var store = new StoreLocation.Directory(directory.resolve("bucket")).open();
+            var formationId = UUID.fromString(store.listDirectories("").getFirst());
+            store.put(
+                    HeartbeatObject.key(formationId),
+                    new HeartbeatObject(
+                                    new TimelinePosition(formationId, UUID.randomUUID(), 1),
+                                    System.currentTimeMillis())
+                            .encode());
+            var before = keys(store, "");
+            tiered.cluster.member(1).restart();
 
-configureTopic(tiered, "retention.ms", "1");
-assertThat(awaitProblem(tiered, HealthCode.REMOTE_LOG_CONFLICT)).contains("heartbeat/");
-tiered.configure(Map.of("remote.log.delete.delay.ms", "0")); tiered.cluster.deleteTopic(TOPIC);
-assertThat(awaitProblem(tiered, HealthCode.REMOTE_CLEANUP_STUCK)).contains("heartbeat/");
-assertThat(keys(store, "")).isEqualTo(before); } }
+            configureTopic(tiered, "retention.ms", "1");
+            assertThat(awaitProblem(tiered, HealthCode.REMOTE_LOG_CONFLICT)).contains("heartbeat/");
+            tiered.configure(Map.of("remote.log.delete.delay.ms", "0"));
+            tiered.cluster.deleteTopic(TOPIC);
+            assertThat(awaitProblem(tiered, HealthCode.REMOTE_CLEANUP_STUCK))
+                    .contains("heartbeat/");
+            assertThat(keys(store, "")).isEqualTo(before);
+        }
+    }
 
-@Test
+    @Test
     void corruptBatchIsReportedBeforeItIsSkipped() throws Exception {
         try (var tiered = TieredCluster.onDirectory(directory, 1)) {
             tierCorruptLog(tiered, 1);

@@ -16,8 +16,8 @@ import java.util.stream.Stream;
 ///
 /// Within one history, manifest V exists, and no manifest is above V+1. Anything else proves that
 /// the store has a newer history. A manifest of V+1, or one that a restore has written, is usually
-/// just uncommitted. It is adopted only if it has records that are in neither tier. It is given up only if the log has its
-/// records too, or an unclean election has already given them up.
+/// just uncommitted. It is adopted only if it has records that are in neither tier. It is given up
+/// only if the log has its records too, or an unclean election has already given them up.
 public final class AdoptionRule {
 
     /// A restore writes its objects for a version that is further than this above the target's.
@@ -91,11 +91,30 @@ public final class AdoptionRule {
                                                 && id.version() - version <= RESTORE_DISTANCE)
                         .max(Comparator.naturalOrder());
         if (newest.isPresent()) {
-var verdict = judge(facts, newest.get(), !isIntact || newest.get().version() > version + 1, evidence);
-return verdict instanceof Verdict.Current ? checkDisposable(facts, newest.get(), evidence) : verdict; }
-// A leader can commit an empty state during an outage, without knowing that the version is taken.
-var displaced = listed.stream().filter(id -> facts.remote().isEmpty() && id.version() == version && version > facts.settings().tombstoneVersion()).max(Comparator.naturalOrder());
-return isIntact ? displaced.map(id -> checkDisposable(facts, id, evidence)).orElseGet(Verdict.Current::new)
+            var verdict =
+                    judge(
+                            facts,
+                            newest.get(),
+                            !isIntact || newest.get().version() > version + 1,
+                            evidence);
+            return verdict instanceof Verdict.Current
+                    ? checkDisposable(facts, newest.get(), evidence)
+                    : verdict;
+        }
+        // A leader can commit an empty state during an outage, without knowing that the version is
+        // taken.
+        var displaced =
+                listed.stream()
+                        .filter(
+                                id ->
+                                        facts.remote().isEmpty()
+                                                && id.version() == version
+                                                && version > facts.settings().tombstoneVersion())
+                        .max(Comparator.naturalOrder());
+        return isIntact
+                ? displaced
+                        .map(id -> checkDisposable(facts, id, evidence))
+                        .orElseGet(Verdict.Current::new)
                 : new Verdict.Conflict(
                         "manifest %s with offsets %d to %d is missing or corrupt"
                                 .formatted(
@@ -133,17 +152,33 @@ return isIntact ? displaced.map(id -> checkDisposable(facts, id, evidence)).orEl
     }
 
     /// Checks a manifest that appears to be uncommitted. Only committed records are uploaded, so a
-/// cleanly elected leader that lacks them was rolled back. The unclean election that follows a
-/// quorum recovery does not count, because it may be part of that rollback.
-private static Verdict checkDisposable(RemoteLogFacts facts, ObjectId id, Evidence evidence) {
-int uncleanEpoch = facts.local().uncleanEpoch();
-if (id.leaderEpoch() < uncleanEpoch && id.leaderEpoch() >= RecoveredLeaderEpochs.firstSinceRecovery(uncleanEpoch)) { return new Verdict.Current(); }
-return evidence.manifest(id).filter(each -> each.endOffset() > facts.remote().endOffset() && !continuesLog(facts, each, evidence)).map(each -> otherRecords(facts, each)).orElseGet(Verdict.Current::new); }
+    /// cleanly elected leader that lacks them was rolled back. The unclean election that follows a
+    /// quorum recovery does not count, because it may be part of that rollback.
+    private static Verdict checkDisposable(RemoteLogFacts facts, ObjectId id, Evidence evidence) {
+        int uncleanEpoch = facts.local().uncleanEpoch();
+        if (id.leaderEpoch() < uncleanEpoch
+                && id.leaderEpoch() >= RecoveredLeaderEpochs.firstSinceRecovery(uncleanEpoch)) {
+            return new Verdict.Current();
+        }
+        return evidence.manifest(id)
+                .filter(
+                        each ->
+                                each.endOffset() > facts.remote().endOffset()
+                                        && !continuesLog(facts, each, evidence))
+                .map(each -> otherRecords(facts, each))
+                .orElseGet(Verdict.Current::new);
+    }
 
-private static Verdict otherRecords(RemoteLogFacts facts, Manifest manifest) {
-return conflict(facts, manifest.id(), "ends at offset " + manifest.endOffset() + " with records that are not in this log"); }
+    private static Verdict otherRecords(RemoteLogFacts facts, Manifest manifest) {
+        return conflict(
+                facts,
+                manifest.id(),
+                "ends at offset "
+                        + manifest.endOffset()
+                        + " with records that are not in this log");
+    }
 
-/// The successor of an empty state has only objects of its own version.
+    /// The successor of an empty state has only objects of its own version.
     private static boolean extendsEmptiedLog(RemoteLogFacts facts, Manifest manifest) {
         var objects =
                 Stream.concat(

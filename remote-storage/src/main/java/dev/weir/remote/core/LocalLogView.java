@@ -16,7 +16,8 @@ public record LocalLogView(
         long deletedEndOffset,
         long stableOffset,
         long endOffset,
-        boolean diverges, int uncleanEpoch,
+        boolean diverges,
+        int uncleanEpoch,
         List<Segment> segments) {
 
     /// @param maxTimestampMs -1 if no record has a timestamp

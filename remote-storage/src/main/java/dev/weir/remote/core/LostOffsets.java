@@ -12,7 +12,13 @@ public record LostOffsets(
         long startOffset, long endOffset, String reason, long rangeCount, boolean isRecoverable) {
 
     /// Adds other ranges.
-public LostOffsets plus(LostOffsets other) { var first = startOffset <= other.startOffset ? this : other;
-return new LostOffsets(first.startOffset, first.endOffset, first.reason, rangeCount + other.rangeCount, isRecoverable || other.isRecoverable);
+    public LostOffsets plus(LostOffsets other) {
+        var first = startOffset <= other.startOffset ? this : other;
+        return new LostOffsets(
+                first.startOffset,
+                first.endOffset,
+                first.reason,
+                rangeCount + other.rangeCount,
+                isRecoverable || other.isRecoverable);
     }
 }

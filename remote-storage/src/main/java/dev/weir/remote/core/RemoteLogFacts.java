@@ -31,11 +31,13 @@ public record RemoteLogFacts(
                 && local.startOffset() > Math.max(remote.endOffset(), local.deletedEndOffset());
     }
 
-    /// Returns whether the metadata accounts for the offsets just below the local log. If not, they have
-/// either expired, or were uploaded by commits that a rollback has lost.
-public boolean explainsLocalStart() { return local.startOffset() <= Math.max(remote.endOffset(), local.deletedEndOffset()); }
+    /// Returns whether the metadata accounts for the offsets just below the local log. If not, they
+    /// have either expired, or were uploaded by commits that a rollback has lost.
+    public boolean explainsLocalStart() {
+        return local.startOffset() <= Math.max(remote.endOffset(), local.deletedEndOffset());
+    }
 
-/// Returns the offset at which the next upload starts. A new remote log omits expired segments.
+    /// Returns the offset at which the next upload starts. A new remote log omits expired segments.
     public long uploadOffset() {
         return remote.isEmpty() ? localRetainedOffset() : remote.endOffset();
     }

@@ -22,11 +22,13 @@ public record RemoteLogLimits(
                 objectBytes, DataObjectBuilder.CHUNK_BYTES, ManifestPage.MAX_ENTRIES, 4, 5_000);
     }
 
-    /// Returns about how many objects one pass of a collection keeps track of. They take a quarter of
-/// the memory of a data object.
-public int objectsPerPass() { return Math.max(64, objectBytes / 64); }
+    /// Returns about how many objects one pass of a collection keeps track of. They take a quarter
+    /// of the memory of a data object.
+    public int objectsPerPass() {
+        return Math.max(64, objectBytes / 64);
+    }
 
-/// Returns how long objects that a commit has dropped remain for reads in progress.
+    /// Returns how long objects that a commit has dropped remain for reads in progress.
     public long readerGraceMs() {
         return 3 * delayMs;
     }

@@ -38,9 +38,9 @@ public final class RemoteLogPlanner {
     ///
     /// @param first the oldest entry, or its page if that is unreadable
     /// @param hiddenEndOffset the deletion that the manifest already reflects
-    /// @param retention the manifest's. It must not be stricter than the topic's, because a restore or
-///   a rollback would then delete records.
-public record Head(ManifestRange first, long hiddenEndOffset, RetentionLimit retention) {}
+    /// @param retention the manifest's. It must not be stricter than the topic's, because a restore
+    ///   or a rollback would then delete records.
+    public record Head(ManifestRange first, long hiddenEndOffset, RetentionLimit retention) {}
 
     /// @param head null for an empty state and for an adoption
     /// @param dropped the objects that the commit turns into garbage; empty if they are not known
@@ -191,7 +191,8 @@ public record Head(ManifestRange first, long hiddenEndOffset, RetentionLimit ret
     private boolean isRetentionDue(RemoteLogFacts facts) {
         return !facts.remote().isEmpty()
                 && (head == null
-                        || facts.hiddenEndOffset() > head.hiddenEndOffset() || head.retention().isStricterThan(facts.settings().totalRetention())
+                        || facts.hiddenEndOffset() > head.hiddenEndOffset()
+                        || head.retention().isStricterThan(facts.settings().totalRetention())
                         || RemoteRetention.isExpired(
                                 facts, head.first(), facts.remote().sizeBytes()));
     }

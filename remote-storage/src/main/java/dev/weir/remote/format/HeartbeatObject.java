@@ -2,6 +2,7 @@
 package dev.weir.remote.format;
 
 import dev.weir.common.timeline.TimelinePosition;
+
 import java.nio.ByteBuffer;
 import java.util.UUID;
 
@@ -11,19 +12,41 @@ import java.util.UUID;
 /// @param writtenMs the writer's wall-clock time
 public record HeartbeatObject(TimelinePosition position, long writtenMs) {
 
-/// The largest encoded size.
-public static final int MAX_BYTES = 1 << 10;
+    /// The largest encoded size.
+    public static final int MAX_BYTES = 1 << 10;
 
-/// The prefix of the heartbeats of all clusters.
-public static final String PREFIX = "heartbeat/";
+    /// The prefix of the heartbeats of all clusters.
+    public static final String PREFIX = "heartbeat/";
 
-private static final String KIND = "RHBT";
+    private static final String KIND = "RHBT";
 
-public static String key(UUID formationId) { return PREFIX + formationId; }
+    public static String key(UUID formationId) {
+        return PREFIX + formationId;
+    }
 
-public byte[] encode() { var timeline = position.timelineId();
-return RemoteFrames.encode(KIND, ByteBuffer.allocate(4 * Long.BYTES).putLong(timeline.getMostSignificantBits()).putLong(timeline.getLeastSignificantBits()).putLong(position.offset()).putLong(writtenMs)); }
+    public byte[] encode() {
+        var timeline = position.timelineId();
+        return RemoteFrames.encode(
+                KIND,
+                ByteBuffer.allocate(4 * Long.BYTES)
+                        .putLong(timeline.getMostSignificantBits())
+                        .putLong(timeline.getLeastSignificantBits())
+                        .putLong(position.offset())
+                        .putLong(writtenMs));
+    }
 
-/// @throws RemoteFormatException if the bytes are not a heartbeat
-public static HeartbeatObject decode(UUID formationId, byte[] bytes) {
-return RemoteFrames.decode(KIND, key(formationId), bytes, in -> new HeartbeatObject(new TimelinePosition(formationId, new UUID(in.getLong(), in.getLong()), in.getLong()), in.getLong())); } }
+    /// @throws RemoteFormatException if the bytes are not a heartbeat
+    public static HeartbeatObject decode(UUID formationId, byte[] bytes) {
+        return RemoteFrames.decode(
+                KIND,
+                key(formationId),
+                bytes,
+                in ->
+                        new HeartbeatObject(
+                                new TimelinePosition(
+                                        formationId,
+                                        new UUID(in.getLong(), in.getLong()),
+                                        in.getLong()),
+                                in.getLong()));
+    }
+}

@@ -40,9 +40,9 @@ public interface LocalLog {
     default void reserve(long bytes) {}
 
     /// Counts heap that the job may hold until it ends. Does not wait.
-default void chargeHeap(long bytes) {}
+    default void chargeHeap(long bytes) {}
 
-/// Frees the reserved memory, and all batches that were read.
+    /// Frees the reserved memory, and all batches that were read.
     default void release() {}
 
     /// Returns whether the job should end early, because its turn is over or the leadership has

@@ -19,8 +19,8 @@ import java.util.stream.LongStream;
 /// One pass over a partition's objects, which deletes garbage and finds missing objects. It deletes
 /// nothing if a page is unreadable. Not thread-safe.
 ///
-/// A partition can have more objects than a node can keep track of. Their hashes are therefore divided
-/// into slots, and a pass handles the manifests and a range of slots.
+/// A partition can have more objects than a node can keep track of. Their hashes are therefore
+/// divided into slots, and a pass handles the manifests and a range of slots.
 final class OrphanCollection {
 
     /// The partition's uploads wait for a pass, so it ends after this many deletions, plus one for
@@ -28,19 +28,25 @@ final class OrphanCollection {
     private static final int MIN_DELETIONS = 100;
 
     private static final int SLOT_BITS = 16;
-private static final int SLOTS = 1 << SLOT_BITS;
+    private static final int SLOTS = 1 << SLOT_BITS;
 
-/// The combined result of the passes so far.
-///
-/// @param listedObjects about how many objects they have listed
-record Progress(int nextSlot, int listedObjects, boolean hasLeftovers, Optional<LostOffsets> lost) {
+    /// The combined result of the passes so far.
+    ///
+    /// @param listedObjects about how many objects they have listed
+    record Progress(
+            int nextSlot, int listedObjects, boolean hasLeftovers, Optional<LostOffsets> lost) {
 
-static final Progress NONE = new Progress(0, 0, false, Optional.empty());
+        static final Progress NONE = new Progress(0, 0, false, Optional.empty());
 
-boolean isComplete() { return nextSlot >= SLOTS; } }
+        boolean isComplete() {
+            return nextSlot >= SLOTS;
+        }
+    }
 
-private final Progress earlier; private final int passes; private final int endSlot;
-private final RemoteLogFacts facts;
+    private final Progress earlier;
+    private final int passes;
+    private final int endSlot;
+    private final RemoteLogFacts facts;
     private final PartitionObjects objects;
     private final List<ManifestRange> ranges;
 
@@ -50,17 +56,24 @@ private final RemoteLogFacts facts;
     private int deletions;
 
     /// @param committed empty if the remote log is empty
-    OrphanCollection(RemoteLogFacts facts, PartitionObjects objects, Optional<Manifest> committed, RemoteLogLimits limits, Progress earlier) {
+    OrphanCollection(
+            RemoteLogFacts facts,
+            PartitionObjects objects,
+            Optional<Manifest> committed,
+            RemoteLogLimits limits,
+            Progress earlier) {
         this.facts = facts;
         this.objects = objects;
-        ranges = committed.map(Manifest::ranges).orElse(List.of()); this.earlier = earlier;
-long pagedObjects = (long) committed.map(each -> each.pages().size()).orElse(0) * limits.pageEntries();
-passes = Math.clamp(Math.ceilDiv(pagedObjects, limits.objectsPerPass()), 1, SLOTS);
-endSlot = earlier.nextSlot() + Math.ceilDiv(SLOTS, passes);
+        ranges = committed.map(Manifest::ranges).orElse(List.of());
+        this.earlier = earlier;
+        long pagedObjects =
+                (long) committed.map(each -> each.pages().size()).orElse(0) * limits.pageEntries();
+        passes = Math.clamp(Math.ceilDiv(pagedObjects, limits.objectsPerPass()), 1, SLOTS);
+        endSlot = earlier.nextSlot() + Math.ceilDiv(SLOTS, passes);
     }
 
     /// Another pass must follow unless the result is complete.
-Progress run() {
+    Progress run() {
         var references = LongStream.builder();
         if (!facts.remote().isEmpty()) {
             references.add(
@@ -69,12 +82,16 @@ Progress run() {
         boolean arePagesIntact =
                 scan(
                         name -> {
-                            if (isInPass(name)) { references.add(GarbageRule.hash(name)); }
+                            if (isInPass(name)) {
+                                references.add(GarbageRule.hash(name));
+                            }
                             return true;
                         });
         var rule = new GarbageRule(facts, references.build());
-        objects.chargeHeap(2L * Long.BYTES * rule.referenceCount()); objectCount = rule.referenceCount() * passes;
-        if (!arePagesIntact) { return progress(SLOTS);
+        objects.chargeHeap(2L * Long.BYTES * rule.referenceCount());
+        objectCount = rule.referenceCount() * passes;
+        if (!arePagesIntact) {
+            return progress(SLOTS);
         }
         // Manifests go first, so that no adoption or restore finds one whose objects are gone.
         if (!objects.listWhile(ObjectKind.MANIFEST, name -> visit(rule, name))
@@ -82,15 +99,24 @@ Progress run() {
             return earlier;
         }
         if (!rule.areAllListed()) {
-            scan(name -> !isInPass(name) || rule.isListed(name)); } return progress(endSlot); }
+            scan(name -> !isInPass(name) || rule.isListed(name));
+        }
+        return progress(endSlot);
+    }
 
-private Progress progress(int nextSlot) {
-return new Progress(nextSlot, Math.clamp((long) earlier.listedObjects() + objectCount, 0, Integer.MAX_VALUE), hasLeftovers, lost); }
+    private Progress progress(int nextSlot) {
+        return new Progress(
+                nextSlot,
+                Math.clamp((long) earlier.listedObjects() + objectCount, 0, Integer.MAX_VALUE),
+                hasLeftovers,
+                lost);
+    }
 
-private boolean isInPass(ObjectName name) {
-// The multiplication spreads ids that are not random, such as those of pages.
-long slot = (GarbageRule.hash(name) * 0x9E3779B97F4A7C15L) >>> (Long.SIZE - SLOT_BITS);
-return name.kind() == ObjectKind.MANIFEST || (slot >= earlier.nextSlot() && slot < endSlot); }
+    private boolean isInPass(ObjectName name) {
+        // The multiplication spreads ids that are not random, such as those of pages.
+        long slot = (GarbageRule.hash(name) * 0x9E3779B97F4A7C15L) >>> (Long.SIZE - SLOT_BITS);
+        return name.kind() == ObjectKind.MANIFEST || (slot >= earlier.nextSlot() && slot < endSlot);
+    }
 
     private boolean visit(GarbageRule rule, ObjectName name) {
         hasLeftovers |= name.id().version() == facts.remote().version() + 1;
@@ -105,7 +131,8 @@ return name.kind() == ObjectKind.MANIFEST || (slot >= earlier.nextSlot() && slot
     ///
     /// @return whether all pages are readable
     private boolean scan(Predicate<ObjectName> exists) {
-        lost = earlier.lost(); boolean arePagesIntact = true;
+        lost = earlier.lost();
+        boolean arePagesIntact = true;
         for (var range : ranges) {
             var entries = objects.entries(range);
             if (range instanceof PageSummary page

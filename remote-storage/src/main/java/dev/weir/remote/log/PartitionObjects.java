@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.remote.log;
 
-import java.util.function.LongConsumer;
 import dev.weir.remote.format.Chunk;
 import dev.weir.remote.format.ChunkIndex;
 import dev.weir.remote.format.DataEntry;
@@ -22,6 +21,7 @@ import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.function.LongConsumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 
@@ -30,28 +30,42 @@ import java.util.function.Supplier;
 final class PartitionObjects {
 
     /// A job holds a manifest's bytes, its content, and both for its successor.
-private static final int MANIFEST_COPIES = 3;
+    private static final int MANIFEST_COPIES = 3;
 
-private final ObjectStore store; private final LongConsumer heap;
+    private final ObjectStore store;
+    private final LongConsumer heap;
     private final PartitionKeys keys;
     private Optional<ManifestPage> lastPage = Optional.empty();
 
-    PartitionObjects(ObjectStore store, PartitionKeys keys) { this(store, keys, _ -> {}); }
+    PartitionObjects(ObjectStore store, PartitionKeys keys) {
+        this(store, keys, _ -> {});
+    }
 
-/// @param heap see [LocalLog#chargeHeap]. It gets what has no fixed size, unlike a page or a listing.
-PartitionObjects(ObjectStore store, PartitionKeys keys, LongConsumer heap) { this.heap = heap;
+    /// @param heap see [LocalLog#chargeHeap]. It gets what has no fixed size, unlike a page or a
+    ///   listing.
+    PartitionObjects(ObjectStore store, PartitionKeys keys, LongConsumer heap) {
+        this.heap = heap;
         this.store = store;
         this.keys = keys;
     }
 
     /// Returns a manifest, or empty if it is missing or corrupt.
-    Optional<Manifest> manifest(ObjectId id) { var manifest = ifIntact(
-                () ->
-                        Manifest.decode(
-                                id,
-                                store.get(keys.key(ObjectKind.MANIFEST, id), Manifest.MAX_BYTES))); manifest.ifPresent(each -> chargeHeap(MANIFEST_COPIES * each.heapBytes())); return manifest; }
+    Optional<Manifest> manifest(ObjectId id) {
+        var manifest =
+                ifIntact(
+                        () ->
+                                Manifest.decode(
+                                        id,
+                                        store.get(
+                                                keys.key(ObjectKind.MANIFEST, id),
+                                                Manifest.MAX_BYTES)));
+        manifest.ifPresent(each -> chargeHeap(MANIFEST_COPIES * each.heapBytes()));
+        return manifest;
+    }
 
-void chargeHeap(long bytes) { heap.accept(bytes); }
+    void chargeHeap(long bytes) {
+        heap.accept(bytes);
+    }
 
     /// Returns a page, or empty if it is missing or corrupt.
     Optional<ManifestPage> page(PageSummary summary) {
@@ -92,7 +106,8 @@ void chargeHeap(long bytes) { heap.accept(bytes); }
                                                     key, entry.indexPosition(), entry.indexBytes()))
                                     .chunks()
                                     .getLast();
-                    chargeHeap(last.lengthBytes()); return Chunk.decode(
+                    chargeHeap(last.lengthBytes());
+                    return Chunk.decode(
                             last,
                             ByteBuffer.wrap(
                                     store.getRange(key, last.position(), last.lengthBytes())));

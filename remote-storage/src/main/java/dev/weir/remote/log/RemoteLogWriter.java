@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.remote.log;
 
-import dev.weir.remote.core.RemoteLogSettings;
-import java.util.function.Supplier;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 
 import dev.weir.common.RemoteLogState;
@@ -13,6 +11,7 @@ import dev.weir.remote.core.RemoteLogLimits;
 import dev.weir.remote.core.RemoteLogPlanner;
 import dev.weir.remote.core.RemoteLogPlanner.Change;
 import dev.weir.remote.core.RemoteLogPlanner.Head;
+import dev.weir.remote.core.RemoteLogSettings;
 import dev.weir.remote.core.RemoteLogStatus;
 import dev.weir.remote.core.RemoteRetention;
 import dev.weir.remote.format.DataEntry;
@@ -32,6 +31,7 @@ import java.util.Optional;
 import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 
 /// Maintains one partition's remote log during one leader epoch, by running the jobs that its
@@ -56,7 +56,7 @@ public final class RemoteLogWriter {
     private final RemoteLogLimits limits;
     private final RandomGenerator random;
     private final RecordUploader uploader;
-private OrphanCollection.Progress collected = OrphanCollection.Progress.NONE;
+    private OrphanCollection.Progress collected = OrphanCollection.Progress.NONE;
 
     @GuardedBy("this")
     private final RemoteLogPlanner planner;
@@ -104,13 +104,19 @@ private OrphanCollection.Progress collected = OrphanCollection.Progress.NONE;
     /// Runs the job that is due, if any. A failed job is retried after a delay.
     ///
     /// @return the error, if the store or the local log failed. Other exceptions are thrown.
-    public Optional<String> runNextJob(RemoteLogFacts facts, ObjectStore store, LocalLog log) { return runNextJob(facts, store, log, Optional::empty); }
+    public Optional<String> runNextJob(RemoteLogFacts facts, ObjectStore store, LocalLog log) {
+        return runNextJob(facts, store, log, Optional::empty);
+    }
 
-/// Like [#runNextJob(RemoteLogFacts, ObjectStore, LocalLog)], but has a conflict in place of the job
-/// while another cluster uses the objects.
-///
-/// @param otherCluster see [ClusterHeartbeat#findOtherCluster]
-public Optional<String> runNextJob(RemoteLogFacts facts, ObjectStore store, LocalLog log, Supplier<Optional<String>> otherCluster) {
+    /// Like [#runNextJob(RemoteLogFacts, ObjectStore, LocalLog)], but has a conflict in place of
+    /// the job while another cluster uses the objects.
+    ///
+    /// @param otherCluster see [ClusterHeartbeat#findOtherCluster]
+    public Optional<String> runNextJob(
+            RemoteLogFacts facts,
+            ObjectStore store,
+            LocalLog log,
+            Supplier<Optional<String>> otherCluster) {
         var job = query(state -> state.nextJob(facts)).orElse(null);
         if (job == null) {
             return Optional.empty();
@@ -119,13 +125,18 @@ public Optional<String> runNextJob(RemoteLogFacts facts, ObjectStore store, Loca
         var error = Optional.of("an internal error occurred; see the node's log");
         try {
             var conflict = otherCluster.get().map(reason -> new Verdict.Conflict(reason, true));
-if (conflict.isPresent()) { report(state -> state.onVerdict(conflict.get())); } else { switch (job) {
-                case VERIFY -> verify(facts, objects, log, committed(facts, objects));
-                case UPDATE -> update(facts, objects, log);
-                case DELETE ->
-                        query(state -> state.takeDropped(facts.nowMs())).forEach(objects::delete);
-                case COLLECT -> collect(facts, objects, log);
-            } }
+            if (conflict.isPresent()) {
+                report(state -> state.onVerdict(conflict.get()));
+            } else {
+                switch (job) {
+                    case VERIFY -> verify(facts, objects, log, committed(facts, objects));
+                    case UPDATE -> update(facts, objects, log);
+                    case DELETE ->
+                            query(state -> state.takeDropped(facts.nowMs()))
+                                    .forEach(objects::delete);
+                    case COLLECT -> collect(facts, objects, log);
+                }
+            }
             error = Optional.empty();
         } catch (ObjectStoreException | JobException e) {
             error = Optional.of(String.valueOf(e.getMessage()));
@@ -180,8 +191,16 @@ if (conflict.isPresent()) { report(state -> state.onVerdict(conflict.get())); } 
         var committed = committed(facts, objects);
         if (verify(facts, objects, log, committed)) {
             var progress = new OrphanCollection(facts, objects, committed, limits, collected).run();
-collected = progress.isComplete() ? OrphanCollection.Progress.NONE : progress;
-if (progress.isComplete()) { report(state -> state.onCollected(progress.listedObjects(), progress.hasLeftovers(), progress.lost(), facts.nowMs())); }
+            collected = progress.isComplete() ? OrphanCollection.Progress.NONE : progress;
+            if (progress.isComplete()) {
+                report(
+                        state ->
+                                state.onCollected(
+                                        progress.listedObjects(),
+                                        progress.hasLeftovers(),
+                                        progress.lost(),
+                                        facts.nowMs()));
+            }
         }
     }
 
@@ -223,14 +242,22 @@ if (progress.isComplete()) { report(state -> state.onCollected(progress.listedOb
         boolean expires = committed.filter(manifest -> start > manifest.startOffset()).isPresent();
         var added = newEntries(facts, objects, log, expires);
         boolean hasLeftovers = query(RemoteLogPlanner::hasLeftovers);
-        boolean retainsMore = committed.map(RemoteLogSettings::retentionOf).filter(stored -> stored.isStricterThan(facts.settings().totalRetention())).isPresent();
-if (!added.isEmpty() || expires || retainsMore || (hasLeftovers && committed.isPresent())) {
+        boolean retainsMore =
+                committed
+                        .map(RemoteLogSettings::retentionOf)
+                        .filter(stored -> stored.isStricterThan(facts.settings().totalRetention()))
+                        .isPresent();
+        if (!added.isEmpty() || expires || retainsMore || (hasLeftovers && committed.isPresent())) {
             var change = new Change(nextId(facts), facts.settings().topic(), start, added);
             report(state -> state.onChange(change, facts.nowMs()));
         } else if (hasLeftovers) {
             report(RemoteLogPlanner::onEmptied);
         } else if (committed.isPresent()) {
-            var head = new Head(oldest(objects, committed.get()), facts.hiddenEndOffset(), RemoteLogSettings.retentionOf(committed.get()));
+            var head =
+                    new Head(
+                            oldest(objects, committed.get()),
+                            facts.hiddenEndOffset(),
+                            RemoteLogSettings.retentionOf(committed.get()));
             report(state -> state.onHead(head));
         }
     }
@@ -293,7 +320,11 @@ if (!added.isEmpty() || expires || retainsMore || (hasLeftovers && committed.isP
                 committed.isPresent()
                         ? dropped(objects, committed.get(), next.startOffset())
                         : Optional.of(List.<ObjectName>of());
-        var head = new Head(oldest(objects, next), next.startOffset(), RemoteLogSettings.retentionOf(next));
+        var head =
+                new Head(
+                        oldest(objects, next),
+                        next.startOffset(),
+                        RemoteLogSettings.retentionOf(next));
         var paginated = next.paginate(limits.pageEntries());
         objects.put(paginated);
         report(state -> state.onManifestWritten(paginated.manifest(), head, dropped));

@@ -1,12 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.remote.log;
 
-import java.util.Optional;
-import dev.weir.common.RecoveredLeaderEpochs;
 import static dev.weir.remote.log.TieredPartition.KEYS;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.weir.common.RecoveredLeaderEpochs;
 import dev.weir.common.RemoteLogState;
 import dev.weir.remote.core.RetentionLimit;
 import dev.weir.remote.format.DataEntry;
@@ -15,6 +14,7 @@ import dev.weir.remote.format.ObjectKind;
 
 import org.junit.jupiter.api.Test;
 
+import java.util.Optional;
 import java.util.Set;
 
 /// Tests a leader whose metadata is older than the store, or belongs to another history.
@@ -168,38 +168,71 @@ class AdoptionTest {
         assertThat(partition.writer.status().lost()).isPresent();
     }
 
-@Test void keepsASingleCommitThatAllDisksHaveLost() {
-partition.upload(5); loseCommits(1); partition.truncate(5); partition.elect();
-assertChangesNothing("ends at offset 10");
-partition.append(10);
-assertChangesNothing("ends at offset 10");
+    @Test
+    void keepsASingleCommitThatAllDisksHaveLost() {
+        partition.upload(5);
+        loseCommits(1);
+        partition.truncate(5);
+        partition.elect();
+        assertChangesNothing("ends at offset 10");
+        partition.append(10);
+        assertChangesNothing("ends at offset 10");
 
-partition.epoch += RecoveredLeaderEpochs.SKIPPED; partition.elect(); partition.uncleanEpoch = partition.epoch;
-assertChangesNothing("ends at offset 10"); }
+        partition.epoch += RecoveredLeaderEpochs.SKIPPED;
+        partition.elect();
+        partition.uncleanEpoch = partition.epoch;
+        assertChangesNothing("ends at offset 10");
+    }
 
-@Test void keepsALostCommitWhoseVersionWasReusedDuringAnOutage() {
-partition.upload(5); loseCommits(1); partition.truncate(5); partition.deletedEnd = 5;
-partition.store.setAvailable(false); partition.elect(); partition.advance(LONG_MS);
-assertThat(partition.state).isEqualTo(RemoteLogState.empty(2));
-partition.store.setAvailable(true);
-assertChangesNothing("ends at offset 10"); }
+    @Test
+    void keepsALostCommitWhoseVersionWasReusedDuringAnOutage() {
+        partition.upload(5);
+        loseCommits(1);
+        partition.truncate(5);
+        partition.deletedEnd = 5;
+        partition.store.setAvailable(false);
+        partition.elect();
+        partition.advance(LONG_MS);
+        assertThat(partition.state).isEqualTo(RemoteLogState.empty(2));
+        partition.store.setAvailable(true);
+        assertChangesNothing("ends at offset 10");
+    }
 
-@Test void collectsAnUncommittedUploadAfterAnUncleanElection() {
-partition.upload(5); loseCommits(1); partition.truncate(5); partition.elect(); partition.uncleanEpoch = partition.epoch;
-partition.advance(LONG_MS); partition.assertStoresExactly(0, 5); }
+    @Test
+    void collectsAnUncommittedUploadAfterAnUncleanElection() {
+        partition.upload(5);
+        loseCommits(1);
+        partition.truncate(5);
+        partition.elect();
+        partition.uncleanEpoch = partition.epoch;
+        partition.advance(LONG_MS);
+        partition.assertStoresExactly(0, 5);
+    }
 
-@Test void idlePartitionStoresARaisedRetention() {
-var brief = new RetentionLimit(1_000, -1);
-partition.retention = brief; partition.upload(5); partition.localStart = 5;
-var old = partition.state;
-partition.retention = RetentionLimit.NONE; partition.advance(LONG_MS);
+    @Test
+    void idlePartitionStoresARaisedRetention() {
+        var brief = new RetentionLimit(1_000, -1);
+        partition.retention = brief;
+        partition.upload(5);
+        partition.localStart = 5;
+        var old = partition.state;
+        partition.retention = RetentionLimit.NONE;
+        partition.advance(LONG_MS);
 
-partition.state = old; partition.retention = brief; partition.elect();
-assertChangesNothing("retention.ms=-1"); }
+        partition.state = old;
+        partition.retention = brief;
+        partition.elect();
+        assertChangesNothing("retention.ms=-1");
+    }
 
-@Test void copyOfAClusterDoesNotExpireAnIdlePartition() {
-partition.upload(5); partition.otherCluster = Optional.of("heartbeat"); partition.retention = new RetentionLimit(1_000, -1);
-assertChangesNothing("heartbeat");
-partition.otherCluster = Optional.empty(); partition.advance(LONG_MS);
-assertThat(partition.store.objects()).isEmpty(); }
+    @Test
+    void copyOfAClusterDoesNotExpireAnIdlePartition() {
+        partition.upload(5);
+        partition.otherCluster = Optional.of("heartbeat");
+        partition.retention = new RetentionLimit(1_000, -1);
+        assertChangesNothing("heartbeat");
+        partition.otherCluster = Optional.empty();
+        partition.advance(LONG_MS);
+        assertThat(partition.store.objects()).isEmpty();
+    }
 }

@@ -2,45 +2,81 @@
 package dev.weir.remote.log;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import org.junit.jupiter.api.Test;
-import java.util.UUID;
+
 import dev.weir.common.timeline.TimelineHistory;
 import dev.weir.remote.store.InMemoryObjectStore;
+
+import org.junit.jupiter.api.Test;
+
+import java.util.UUID;
 
 /// The original cluster stays on the first timeline. Another one branches off at offset 10.
 class ClusterHeartbeatTest {
 
-private static final TimelineHistory FIRST = TimelineHistory.NONE.branch(new UUID(1, 1), 0);
-private static final TimelineHistory SECOND = FIRST.branch(new UUID(2, 2), 10);
+    private static final TimelineHistory FIRST = TimelineHistory.NONE.branch(new UUID(1, 1), 0);
+    private static final TimelineHistory SECOND = FIRST.branch(new UUID(2, 2), 10);
 
-private final InMemoryObjectStore store = new InMemoryObjectStore();
-private long nowMs; private long originalOffset = 10;
-private final ClusterHeartbeat original = new ClusterHeartbeat(store, () -> new ClusterHeartbeat.NodeView(FIRST, originalOffset, nowMs, nowMs));
-private final ClusterHeartbeat branch = new ClusterHeartbeat(store, () -> new ClusterHeartbeat.NodeView(SECOND, 20, nowMs, nowMs));
+    private final InMemoryObjectStore store = new InMemoryObjectStore();
+    private long nowMs;
+    private long originalOffset = 10;
+    private final ClusterHeartbeat original =
+            new ClusterHeartbeat(
+                    store,
+                    () -> new ClusterHeartbeat.NodeView(FIRST, originalOffset, nowMs, nowMs));
+    private final ClusterHeartbeat branch =
+            new ClusterHeartbeat(
+                    store, () -> new ClusterHeartbeat.NodeView(SECOND, 20, nowMs, nowMs));
 
-private void run(int minutes, ClusterHeartbeat... controllers) {
-for (int i = 0; i < minutes; i++) { nowMs += ClusterHeartbeat.INTERVAL_MS; for (var each : controllers) { each.poll(true); } } }
+    private void run(int minutes, ClusterHeartbeat... controllers) {
+        for (int i = 0; i < minutes; i++) {
+            nowMs += ClusterHeartbeat.INTERVAL_MS;
+            for (var each : controllers) {
+                each.poll(true);
+            }
+        }
+    }
 
-@Test void copyStopsAtOnceAndNeverStopsTheOriginal() {
-originalOffset = 11; run(10, original);
-assertThat(branch.findOtherCluster()).isPresent();
-run(100, original, branch);
-// The original is down for half an hour, and then the store for a day.
-run(30, branch); run(24 * 60); run(1, branch);
-assertThat(branch.findOtherCluster()).isPresent(); assertThat(original.findOtherCluster()).isEmpty(); }
+    @Test
+    void copyStopsAtOnceAndNeverStopsTheOriginal() {
+        originalOffset = 11;
+        run(10, original);
+        assertThat(branch.findOtherCluster()).isPresent();
+        run(100, original, branch);
+        // The original is down for half an hour, and then the store for a day.
+        run(30, branch);
+        run(24 * 60);
+        run(1, branch);
+        assertThat(branch.findOtherCluster()).isPresent();
+        assertThat(original.findOtherCluster()).isEmpty();
+    }
 
-@Test void copyNoticesAnOriginalWhoseMetadataNeverChanges() {
-run(10, original); run(3, original, branch);
-assertThat(branch.findOtherCluster()).isPresent();
-run(10, original, branch);
-assertThat(original.findOtherCluster()).isEmpty(); }
+    @Test
+    void copyNoticesAnOriginalWhoseMetadataNeverChanges() {
+        run(10, original);
+        run(3, original, branch);
+        assertThat(branch.findOtherCluster()).isPresent();
+        run(10, original, branch);
+        assertThat(original.findOtherCluster()).isEmpty();
+    }
 
-@Test void newControllerDoesNotWaitDespiteALateWrite() {
-run(10, original); run(2, original, branch);
-for (int i = 0; i < 10; i++) { assertThat(branch.findOtherCluster()).isEmpty(); run(1, branch); } }
+    @Test
+    void newControllerDoesNotWaitDespiteALateWrite() {
+        run(10, original);
+        run(2, original, branch);
+        for (int i = 0; i < 10; i++) {
+            assertThat(branch.findOtherCluster()).isEmpty();
+            run(1, branch);
+        }
+    }
 
-@Test void rolledBackClusterContinuesWhenTheHeartbeatHasExpired() {
-originalOffset = 11; run(10, original); run(8); run(1, branch);
-assertThat(branch.findOtherCluster()).isPresent();
-run(1, branch);
-assertThat(branch.findOtherCluster()).isEmpty(); } }
+    @Test
+    void rolledBackClusterContinuesWhenTheHeartbeatHasExpired() {
+        originalOffset = 11;
+        run(10, original);
+        run(8);
+        run(1, branch);
+        assertThat(branch.findOtherCluster()).isPresent();
+        run(1, branch);
+        assertThat(branch.findOtherCluster()).isEmpty();
+    }
+}

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.remote.log;
 
-import dev.weir.remote.format.ObjectId;
 import static dev.weir.remote.log.TieredPartition.BATCH_BYTES;
 import static dev.weir.remote.log.TieredPartition.INTERVAL_MS;
 import static dev.weir.remote.log.TieredPartition.KEYS;
@@ -11,6 +10,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.weir.common.RemoteLogState;
 import dev.weir.remote.core.LostOffsets;
 import dev.weir.remote.core.RetentionLimit;
+import dev.weir.remote.format.ObjectId;
 import dev.weir.remote.format.ObjectKind;
 import dev.weir.remote.store.StoreOperation;
 
@@ -133,7 +133,8 @@ class RemoteLogWriterTest {
         partition.append(5);
         partition.runJobs();
         partition.truncate(5);
-        partition.elect(); partition.uncleanEpoch = partition.epoch;
+        partition.elect();
+        partition.uncleanEpoch = partition.epoch;
         partition.advance(MINUTE_MS);
         partition.assertStoresExactly(0, 5);
     }
@@ -334,19 +335,33 @@ class RemoteLogWriterTest {
         partition.assertStoresExactly(0, 15);
     }
 
-@Test void collectsALargePartitionInPassesOfBoundedMemory() {
-partition.upload(1_500); partition.advance(60_000);
-var entries = partition.entries();
-for (int i = 10; i < 30; i++) { partition.store.delete(TieredPartition.KEYS.key(ObjectKind.DATA, entries.get(i).id())); }
-var kept = Set.copyOf(partition.store.objects().keySet());
-for (int i = 0; i < 50; i++) { partition.store.put(TieredPartition.KEYS.key(ObjectKind.DATA, new ObjectId(1, 0, i)), new byte[1]); }
-partition.heapCharges.clear();
+    @Test
+    void collectsALargePartitionInPassesOfBoundedMemory() {
+        partition.upload(1_500);
+        partition.advance(60_000);
+        var entries = partition.entries();
+        for (int i = 10; i < 30; i++) {
+            partition.store.delete(TieredPartition.KEYS.key(ObjectKind.DATA, entries.get(i).id()));
+        }
+        var kept = Set.copyOf(partition.store.objects().keySet());
+        for (int i = 0; i < 50; i++) {
+            partition.store.put(
+                    TieredPartition.KEYS.key(ObjectKind.DATA, new ObjectId(1, 0, i)), new byte[1]);
+        }
+        partition.heapCharges.clear();
 
-partition.elect(); partition.advance(6_000);
+        partition.elect();
+        partition.advance(6_000);
 
-assertThat(Set.copyOf(partition.store.objects().keySet())).isEqualTo(kept);
-var lost = partition.writer.status().lost().orElseThrow();
-assertThat(lost.startOffset()).isEqualTo(50); assertThat(lost.rangeCount()).isEqualTo(20);
-long manifestBytes = partition.manifest().heapBytes();
-assertThat(partition.heapCharges).anyMatch(bytes -> bytes >= manifestBytes).filteredOn(bytes -> bytes < manifestBytes).hasSize(5).allMatch(bytes -> bytes < 128 * 16); }
+        assertThat(Set.copyOf(partition.store.objects().keySet())).isEqualTo(kept);
+        var lost = partition.writer.status().lost().orElseThrow();
+        assertThat(lost.startOffset()).isEqualTo(50);
+        assertThat(lost.rangeCount()).isEqualTo(20);
+        long manifestBytes = partition.manifest().heapBytes();
+        assertThat(partition.heapCharges)
+                .anyMatch(bytes -> bytes >= manifestBytes)
+                .filteredOn(bytes -> bytes < manifestBytes)
+                .hasSize(5)
+                .allMatch(bytes -> bytes < 128 * 16);
+    }
 }

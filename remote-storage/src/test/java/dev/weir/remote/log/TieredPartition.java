@@ -61,13 +61,16 @@ final class TieredPartition {
     RemoteLogState state = RemoteLogState.NONE;
     RetentionLimit retention = RetentionLimit.NONE;
     RetentionLimit localRetention = RetentionLimit.NONE;
-    long localStart; final List<Long> heapCharges = new ArrayList<>();
+    long localStart;
+    final List<Long> heapCharges = new ArrayList<>();
     long deletedEnd;
     long logEnd;
     long openTransactionOffset = Long.MAX_VALUE;
     long tombstoneVersion;
     long nowMs = 1_000_000_000;
-    int epoch; int uncleanEpoch; Optional<String> otherCluster = Optional.empty();
+    int epoch;
+    int uncleanEpoch;
+    Optional<String> otherCluster = Optional.empty();
     boolean isThrottled;
     boolean mayExpire = true;
     boolean isUploading = true;
@@ -77,7 +80,10 @@ final class TieredPartition {
 
     final LocalLog log =
             new LocalLog() {
-@Override public void chargeHeap(long bytes) { heapCharges.add(bytes); }
+                @Override
+                public void chargeHeap(long bytes) {
+                    heapCharges.add(bytes);
+                }
 
                 @Override
                 public Read read(long offset, int maxBytes) {
@@ -157,7 +163,9 @@ final class TieredPartition {
                         deletedEnd,
                         Math.min(logEnd, openTransactionOffset),
                         logEnd,
-                        false, uncleanEpoch, segments),
+                        false,
+                        uncleanEpoch,
+                        segments),
                 new RemoteLogSettings(
                         new ManifestTopic("orders", 1, Map.of()),
                         isUploading,

@@ -467,7 +467,8 @@ public final class LocalPartition implements Partition {
                 new TierStatus(
                         view.role().leaderEpoch(),
                         view.remote(),
-                        view.divergesFromRemote(), view.uncleanEpoch(),
+                        view.divergesFromRemote(),
+                        view.uncleanEpoch(),
                         localStartOffset,
                         view.deletedEndOffset(),
                         reader.lastStableOffset(view),

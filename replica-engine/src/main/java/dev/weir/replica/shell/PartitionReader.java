@@ -131,8 +131,12 @@ final class PartitionReader {
             case FetchDecision.OutOfRange _
                     when view.get().remote().version() > state.remote().version() ->
                     fetch(fetch);
-            case FetchDecision.OutOfRange _ when command.offset() >= state.deletedEndOffset() && command.offset() < log.logStartOffset() && isStartInDoubt(state) -> failRemote(fetch, describeDoubt());
-case FetchDecision.OutOfRange _ -> fetch.complete(outOfRange(fetch, state));
+            case FetchDecision.OutOfRange _
+                    when command.offset() >= state.deletedEndOffset()
+                            && command.offset() < log.logStartOffset()
+                            && isStartInDoubt(state) ->
+                    failRemote(fetch, describeDoubt());
+            case FetchDecision.OutOfRange _ -> fetch.complete(outOfRange(fetch, state));
             case FetchDecision.ConfirmLeadership _ ->
                     confirmLeadership(fetch, state.role().leaderEpoch());
             case FetchDecision.Rejected(var hint) ->
@@ -375,7 +379,10 @@ case FetchDecision.OutOfRange _ -> fetch.complete(outOfRange(fetch, state));
         return new FetchOutcome.Data(
                 slice,
                 state.highWatermark(),
-                lastStableOffset(state), reportedStartOffset(state), state.role().leaderEpoch(), aborted);
+                lastStableOffset(state),
+                reportedStartOffset(state),
+                state.role().leaderEpoch(),
+                aborted);
     }
 
     /// Serves a fetch from another replica, so that local corruption does not affect the client.
@@ -425,17 +432,26 @@ case FetchDecision.OutOfRange _ -> fetch.complete(outOfRange(fetch, state));
                 .startOffset(localStartOffset);
     }
 
-    /// Returns whether the offsets below the local log may only appear to have expired. Clients must not
-/// skip them then; see [RemoteReader#isStartOffsetKnown].
-private boolean isStartInDoubt(ReplicaStateSnapshot state) {
-return state.remote().isEmpty() && log.logStartOffset() > state.deletedEndOffset() && !(state.role() instanceof ReplicaRole.Follower) && !remote.isStartOffsetKnown(log.partition(), state.role().leaderEpoch()); }
+    /// Returns whether the offsets below the local log may only appear to have expired. Clients
+    /// must not skip them then; see [RemoteReader#isStartOffsetKnown].
+    private boolean isStartInDoubt(ReplicaStateSnapshot state) {
+        return state.remote().isEmpty()
+                && log.logStartOffset() > state.deletedEndOffset()
+                && !(state.role() instanceof ReplicaRole.Follower)
+                && !remote.isStartOffsetKnown(log.partition(), state.role().leaderEpoch());
+    }
 
-private String describeDoubt() { return "the leader has not yet checked whether the object store has offsets below " + log.logStartOffset(); }
+    private String describeDoubt() {
+        return "the leader has not yet checked whether the object store has offsets below "
+                + log.logStartOffset();
+    }
 
-/// Returns the start offset for a successful result. Share groups drop the records below it.
-private long reportedStartOffset(ReplicaStateSnapshot state) { return isStartInDoubt(state) ? state.deletedEndOffset() : startOffset(state); }
+    /// Returns the start offset for a successful result. Share groups drop the records below it.
+    private long reportedStartOffset(ReplicaStateSnapshot state) {
+        return isStartInDoubt(state) ? state.deletedEndOffset() : startOffset(state);
+    }
 
-/// Returns the last stable offset to report. It is not below the start offset, which a replica
+    /// Returns the last stable offset to report. It is not below the start offset, which a replica
     /// that is catching up can have inside a transaction whose marker it does not have yet.
     long lastStableOffset(ReplicaStateSnapshot state) {
         return state.lastStableOffset() == state.highWatermark()
@@ -550,9 +566,12 @@ private long reportedStartOffset(ReplicaStateSnapshot state) { return isStartInD
             listener.onOutcome(endOfEpoch(epoch, state));
             return;
         }
-        if (!(query instanceof OffsetQuery.Latest || query instanceof OffsetQuery.TierBoundary) && isStartInDoubt(state)) {
-listener.onOutcome(new ListOffsetsOutcome.RemoteUnavailable(describeDoubt())); return; }
-if (!(query instanceof OffsetQuery.Earliest || query instanceof OffsetQuery.TierBoundary)
+        if (!(query instanceof OffsetQuery.Latest || query instanceof OffsetQuery.TierBoundary)
+                && isStartInDoubt(state)) {
+            listener.onOutcome(new ListOffsetsOutcome.RemoteUnavailable(describeDoubt()));
+            return;
+        }
+        if (!(query instanceof OffsetQuery.Earliest || query instanceof OffsetQuery.TierBoundary)
                 && !state.isEndOffsetCurrent(query.isolation())) {
             listener.onOutcome(
                     state.role() instanceof ReplicaRole.Offline offline
@@ -700,7 +719,9 @@ if (!(query instanceof OffsetQuery.Earliest || query instanceof OffsetQuery.Tier
             ReplicaStateSnapshot state, long offset, OptionalLong timestampMs) {
         return new ListOffsetsOutcome.Found(
                 offset,
-                timestampMs, state.role().leaderEpoch(), reportedStartOffset(state),
+                timestampMs,
+                state.role().leaderEpoch(),
+                reportedStartOffset(state),
                 state.highWatermark(),
                 lastStableOffset(state));
     }

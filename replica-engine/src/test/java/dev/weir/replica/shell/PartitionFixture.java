@@ -62,7 +62,8 @@ public final class PartitionFixture {
     final List<String> released = new ArrayList<>();
     Executor firstAppends = Runnable::run;
     Executor readers = Runnable::run;
-    RemoteReader remote = RemoteReader.NONE; boolean isStartOffsetKnown = true;
+    RemoteReader remote = RemoteReader.NONE;
+    boolean isStartOffsetKnown = true;
     long nowNs;
     long wallMs = TestBatches.WALL_MS;
     boolean isClockReliable = true;
@@ -96,9 +97,18 @@ public final class PartitionFixture {
                                 none.onBytesHeld(),
                                 none.producerBudget(),
                                 new KeyHashMemory(128 << 10),
-                                new RemoteReader() { @Override public Result read(Request request) { return remote.read(request); }
+                                new RemoteReader() {
+                                    @Override
+                                    public Result read(Request request) {
+                                        return remote.read(request);
+                                    }
 
-@Override public boolean isStartOffsetKnown(TopicIdPartition id, int leaderEpoch) { return isStartOffsetKnown; } }),
+                                    @Override
+                                    public boolean isStartOffsetKnown(
+                                            TopicIdPartition id, int leaderEpoch) {
+                                        return isStartOffsetKnown;
+                                    }
+                                }),
                         failures::add,
                         () -> {},
                         new Clocks(Clock.of(() -> nowNs, () -> wallMs))

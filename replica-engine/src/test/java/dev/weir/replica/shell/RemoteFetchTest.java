@@ -68,20 +68,26 @@ class RemoteFetchTest {
     }
 
     @Test
-     void offsetsDoNotAppearExpiredUntilTheStoreWasChecked() {
-apply(assignment(2, 0, 0));
-fixture.isStartOffsetKnown = false;
-var lookups = new ArrayList<ListOffsetsOutcome>();
-fetch(params(5, false)); fetch(params(10, false));
-fixture.partition.listOffsets(new OffsetQuery.Earliest(), OptionalInt.empty(), lookups::add);
-assertThat(outcomes.removeFirst()).isInstanceOf(FetchOutcome.RemoteUnavailable.class);
-assertThat(((FetchOutcome.Data) outcomes.removeFirst()).logStartOffset()).isZero();
-assertThat(lookups).singleElement().isInstanceOf(ListOffsetsOutcome.RemoteUnavailable.class);
+    void offsetsDoNotAppearExpiredUntilTheStoreWasChecked() {
+        apply(assignment(2, 0, 0));
+        fixture.isStartOffsetKnown = false;
+        var lookups = new ArrayList<ListOffsetsOutcome>();
+        fetch(params(5, false));
+        fetch(params(10, false));
+        fixture.partition.listOffsets(
+                new OffsetQuery.Earliest(), OptionalInt.empty(), lookups::add);
+        assertThat(outcomes.removeFirst()).isInstanceOf(FetchOutcome.RemoteUnavailable.class);
+        assertThat(((FetchOutcome.Data) outcomes.removeFirst()).logStartOffset()).isZero();
+        assertThat(lookups)
+                .singleElement()
+                .isInstanceOf(ListOffsetsOutcome.RemoteUnavailable.class);
 
-fixture.isStartOffsetKnown = true; fetch(params(5, false));
-assertThat(outcomes).containsExactly(new FetchOutcome.OffsetOutOfRange(5, 10, 10, 1)); }
+        fixture.isStartOffsetKnown = true;
+        fetch(params(5, false));
+        assertThat(outcomes).containsExactly(new FetchOutcome.OffsetOutOfRange(5, 10, 10, 1));
+    }
 
-@Test
+    @Test
     void cancelledFetchStopsWaiting() {
         fixture.partition.fetch(params(0, true), outcomes::add).cancel();
         assertThat(download).isCancelled();

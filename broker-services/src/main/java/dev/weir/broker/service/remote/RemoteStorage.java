@@ -82,12 +82,15 @@ public final class RemoteStorage implements AutoCloseable {
 
     /// Like [#readExecutor], for uploads and deletions.
     public Executor uploadExecutor(ResourceOwner owner) {
-        return uploadExecutor(owner, UploadLane.CLUSTER); }
+        return uploadExecutor(owner, UploadLane.CLUSTER);
+    }
 
-/// Like [#uploadExecutor(ResourceOwner)], for one of the owner's queues.
-public Executor uploadExecutor(ResourceOwner owner, UploadLane lane) {
-// The pool divides an owner's time among its client ids.
-return uploaders.forOwner(new ResourceOwner(owner.kind(), owner.name(), lane.ordinal() + owner.clientId())); }
+    /// Like [#uploadExecutor(ResourceOwner)], for one of the owner's queues.
+    public Executor uploadExecutor(ResourceOwner owner, UploadLane lane) {
+        // The pool divides an owner's time among its client ids.
+        return uploaders.forOwner(
+                new ResourceOwner(owner.kind(), owner.name(), lane.ordinal() + owner.clientId()));
+    }
 
     private synchronized ObjectStore open(StoreOperation operation) {
         var config = RemoteStorageConfig.of(images.get().configs()).orElse(null);

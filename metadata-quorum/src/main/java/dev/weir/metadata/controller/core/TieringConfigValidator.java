@@ -72,8 +72,8 @@ final class TieringConfigValidator {
         if (!image.topics().tombstones().isEmpty() && RemoteLogRemoval.keepsTombstones(next)) {
             return Optional.of(
                     "remote.storage.url cannot change while objects of formerly tiered topics await"
-                        + " deletion; wait for remote.log.delete.delay.ms and at least 10 minutes, or set it to"
-                        + " -1 and delete the objects yourself");
+                        + " deletion; wait for remote.log.delete.delay.ms and at least 10 minutes,"
+                        + " or set it to -1 and delete the objects yourself");
         }
         return Optional.empty();
     }

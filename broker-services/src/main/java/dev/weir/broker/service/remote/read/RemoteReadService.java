@@ -33,18 +33,24 @@ public final class RemoteReadService implements RemoteReader, AutoCloseable {
     private final RemoteStorage storage;
     private final Supplier<ConfigResolver> configs;
     private final RemoteReadBudgets budgets;
-    private final Scheduler timers; private final StartOffsetCheck startOffsets;
+    private final Scheduler timers;
+    private final StartOffsetCheck startOffsets;
     private volatile @Nullable RemoteLogReader reader;
 
     /// Answers [RemoteReader#isStartOffsetKnown].
-@FunctionalInterface public interface StartOffsetCheck { boolean isKnown(TopicIdPartition partition, int leaderEpoch); }
+    @FunctionalInterface
+    public interface StartOffsetCheck {
+        boolean isKnown(TopicIdPartition partition, int leaderEpoch);
+    }
 
-/// @param configs returns this node's settings in the newest image
+    /// @param configs returns this node's settings in the newest image
     public RemoteReadService(
             RemoteStorage storage,
             Supplier<ConfigResolver> configs,
             RemoteReadBudgets budgets,
-            Scheduler timers, StartOffsetCheck startOffsets) { this.startOffsets = startOffsets;
+            Scheduler timers,
+            StartOffsetCheck startOffsets) {
+        this.startOffsets = startOffsets;
         this.storage = storage;
         this.configs = configs;
         this.budgets = budgets;
@@ -56,11 +62,12 @@ public final class RemoteReadService implements RemoteReader, AutoCloseable {
         return reader().read(request);
     }
 
+    @Override
+    public boolean isStartOffsetKnown(TopicIdPartition partition, int leaderEpoch) {
+        return startOffsets.isKnown(partition, leaderEpoch);
+    }
 
-
-    @Override public boolean isStartOffsetKnown(TopicIdPartition partition, int leaderEpoch) { return startOffsets.isKnown(partition, leaderEpoch); }
-
-private synchronized RemoteLogReader reader() {
+    private synchronized RemoteLogReader reader() {
         var current = reader;
         if (current == null) {
             current = new RemoteLogReader(new Environment(), budgets, Clock.SYSTEM, timers);

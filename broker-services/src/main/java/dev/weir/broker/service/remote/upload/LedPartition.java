@@ -42,9 +42,9 @@ final class LedPartition {
     private static final long APPLY_POLL_MS = 50;
 
     /// A replica may take this long to open its log and to become the leader.
-private static final long MAX_OPENING_MS = 2 * 60_000;
+    private static final long MAX_OPENING_MS = 2 * 60_000;
 
-/// The result of [#check].
+    /// The result of [#check].
     ///
     /// @param nextCheckMs the monotonic time by which the partition must be checked again
     record Check(
@@ -66,7 +66,8 @@ private static final long MAX_OPENING_MS = 2 * 60_000;
 
     private @Nullable RemoteLogWriter writer;
     private boolean hasRequestedOpen;
-    private OptionalLong unobservedSinceMs = OptionalLong.empty(); private volatile boolean isStartOffsetKnown;
+    private OptionalLong unobservedSinceMs = OptionalLong.empty();
+    private volatile boolean isStartOffsetKnown;
     private volatile boolean isClosed;
     private volatile OptionalLong jobStartMs = OptionalLong.empty();
     private volatile long lastTurnMs = Long.MIN_VALUE;
@@ -77,7 +78,9 @@ private static final long MAX_OPENING_MS = 2 * 60_000;
             int leaderEpoch,
             ResourceOwner owner,
             UploadDependencies node,
-            CopyRateLimiter rate, HeartbeatPoller heartbeat, Runnable onJobEnded) {
+            CopyRateLimiter rate,
+            HeartbeatPoller heartbeat,
+            Runnable onJobEnded) {
         this.id = id;
         this.leaderEpoch = leaderEpoch;
         this.heartbeat = heartbeat;
@@ -99,36 +102,66 @@ private static final long MAX_OPENING_MS = 2 * 60_000;
         isClosed = true;
     }
 
-    /// Returns whether the store is known to have no records below the log start offset that the metadata
-/// has lost. Thread-safe.
-boolean isStartOffsetKnown() { return isStartOffsetKnown; }
+    /// Returns whether the store is known to have no records below the log start offset that the
+    /// metadata has lost. Thread-safe.
+    boolean isStartOffsetKnown() {
+        return isStartOffsetKnown;
+    }
 
-/// Starts the job that is due, if none is running. A failure affects only this partition.
-Check check() {
-try { return observe().map(this::check).orElseGet(this::awaitReplica); }
-catch (RuntimeException e) {
-LOG.atError().addKeyValue("partition", id).setCause(e).log("Failed to check the remote log because of an internal error");
-return withoutFacts(Optional.of("an internal error occurred; see the node's log")); } }
+    /// Starts the job that is due, if none is running. A failure affects only this partition.
+    Check check() {
+        try {
+            return observe().map(this::check).orElseGet(this::awaitReplica);
+        } catch (RuntimeException e) {
+            LOG.atError()
+                    .addKeyValue("partition", id)
+                    .setCause(e)
+                    .log("Failed to check the remote log because of an internal error");
+            return withoutFacts(Optional.of("an internal error occurred; see the node's log"));
+        }
+    }
 
-private Check awaitReplica() {
-long nowMs = node.clock().monotonicMs();
-long sinceMs = unobservedSinceMs.orElse(nowMs);
-unobservedSinceMs = OptionalLong.of(sinceMs);
-openLog();
-return withoutFacts(nowMs - sinceMs < MAX_OPENING_MS ? Optional.empty() : Optional.of("the leader's log is not open, or lacks the disk space to restart at the end of the remote log")); }
+    private Check awaitReplica() {
+        long nowMs = node.clock().monotonicMs();
+        long sinceMs = unobservedSinceMs.orElse(nowMs);
+        unobservedSinceMs = OptionalLong.of(sinceMs);
+        openLog();
+        return withoutFacts(
+                nowMs - sinceMs < MAX_OPENING_MS
+                        ? Optional.empty()
+                        : Optional.of(
+                                "the leader's log is not open, or lacks the disk space to restart"
+                                        + " at the end of the remote log"));
+    }
 
-private Check withoutFacts(Optional<String> stuck) {
-var topics = node.metadata().image().topics();
-var name = topics.topic(id.topicId()).map(topic -> topic.name() + "-" + id.partition()).orElseGet(id::toString);
-long remoteBytes = topics.partition(id).map(state -> state.remoteLog().sizeBytes()).orElse(0L);
-return new Check(new PartitionReport(name, stuck, Optional.empty(), Optional.empty(), Optional.empty()), new TierSizes(0, remoteBytes, 0), Optional.empty(), node.clock().monotonicMs() + POLL_MS); }
+    private Check withoutFacts(Optional<String> stuck) {
+        var topics = node.metadata().image().topics();
+        var name =
+                topics.topic(id.topicId())
+                        .map(topic -> topic.name() + "-" + id.partition())
+                        .orElseGet(id::toString);
+        long remoteBytes =
+                topics.partition(id).map(state -> state.remoteLog().sizeBytes()).orElse(0L);
+        return new Check(
+                new PartitionReport(
+                        name, stuck, Optional.empty(), Optional.empty(), Optional.empty()),
+                new TierSizes(0, remoteBytes, 0),
+                Optional.empty(),
+                node.clock().monotonicMs() + POLL_MS);
+    }
 
-private UploadLane lane(RemoteLogFacts facts) {
-if (!isStartOffsetKnown) { return UploadLane.START_OFFSET; }
-return facts.backlogBytes() >= node.limits().objectBytes() ? UploadLane.BACKLOG : UploadLane.ROUTINE; }
+    private UploadLane lane(RemoteLogFacts facts) {
+        if (!isStartOffsetKnown) {
+            return UploadLane.START_OFFSET;
+        }
+        return facts.backlogBytes() >= node.limits().objectBytes()
+                ? UploadLane.BACKLOG
+                : UploadLane.ROUTINE;
+    }
 
-private Check check(Observation seen) { unobservedSinceMs = OptionalLong.empty();
-var facts = seen.facts();
+    private Check check(Observation seen) {
+        unobservedSinceMs = OptionalLong.empty();
+        var facts = seen.facts();
         if (writer == null) {
             writer =
                     new RemoteLogWriter(
@@ -139,9 +172,13 @@ var facts = seen.facts();
                             facts);
         }
         var current = writer;
-        if (facts.explainsLocalStart() || current.status().isVerified()) { isStartOffsetKnown = true; }
-if (!jobs.isBusy() && seen.isCurrent() && current.hasJob(facts)) { jobs.set(() -> runJob(current)); }
-jobs.join(lane(facts));
+        if (facts.explainsLocalStart() || current.status().isVerified()) {
+            isStartOffsetKnown = true;
+        }
+        if (!jobs.isBusy() && seen.isCurrent() && current.hasJob(facts)) {
+            jobs.set(() -> runJob(current));
+        }
+        jobs.join(lane(facts));
         long nowMs = facts.nowMs();
         long version = facts.remote().version();
         var commit =
@@ -244,7 +281,6 @@ jobs.join(lane(facts));
                     .log("Failed to update the remote log because of an internal error");
         } finally {
             jobStartMs = OptionalLong.empty();
-            
         }
     }
 
@@ -258,8 +294,12 @@ jobs.join(lane(facts));
                 new ReplicaLocalLog(
                         seen.replica(),
                         seen.status(),
-                        node.memory(), node.heap(),
+                        node.memory(),
+                        node.heap(),
                         rate,
-                        () -> isClosed || node.clock().monotonicMs() - startMs >= TURN_MS)) { return current.runNextJob(seen.facts(), node.storage().store(), log, heartbeat::findOtherCluster); }
+                        () -> isClosed || node.clock().monotonicMs() - startMs >= TURN_MS)) {
+            return current.runNextJob(
+                    seen.facts(), node.storage().store(), log, heartbeat::findOtherCluster);
+        }
     }
 }

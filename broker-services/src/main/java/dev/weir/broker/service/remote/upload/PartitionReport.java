@@ -20,8 +20,6 @@ record PartitionReport(
         Optional<String> cleanupError,
         Optional<LostOffsets> lost) {
 
-    
-
     /// Stores fail single requests routinely, and a deposed leader briefly sees a conflict.
     private static final long MIN_FAILURE_MS = 5_000;
 

@@ -58,7 +58,8 @@ final class RemoteLogManager implements ImageListener {
     private final Scheduler scheduler;
     private final CopyRateLimiter rate;
     private final CommitSender commits;
-    private final TombstonePurger purger; private final HeartbeatPoller heartbeat;
+    private final TombstonePurger purger;
+    private final HeartbeatPoller heartbeat;
     private final DiskFillEstimator disks;
 
     private final Set<TopicIdPartition> changed = ConcurrentHashMap.newKeySet();
@@ -72,7 +73,8 @@ final class RemoteLogManager implements ImageListener {
     private TierSizes totalSizes = TierSizes.ZERO;
     private volatile TierSizes publishedSizes = TierSizes.ZERO;
     private volatile List<NodeProblem> problems = List.of();
-    private boolean hasTieredTopics; private long nextTickMs = Long.MIN_VALUE;
+    private boolean hasTieredTopics;
+    private long nextTickMs = Long.MIN_VALUE;
     private @Nullable Future<?> timer;
 
     RemoteLogManager(UploadDependencies node, Scheduler scheduler) {
@@ -80,7 +82,8 @@ final class RemoteLogManager implements ImageListener {
         this.scheduler = scheduler;
         rate = new CopyRateLimiter(node.clock());
         commits = new CommitSender(node.nodeId(), node.metadata().gateway());
-        heartbeat = new HeartbeatPoller(node); purger = new TombstonePurger(node, heartbeat);
+        heartbeat = new HeartbeatPoller(node);
+        purger = new TombstonePurger(node, heartbeat);
         var threads = new NamedThreadFactory("remote-disk-space");
         disks =
                 new DiskFillEstimator(
@@ -110,10 +113,14 @@ final class RemoteLogManager implements ImageListener {
     }
 
     /// See [LedPartition#isStartOffsetKnown].
-boolean isStartOffsetKnown(TopicIdPartition id, int leaderEpoch) { var entry = entries.get(id);
-return entry != null && entry.partition().leaderEpoch() == leaderEpoch && entry.partition().isStartOffsetKnown(); }
+    boolean isStartOffsetKnown(TopicIdPartition id, int leaderEpoch) {
+        var entry = entries.get(id);
+        return entry != null
+                && entry.partition().leaderEpoch() == leaderEpoch
+                && entry.partition().isStartOffsetKnown();
+    }
 
-List<NodeProblem> problems() {
+    List<NodeProblem> problems() {
         return problems;
     }
 
@@ -210,8 +217,10 @@ List<NodeProblem> problems() {
                             purger.check());
         }
         boolean hasTombstones = !node.metadata().image().topics().tombstones().isEmpty();
-long heartbeatMs = hasTieredTopics || hasTombstones ? heartbeat.check(nowMs) : Long.MAX_VALUE;
-if (entries.isEmpty()) { return isTick && !hasTombstones ? heartbeatMs : nextTickMs;
+        long heartbeatMs =
+                hasTieredTopics || hasTombstones ? heartbeat.check(nowMs) : Long.MAX_VALUE;
+        if (entries.isEmpty()) {
+            return isTick && !hasTombstones ? heartbeatMs : nextTickMs;
         }
         return Math.min(
                 Math.min(nextTickMs, commits.send(nowMs)), byDeadline.getFirst().nextCheckMs());
@@ -229,10 +238,12 @@ if (entries.isEmpty()) { return isTick && !hasTombstones ? heartbeatMs : nextTic
     private void scan() {
         var configs = node.configs();
         rate.setRate(configs.forBroker(TieringConfigKeys.COPY_BYTES_PER_SECOND).number());
-        changed.addAll(entries.keySet()); hasTieredTopics = false;
+        changed.addAll(entries.keySet());
+        hasTieredTopics = false;
         for (var topic : configs.image().topics().all()) {
             if (TopicTieringConfig.isEnabled(configs.configs(), topic.topicId())) {
-                hasTieredTopics = true; IntStream.range(0, topic.partitions().size())
+                hasTieredTopics = true;
+                IntStream.range(0, topic.partitions().size())
                         .forEach(
                                 index -> changed.add(new TopicIdPartition(topic.topicId(), index)));
             }
@@ -268,7 +279,10 @@ if (entries.isEmpty()) { return isTick && !hasTombstones ? heartbeatMs : nextTic
                                     id,
                                     state.leaderEpoch(),
                                     owner,
-                                    node, rate, heartbeat, () -> onChanged(id)),
+                                    node,
+                                    rate,
+                                    heartbeat,
+                                    () -> onChanged(id)),
                             TierSizes.ZERO,
                             Long.MIN_VALUE));
         }

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.service.remote.upload;
 
-import dev.weir.common.TopicIdPartition;
-import dev.weir.metadata.config.TopicTieringConfig;
 import dev.weir.broker.foundation.problem.core.HealthCode;
 import dev.weir.broker.foundation.problem.core.NodeProblem;
+import dev.weir.common.TopicIdPartition;
 import dev.weir.mailbox.NamedThreadFactory;
 import dev.weir.metadata.config.RemoteStorageConfig;
+import dev.weir.metadata.config.TopicTieringConfig;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.ImageDelta;
 import dev.weir.metadata.watch.ImageListener;
@@ -39,8 +39,8 @@ public final class RemoteLogService implements ImageListener, AutoCloseable {
                     new ThreadPoolExecutor.DiscardPolicy());
     private volatile @Nullable RemoteLogManager manager;
 
-/// False until the first image has arrived.
-private volatile boolean hasNoStore;
+    /// False until the first image has arrived.
+    private volatile boolean hasNoStore;
 
     public RemoteLogService(UploadDependencies node) {
         this.node = node;
@@ -53,7 +53,8 @@ private volatile boolean hasNoStore;
         if (current == null && RemoteStorageConfig.of(image.configs()).isPresent()) {
             current = new RemoteLogManager(node, Scheduler.of(thread));
             manager = current;
-        } hasNoStore = current == null;
+        }
+        hasNoStore = current == null;
         if (current != null) {
             current.onSnapshot(image);
         }
@@ -78,12 +79,16 @@ private volatile boolean hasNoStore;
     }
 
     /// See [dev.weir.replica.RemoteReader#isStartOffsetKnown].
-public boolean isStartOffsetKnown(TopicIdPartition id, int leaderEpoch) {
-if (hasNoStore) { return true; }
-var current = manager;
-return (current != null && current.isStartOffsetKnown(id, leaderEpoch)) || !TopicTieringConfig.isEnabled(node.metadata().image().configs(), id.topicId()); }
+    public boolean isStartOffsetKnown(TopicIdPartition id, int leaderEpoch) {
+        if (hasNoStore) {
+            return true;
+        }
+        var current = manager;
+        return (current != null && current.isStartOffsetKnown(id, leaderEpoch))
+                || !TopicTieringConfig.isEnabled(node.metadata().image().configs(), id.topicId());
+    }
 
-/// Returns the totals of the tiered partitions that this node leads.
+    /// Returns the totals of the tiered partitions that this node leads.
     public TierSizes sizes() {
         var current = manager;
         return current == null ? TierSizes.ZERO : current.sizes();

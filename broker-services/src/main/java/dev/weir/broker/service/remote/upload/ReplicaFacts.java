@@ -72,7 +72,8 @@ public final class ReplicaFacts {
                 status.deletedEndOffset(),
                 status.lastStableOffset(),
                 status.logEndOffset(),
-                status.divergesFromRemote(), status.uncleanEpoch(),
+                status.divergesFromRemote(),
+                status.uncleanEpoch(),
                 segments);
     }
 }

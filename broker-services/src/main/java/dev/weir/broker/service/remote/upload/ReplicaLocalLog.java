@@ -26,31 +26,37 @@ import java.util.function.BooleanSupplier;
 /// segments. Not thread-safe; blocks.
 final class ReplicaLocalLog implements LocalLog, AutoCloseable {
 
-/// The heap for a page, and for a listing with the response from which it is parsed.
-private static final long JOB_HEAP_BYTES = 2 << 20;
+    /// The heap for a page, and for a listing with the response from which it is parsed.
+    private static final long JOB_HEAP_BYTES = 2 << 20;
 
     private static final long READ_TIMEOUT_MS = 60_000;
 
     private final Partition replica;
     private final TierStatus status;
-    private final MemoryBudget memory; private final MemoryBudget heap;
+    private final MemoryBudget memory;
+    private final MemoryBudget heap;
     private final CopyRateLimiter rate;
     private final BooleanSupplier isTurnOver;
 
     private @Nullable Arena arena;
     private long chargedBytes;
-    private long usedBytes; private long heapBytes;
+    private long usedBytes;
+    private long heapBytes;
 
     ReplicaLocalLog(
             Partition replica,
             TierStatus status,
-            MemoryBudget memory, MemoryBudget heap, CopyRateLimiter rate,
+            MemoryBudget memory,
+            MemoryBudget heap,
+            CopyRateLimiter rate,
             BooleanSupplier isTurnOver) {
         this.replica = replica;
         this.status = status;
         this.memory = memory;
         this.rate = rate;
-        this.isTurnOver = isTurnOver; this.heap = heap; chargeHeap(JOB_HEAP_BYTES);
+        this.isTurnOver = isTurnOver;
+        this.heap = heap;
+        chargeHeap(JOB_HEAP_BYTES);
     }
 
     @Override
@@ -170,7 +176,14 @@ private static final long JOB_HEAP_BYTES = 2 << 20;
         return rate.delayMs() > 0 || isTurnOver.getAsBoolean();
     }
 
-@Override public void chargeHeap(long bytes) { heap.charge(bytes); heapBytes += bytes; }
+    @Override
+    public void chargeHeap(long bytes) {
+        heap.charge(bytes);
+        heapBytes += bytes;
+    }
 
-@Override public void close() { heap.release(heapBytes); }
+    @Override
+    public void close() {
+        heap.release(heapBytes);
+    }
 }

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.service.remote.upload;
 
-import java.util.Set;
 import dev.weir.common.limits.ResourceOwner;
 import dev.weir.metadata.config.RemoteStorageConfig;
 import dev.weir.metadata.config.TopicTieringConfig;
@@ -18,6 +17,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
@@ -34,20 +34,23 @@ final class TombstonePurger {
     /// A large topic then lets the other tombstones have a turn.
     private static final long TURN_MS = 5 * 60_000;
 
-    /// An upload that was in progress can write objects for this long, so its tombstone must remain.
-private static final long LATE_UPLOAD_MS = 10 * 60_000;
+    /// An upload that was in progress can write objects for this long, so its tombstone must
+    /// remain.
+    private static final long LATE_UPLOAD_MS = 10 * 60_000;
 
-private final UploadDependencies node; private final HeartbeatPoller heartbeat;
+    private final UploadDependencies node;
+    private final HeartbeatPoller heartbeat;
 
-/// The tombstones without objects that wait for late uploads.
-private final Set<RemoteLogTombstone> emptied = ConcurrentHashMap.newKeySet();
+    /// The tombstones without objects that wait for late uploads.
+    private final Set<RemoteLogTombstone> emptied = ConcurrentHashMap.newKeySet();
 
     private final Map<RemoteLogTombstone, JobFailure> failures = new ConcurrentHashMap<>();
     private CompletableFuture<?> starting = CompletableFuture.completedFuture(true);
     private CompletableFuture<?> purging = CompletableFuture.completedFuture(true);
     private volatile boolean isClosed;
 
-    TombstonePurger(UploadDependencies node, HeartbeatPoller heartbeat) { this.heartbeat = heartbeat;
+    TombstonePurger(UploadDependencies node, HeartbeatPoller heartbeat) {
+        this.heartbeat = heartbeat;
         this.node = node;
     }
 
@@ -55,7 +58,8 @@ private final Set<RemoteLogTombstone> emptied = ConcurrentHashMap.newKeySet();
     Optional<String> check() {
         var tombstones = node.metadata().image().topics().tombstones().values();
         if (tombstones.isEmpty() || !node.metadata().status().isActiveController()) {
-            failures.clear(); emptied.clear();
+            failures.clear();
+            emptied.clear();
             return Optional.empty();
         }
         long nowMs = node.clock().monotonicMs();
@@ -67,13 +71,16 @@ private final Set<RemoteLogTombstone> emptied = ConcurrentHashMap.newKeySet();
         if (!added.isEmpty() && starting.isDone() && node.clock().mayExpire().getAsBoolean()) {
             starting = submit(new RemoteLogCommand.StartDeleteDelay(added, node.clock().wallMs()));
         }
-        failures.keySet().removeIf(each -> !isDue(each)); emptied.removeIf(each -> !isDue(each) || haveUploadsEnded(each));
+        failures.keySet().removeIf(each -> !isDue(each));
+        emptied.removeIf(each -> !isDue(each) || haveUploadsEnded(each));
         if (purging.isDone()) {
             var due =
                     tombstones.stream()
                             .filter(
                                     each ->
-                                            isDue(each) && !emptied.contains(each) && failureOf(each)
+                                            isDue(each)
+                                                    && !emptied.contains(each)
+                                                    && failureOf(each)
                                                                     .map(JobFailure::retryMs)
                                                                     .orElse(nowMs)
                                                             <= nowMs)
@@ -120,9 +127,11 @@ private final Set<RemoteLogTombstone> emptied = ConcurrentHashMap.newKeySet();
                 && node.clock().mayExpire().getAsBoolean();
     }
 
-    private boolean haveUploadsEnded(RemoteLogTombstone tombstone) { return node.clock().wallMs() - tombstone.delayStartMs() >= LATE_UPLOAD_MS; }
+    private boolean haveUploadsEnded(RemoteLogTombstone tombstone) {
+        return node.clock().wallMs() - tombstone.delayStartMs() >= LATE_UPLOAD_MS;
+    }
 
-private void purge(RemoteLogTombstone tombstone) {
+    private void purge(RemoteLogTombstone tombstone) {
         if (!isDue(tombstone)) {
             return;
         }
@@ -143,11 +152,23 @@ private void purge(RemoteLogTombstone tombstone) {
                             tombstone.maxVersion(),
                             tombstone.delayStartMs());
             var otherCluster = heartbeat.findOtherCluster();
-if (otherCluster.isPresent()) { onFailure(tombstone, otherCluster.get()); return; }
-// The turn begins with the first deletion, because checking many partitions can take longer.
-var endMs = new AtomicLong(Long.MAX_VALUE);
-switch (purge.run(() -> { long nowMs = node.clock().monotonicMs(); return isDue(tombstone) && nowMs < endMs.accumulateAndGet(nowMs + TURN_MS, Math::min); })) {
-case TopicPurge.Outcome.Done _ when !isFinal -> { failures.remove(tombstone); emptied.add(tombstone); }
+            if (otherCluster.isPresent()) {
+                onFailure(tombstone, otherCluster.get());
+                return;
+            }
+            // The turn begins with the first deletion, because checking many partitions can take
+            // longer.
+            var endMs = new AtomicLong(Long.MAX_VALUE);
+            switch (purge.run(
+                    () -> {
+                        long nowMs = node.clock().monotonicMs();
+                        return isDue(tombstone)
+                                && nowMs < endMs.accumulateAndGet(nowMs + TURN_MS, Math::min);
+                    })) {
+                case TopicPurge.Outcome.Done _ when !isFinal -> {
+                    failures.remove(tombstone);
+                    emptied.add(tombstone);
+                }
                 case TopicPurge.Outcome.Done _ -> {
                     LOG.info(
                             "Deleted the objects of the formerly tiered topic {}",

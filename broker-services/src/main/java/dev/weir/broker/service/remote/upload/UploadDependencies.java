@@ -17,8 +17,8 @@ import java.util.Map;
 ///
 /// @param fileConfigs the values of dynamic keys in the node's configuration file
 /// @param memory limits the off-heap copies of the batches that are being uploaded
-/// @param heap counts the manifests, pages and listings of running jobs. The number of threads bounds
-///   them, so other users of the heap wait instead of the jobs.
+/// @param heap counts the manifests, pages and listings of running jobs. The number of threads
+///   bounds them, so other users of the heap wait instead of the jobs.
 public record UploadDependencies(
         int nodeId,
         Map<String, String> fileConfigs,
@@ -26,7 +26,8 @@ public record UploadDependencies(
         PartitionRegistry partitions,
         List<Path> dataDirectories,
         RemoteStorage storage,
-        MemoryBudget memory, MemoryBudget heap,
+        MemoryBudget memory,
+        MemoryBudget heap,
         Clocks clock) {
 
     /// Returns a resolver for the current image.
