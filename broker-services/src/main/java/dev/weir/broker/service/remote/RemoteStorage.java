@@ -89,7 +89,7 @@ public final class RemoteStorage implements AutoCloseable {
     public Executor uploadExecutor(ResourceOwner owner, UploadLane lane) {
         // The pool divides an owner's time among its client ids.
         return uploaders.forOwner(
-                new ResourceOwner(owner.kind(), owner.name(), lane.ordinal() + owner.clientId()));
+                new ResourceOwner(owner.kind(), owner.name(), lane.name() + owner.clientId()));
     }
 
     private synchronized ObjectStore open(StoreOperation operation) {

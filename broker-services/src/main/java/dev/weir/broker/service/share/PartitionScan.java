@@ -40,6 +40,10 @@ final class PartitionScan {
     /// The time for a scan, apart from its wait for records.
     static final long TIMEOUT_MS = 10_000;
 
+    /// Gets the epoch and the log start offset without waiting for the high watermark or the
+    /// bucket.
+    private static final OffsetQuery BOUNDS = OffsetQuery.TierBoundary.EARLIEST_LOCAL;
+
     private static final int MAX_READ_BYTES = 1024 * 1024;
 
     private final Partition replica;
@@ -100,7 +104,7 @@ final class PartitionScan {
     }
 
     private ScanOutcome scan() {
-        var log = lookUp(query.start().orElseGet(OffsetQuery.Earliest::new));
+        var log = lookUp(query.start().orElse(BOUNDS));
         if (query.log().isReportedIn(log.leaderEpoch())) {
             return read(log, query.log());
         }
@@ -125,7 +129,7 @@ final class PartitionScan {
                                 log.logStartOffset(),
                                 this::endOfEpoch,
                                 batch -> hasBatch(tail, batch));
-        requireEpoch(epoch, lookUp(new OffsetQuery.Earliest()).leaderEpoch());
+        requireEpoch(epoch, lookUp(BOUNDS).leaderEpoch());
         if (commonEndOffset < query.offset()) {
             return new ScanOutcome.Truncated(
                     commonEndOffset, withBatchBefore(commonEndOffset, version));
@@ -160,7 +164,7 @@ final class PartitionScan {
 
     private LogTail readTail(int epoch) {
         var tail = BlockingSteps.result(replica.tail(), BlockingSteps.nowMs() + TIMEOUT_MS);
-        requireEpoch(epoch, lookUp(new OffsetQuery.Earliest()).leaderEpoch());
+        requireEpoch(epoch, lookUp(BOUNDS).leaderEpoch());
         return tail.orElseThrow(() -> new ApiException(errors.noLeader()));
     }
 
