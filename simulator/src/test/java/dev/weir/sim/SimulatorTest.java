@@ -89,6 +89,13 @@ class SimulatorTest {
         assertInvariantsHold(SimulationScenario.TIERING, 10);
     }
 
+    /// In seed 3854, a quorum recovery elects an outdated leader, whose local start then passes the
+    /// end of the replica that has the missing records.
+    @Test
+    void resetAfterQuorumRecoveryDestroysNoLastCopy() {
+        assertThat(SimulationScenario.TIERING.run(3854, false).violation()).isNull();
+    }
+
     @Test
     void adjacentScrambledSeedsShareNoRandomNumbers() {
         var numbers =

@@ -97,6 +97,8 @@ final class TieringFaults {
             }
         }
         steps.addAll(all);
+        // A leader adopts no manifest that was written with a longer retention.
+        mayConflict = hasRollback && kinds.contains(Kind.CHANGE_RETENTION);
     }
 
     boolean isDone() {
@@ -311,8 +313,9 @@ final class TieringFaults {
     /// Returns the metadata of the snapshot. An operator takes longer than any late request.
     private ClusterImage stopForRollback(boolean losesDisks) {
         var old = Objects.requireNonNull(copies.getFirst().metadata());
-        mayConflict =
+        mayConflict |=
                 losesDisks
+                        || checker.state().remoteLog().isEmpty()
                         || !cluster.isInSync()
                         || !old.configs().equals(cluster.image().configs())
                         || !steps.isEmpty()

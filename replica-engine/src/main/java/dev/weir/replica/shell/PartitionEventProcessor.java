@@ -465,11 +465,12 @@ final class PartitionEventProcessor implements MailboxHandler<PartitionMailboxMe
                 case ReplicaEffect.ResetTo(var reset) -> {
                     justAppended = null;
                     // After a quorum recovery, the leader may be the log that lacks records.
-                    int uncleanEpoch =
-                            reset.isRecopy()
-                                    ? replica.firstCompleteEpoch()
-                                    : replica.uncleanEpoch();
-                    truncation.reset(reset, uncleanEpoch, replica.isElectable(), wallMs());
+                    truncation.reset(
+                            reset,
+                            replica.view().highWatermark(),
+                            replica.firstCompleteEpoch(),
+                            replica.isElectable(),
+                            wallMs());
                 }
                 case ReplicaEffect.ResetToRemoteEnd(var remote) -> {
                     justAppended = null;

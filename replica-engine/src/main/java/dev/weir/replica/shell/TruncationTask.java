@@ -83,7 +83,12 @@ final class TruncationTask {
 
     /// Starts resetting the log to the leader's log start offset and state; see
     /// [RecordDisposer#reset].
-    void reset(ReplicaMessage.Reset reset, int uncleanEpoch, boolean isElectable, long nowMs) {
+    void reset(
+            ReplicaMessage.Reset reset,
+            long highWatermark,
+            int uncleanEpoch,
+            boolean isElectable,
+            long nowMs) {
         LOG.atInfo()
                 .addKeyValue("partition", log.partition())
                 .log(
@@ -98,11 +103,24 @@ final class TruncationTask {
                 () -> {
                     var history = LeaderEpochHistory.decode(reset.epochHistory().duplicate());
                     var states = producers(reset).orElseThrow();
+                    // A leader with other committed records counts as elected uncleanly.
+                    int firstCompleteEpoch =
+                            highWatermark <= reset.logStart()
+                                            && differsAt(highWatermark - 1, history)
+                                    ? reset.leaderEpoch()
+                                    : uncleanEpoch;
                     RecordDisposer.reset(
-                            log, reset, history, states, uncleanEpoch, isElectable, nowMs);
+                            log, reset, history, states, firstCompleteEpoch, isElectable, nowMs);
                     replacedLogs.reload();
                     return new ReplicaEvent.ResetDone(reset.logStart());
                 });
+    }
+
+    /// Returns whether the leader has written an offset in another epoch than this log has.
+    private boolean differsAt(long offset, LeaderEpochHistory leader) {
+        var own = log.epochs().epochAt(offset);
+        var other = leader.epochAt(offset);
+        return own.isPresent() && other.isPresent() && !own.equals(other);
     }
 
     /// Starts resetting an elected replica's log; see [RecordDisposer#resetToRemoteEnd].

@@ -165,6 +165,25 @@ class TieredReplicaTest {
         assertThat(cluster.node(2).log.epochs()).isEqualTo(cluster.leader().log.epochs());
     }
 
+    /// The leader has lost a committed record unnoticed, and has already removed its own at that
+    /// offset.
+    @Test
+    void resetQuarantinesCommittedRecordThatTheLeaderNeverHad() {
+        write("a");
+        cluster.start(1, new SimulatedDisk());
+        cluster.partition(1, 2, true);
+        cluster.partition(1, 3, true);
+        cluster.elect(1, 1);
+        write("x", "y");
+        commit(0, 2, 2);
+        expire();
+
+        cluster.heal();
+        cluster.advanceTime(3_000);
+
+        assertThat(cluster.node(2).quarantined()).containsExactly("a");
+    }
+
     @Test
     void resetIsRepeatedOnceTheQuarantineHasSpace() {
         diverge("x");
