@@ -46,7 +46,7 @@ final class TieringMutations {
                             "false"),
                     inController(
                             "a commit replaces any version",
-                            "STALE_COMMIT",
+                            "STALE_COMMIT BROKEN",
                             "RemoteLogDecider",
                             "current.version() != commit.expectedVersion()",
                             "false"),
@@ -124,8 +124,8 @@ final class TieringMutations {
                             "an unreadable manifest does not stop a collection",
                             "OBJECT_MISSING",
                             "log/RemoteLogWriter",
-                            "facts.remote().isEmpty() || committed.isPresent()",
-                            "true"),
+                            "if (verify(facts, objects, log, committed))",
+                            "if (verify(facts, objects, log, committed) || committed.isEmpty())"),
                     inRemote(
                             "a commit drops a page that has expired in part",
                             "OBJECT_MISSING",

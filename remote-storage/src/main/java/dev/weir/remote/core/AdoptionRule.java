@@ -128,14 +128,18 @@ public final class AdoptionRule {
             RemoteLogFacts facts, ObjectId id, boolean isProvenNewer, Evidence evidence) {
         var manifest = evidence.manifest(id).filter(each -> !each.isEmpty()).orElse(null);
         if (manifest == null) {
-            return isProvenNewer || facts.hasGap()
-                    ? conflict(facts, id, "cannot be read")
-                    : new Verdict.Current();
+            return conflict(facts, id, "cannot be read");
         }
         if (!isProvenNewer && !extendsEmptiedLog(facts, manifest)) {
-            return fillsGap(facts, manifest) && continuesLog(facts, manifest, evidence)
-                    ? new Verdict.Adopt(manifest)
-                    : new Verdict.Current();
+            if (!fillsGap(facts, manifest)) {
+                return new Verdict.Current();
+            }
+            if (continuesLog(facts, manifest, evidence)) {
+                return new Verdict.Adopt(manifest);
+            }
+            return precedesUncleanElection(facts, id)
+                    ? new Verdict.Current()
+                    : otherRecords(facts, manifest);
         }
         if (!continuesLog(facts, manifest, evidence)) {
             return otherRecords(facts, manifest);
@@ -155,18 +159,23 @@ public final class AdoptionRule {
     /// cleanly elected leader that lacks them was rolled back. The unclean election that follows a
     /// quorum recovery does not count, because it may be part of that rollback.
     private static Verdict checkDisposable(RemoteLogFacts facts, ObjectId id, Evidence evidence) {
-        int uncleanEpoch = facts.local().uncleanEpoch();
-        if (id.leaderEpoch() < uncleanEpoch
-                && id.leaderEpoch() >= RecoveredLeaderEpochs.firstSinceRecovery(uncleanEpoch)) {
+        if (precedesUncleanElection(facts, id)) {
             return new Verdict.Current();
         }
-        return evidence.manifest(id)
-                .filter(
-                        each ->
-                                each.endOffset() > facts.remote().endOffset()
-                                        && !continuesLog(facts, each, evidence))
-                .map(each -> otherRecords(facts, each))
-                .orElseGet(Verdict.Current::new);
+        var manifest = evidence.manifest(id).orElse(null);
+        if (manifest == null) {
+            return conflict(facts, id, "cannot be read");
+        }
+        return manifest.endOffset() > facts.remote().endOffset()
+                        && !continuesLog(facts, manifest, evidence)
+                ? otherRecords(facts, manifest)
+                : new Verdict.Current();
+    }
+
+    private static boolean precedesUncleanElection(RemoteLogFacts facts, ObjectId id) {
+        int uncleanEpoch = facts.local().uncleanEpoch();
+        return id.leaderEpoch() < uncleanEpoch
+                && id.leaderEpoch() >= RecoveredLeaderEpochs.firstSinceRecovery(uncleanEpoch);
     }
 
     private static Verdict otherRecords(RemoteLogFacts facts, Manifest manifest) {

@@ -11,11 +11,16 @@ import dev.weir.remote.core.RetentionLimit;
 import dev.weir.remote.format.DataEntry;
 import dev.weir.remote.format.ObjectId;
 import dev.weir.remote.format.ObjectKind;
+import dev.weir.remote.store.ObjectStoreException;
+import dev.weir.remote.store.StoreOperation;
 
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicInteger;
 
 /// Tests a leader whose metadata is older than the store, or belongs to another history.
 class AdoptionTest {
@@ -64,6 +69,24 @@ class AdoptionTest {
             partition.localStart = end;
             assertAdopts(end);
         }
+    }
+
+    /// Only the first, second or third read fails, so no later check may rely on an earlier one.
+    @ParameterizedTest
+    @ValueSource(ints = {1, 2, 3})
+    void failedReadDoesNotDiscardASingleLostCommit(int failingRead) {
+        loseCommits(1);
+        partition.localStart = 3;
+        var reads = new AtomicInteger();
+        partition.store.beforeRequest(
+                (operation, key) -> {
+                    if (operation == StoreOperation.GET && reads.incrementAndGet() == failingRead) {
+                        throw new ObjectStoreException.NotFound(operation, key);
+                    }
+                });
+        partition.append(5);
+
+        assertAdopts(10);
     }
 
     @Test
