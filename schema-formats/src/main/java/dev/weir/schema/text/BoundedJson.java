@@ -88,7 +88,6 @@ public final class BoundedJson {
 
     private BoundedJson(
             JsonParser parser, int maxDepth, boolean allowsDuplicates, WorkBudget budget) {
-
         this.parser = parser;
         this.maxDepth = maxDepth;
         this.allowsDuplicates = allowsDuplicates;

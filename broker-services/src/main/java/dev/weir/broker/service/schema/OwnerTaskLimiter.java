@@ -8,6 +8,7 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.weir.broker.service.schema.state.SchemaErrors;
 import dev.weir.common.limits.ResourceOwner;
 
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.Map;
@@ -16,7 +17,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /// Limits how many asynchronous tasks each user or address has in progress. Its further tasks wait
-/// in order of arrival, so one user's backlog does not delay other users.
+/// in order of arrival, so one user's backlog does not delay other users. At the optional limit for
+/// all owners together, the owner with the fewest tasks in progress goes next, and equal ones take
+/// turns.
 ///
 /// Thread-safe; never blocks.
 final class OwnerTaskLimiter {
@@ -29,16 +32,29 @@ final class OwnerTaskLimiter {
         int running;
     }
 
-    private final int maxRunning;
+    private final int maxPerOwner;
+    private final int maxTotal;
 
     @GuardedBy("this")
     private final Map<ResourceOwner, Tasks> byOwner = new HashMap<>();
 
-    OwnerTaskLimiter(int maxRunning) {
-        this.maxRunning = maxRunning;
+    /// The owners with waiting tasks, in the order of their turns.
+    @GuardedBy("this")
+    private final LinkedHashSet<Tasks> turns = new LinkedHashSet<>();
+
+    @GuardedBy("this")
+    private int totalRunning;
+
+    OwnerTaskLimiter(int maxPerOwner) {
+        this(maxPerOwner, Integer.MAX_VALUE);
     }
 
-    /// Starts a task now or when its owner's earlier tasks have ended.
+    OwnerTaskLimiter(int maxPerOwner, int maxTotal) {
+        this.maxPerOwner = maxPerOwner;
+        this.maxTotal = maxTotal;
+    }
+
+    /// Starts a task now or when earlier tasks have ended.
     ///
     /// @return fails with a `TimeoutException` after `timeoutMs`. A waiting task is then discarded,
     ///   and a started one counts until it ends
@@ -63,12 +79,14 @@ final class OwnerTaskLimiter {
     private synchronized boolean admit(
             ResourceOwner owner, Runnable start, CompletableFuture<?> result) {
         var tasks = byOwner.computeIfAbsent(owner, _ -> new Tasks());
-        if (tasks.running < maxRunning) {
+        if (tasks.running < maxPerOwner && totalRunning < maxTotal) {
+            totalRunning++;
             tasks.running++;
             return true;
         }
         if (tasks.waiting.size() < MAX_WAITING) {
             tasks.waiting.add(start);
+            turns.add(tasks);
         } else {
             result.completeExceptionally(
                     SchemaErrors.unavailable(
@@ -81,16 +99,36 @@ final class OwnerTaskLimiter {
         var tasks = byOwner.get(owner);
         if (tasks != null) {
             tasks.waiting.remove(start);
+            removeIfUnused(owner, tasks);
         }
     }
 
     private synchronized void onEnded(ResourceOwner owner) {
         var tasks = requireNonNull(byOwner.get(owner));
-        if (!tasks.waiting.isEmpty()) {
-            // On another thread, so that tasks that end at once do not recurse.
-            Thread.startVirtualThread(tasks.waiting.removeFirst());
-        } else if (--tasks.running == 0) {
-            byOwner.remove(owner);
+        tasks.running--;
+        totalRunning--;
+        removeIfUnused(owner, tasks);
+        var next = turns.stream().min(Comparator.comparingInt(each -> each.running)).orElse(null);
+        if (next == null || next.running == maxPerOwner) {
+            return;
+        }
+        next.running++;
+        totalRunning++;
+        // On another thread, so that tasks that end at once do not recurse.
+        Thread.startVirtualThread(next.waiting.removeFirst());
+        turns.remove(next);
+        if (!next.waiting.isEmpty()) {
+            turns.add(next);
+        }
+    }
+
+    @GuardedBy("this")
+    private void removeIfUnused(ResourceOwner owner, Tasks tasks) {
+        if (tasks.waiting.isEmpty()) {
+            turns.remove(tasks);
+            if (tasks.running == 0) {
+                byOwner.remove(owner);
+            }
         }
     }
 }

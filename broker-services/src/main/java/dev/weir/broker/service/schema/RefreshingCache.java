@@ -6,6 +6,7 @@ import static java.util.Objects.requireNonNull;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 
 import dev.weir.broker.foundation.limits.memory.HeapReservation;
+import dev.weir.broker.foundation.limits.memory.HeapScale;
 import dev.weir.broker.foundation.limits.memory.ParentMemoryBudget;
 import dev.weir.common.limits.FairShare;
 import dev.weir.common.limits.ResourceOwner;
@@ -38,6 +39,16 @@ final class RefreshingCache<K, V> {
 
     private static final int MAX_REFRESHES_PER_OWNER = 4;
 
+    /// A response can have megabytes, and cannot be charged before it has arrived. The number of
+    /// requests in flight therefore depends on the heap, and not on the number of users.
+    static final int MAX_REQUESTS = HeapScale.of(8);
+
+    /// Leaves requests to other owners, and to an owner whose refreshes hang.
+    private static final int MAX_REQUESTS_PER_OWNER = MAX_REQUESTS / 4 * 3;
+
+    /// Includes the wait for a turn, and exceeds the loaders' own timeouts.
+    private static final long REQUEST_TIMEOUT_MS = 15_000;
+
     /// @param checkedAtMs the time at which the last load of the key ended, even with a failure
     private record Cached<V>(
             V value, ResourceOwner owner, long bytes, long checkedAtMs, AtomicLong refreshAtMs) {}
@@ -63,6 +74,8 @@ final class RefreshingCache<K, V> {
     private final ToLongFunction<V> sizeBytes;
     private final Map<K, Cached<V>> entries = new ConcurrentHashMap<>();
     private final OwnerTaskLimiter refreshes = new OwnerTaskLimiter(MAX_REFRESHES_PER_OWNER);
+    private final OwnerTaskLimiter requests =
+            new OwnerTaskLimiter(MAX_REQUESTS_PER_OWNER, MAX_REQUESTS);
 
     @GuardedBy("this")
     private final FairShare memory;
@@ -142,7 +155,7 @@ final class RefreshingCache<K, V> {
 
     private void send(K key, Load load) {
         var stored =
-                SchemaFutures.start(() -> loader.apply(key))
+                requests.submit(load.owner, REQUEST_TIMEOUT_MS, () -> loader.apply(key))
                         .whenComplete(
                                 (found, failure) -> {
                                     var next =

@@ -3,6 +3,7 @@ package dev.weir.broker.service.schema;
 
 import dev.weir.broker.foundation.error.ErrorReason;
 import dev.weir.broker.foundation.limits.ResourceUsageRegistry;
+import dev.weir.broker.foundation.limits.memory.ParentMemoryBudget;
 import dev.weir.broker.foundation.metrics.NodeMetric;
 import dev.weir.broker.foundation.metrics.NodeMetrics;
 import dev.weir.broker.foundation.problem.core.NodeProblem;
@@ -96,18 +97,18 @@ final class SchemaRegistryMonitor {
                         .mapToLong(owner -> current.limitBytesFor(owner, maxBytes))
                         .min()
                         .orElse(maxBytes);
-        if (current.totalBytes() > 0) {
-            // Partition replicas can leave less heap than the configured limit.
-            limitBytes =
-                    Math.min(
-                            limitBytes,
-                            Math.max(1, current.totalBytes() + node.heap().reservableBytes()));
-        }
+        return limitWithin(node.heap(), current.totalBytes(), limitBytes);
+    }
+
+    /// Returns the usage of the configured limit, or of a lower one if partition replicas leave
+    /// less heap than that.
+    static LimitUsage limitWithin(ParentMemoryBudget heap, long usedBytes, long limitBytes) {
+        long fittingBytes = Math.max(1, usedBytes + heap.reservableBytes());
         return new LimitUsage(
                 RESOURCE,
                 LimitUsage.Unit.BYTES,
-                current.totalBytes(),
-                limitBytes,
+                usedBytes,
+                usedBytes == 0 ? limitBytes : Math.min(limitBytes, fittingBytes),
                 true,
                 "delete versions permanently, or increase schema.registry.max.bytes and WEIR_HEAP");
     }

@@ -54,6 +54,15 @@ class RefreshingCacheTest {
     }
 
     @Test
+    void requestsInFlightDoNotGrowWithTheNumberOfUsers() {
+        for (int i = 0; i <= RefreshingCache.MAX_REQUESTS; i++) {
+            var _ = cache.load(ResourceOwner.user("user-" + i), i);
+        }
+
+        assertThat(requests).hasSize(RefreshingCache.MAX_REQUESTS);
+    }
+
+    @Test
     void loadsShareOnlyARequestThatIsSentAfterThem() throws InterruptedException {
         var first = cache.load(ALICE, 1);
         var second = cache.load(ALICE, 1);
