@@ -97,8 +97,9 @@ class ProxiesIT {
         this.directory = directory;
         var authority = new TestCertificates();
         startCluster(authority);
+        var addresses = cluster.nodes().stream().map(node -> node.address()).toList();
         for (var kind : ReverseProxy.Kind.values()) {
-            var proxy = closeLater(new ReverseProxy(kind, directory, cluster, authority));
+            var proxy = closeLater(new ReverseProxy(kind, directory, addresses, authority));
             proxies.add(proxy);
             routes.addAll(proxy.routes());
         }

@@ -56,7 +56,9 @@ final class ReverseProxy implements AutoCloseable {
     private Process process;
 
     /// Starts the proxy. Does not wait until it listens.
-    ReverseProxy(Kind kind, Path parent, ProcessCluster cluster, TestCertificates authority)
+    ///
+    /// @param nodes the addresses that replace the three of the guide
+    ReverseProxy(Kind kind, Path parent, List<String> nodes, TestCertificates authority)
             throws IOException {
         this.kind = kind;
         name = kind.name().toLowerCase(Locale.ROOT);
@@ -64,7 +66,7 @@ final class ReverseProxy implements AutoCloseable {
         log = parent.resolve(name + ".log");
         writePem("ingress.pem", authority.node(directory.resolve("ingress"), 99));
         writePem("user.pem", authority.user(directory.resolve("user"), ProxyRoute.USER));
-        writeFilesOfGuide(cluster);
+        writeFilesOfGuide(nodes);
         writeProcessSettings();
         process = start();
     }
@@ -74,7 +76,7 @@ final class ReverseProxy implements AutoCloseable {
         append(file, Files.readString(profile.resolve("tls.key")));
     }
 
-    private void writeFilesOfGuide(ProcessCluster cluster) throws IOException {
+    private void writeFilesOfGuide(List<String> nodes) throws IOException {
         var guide =
                 Files.readString(GUIDE)
                         .replace("0.0.0.0:8400", address(plaintextPort))
@@ -82,8 +84,8 @@ final class ReverseProxy implements AutoCloseable {
                         .replace("127.0.0.1:8401", address(sidecarPort))
                         .replace("weir.example.com", "localhost")
                         .replace("/etc/weir-proxy", directory.toString());
-        for (var node : cluster.nodes()) {
-            guide = guide.replace("10.0.0." + node.id() + ":9400", node.address());
+        for (int i = 0; i < nodes.size(); i++) {
+            guide = guide.replace("10.0.0." + (i + 1) + ":9400", nodes.get(i));
         }
         if (!ProxyTimeouts.ARE_DEFAULTS) {
             guide = guide.replace(" 50s", " " + ProxyTimeouts.PROXY_IDLE.toSeconds() + "s");
@@ -139,6 +141,10 @@ final class ReverseProxy implements AutoCloseable {
 
     Kind kind() {
         return kind;
+    }
+
+    int ingressPort() {
+        return ingressPort;
     }
 
     /// Returns the routes without and with TLS to the nodes.

@@ -164,9 +164,7 @@ final class AuthenticationInterceptor implements ServerInterceptor {
             }
             case Login login -> {
                 // CallerInterceptor rejects the call if the connection is not admitted.
-                var _ =
-                        ConnectionSlot.of(channel(call))
-                                .admit(login.principal(), headers.containsKey(FORWARDED_FOR));
+                var _ = ConnectionSlot.of(channel(call)).admit(login.principal());
                 var context =
                         Context.current().withValue(CallerInterceptor.PRINCIPAL, login.principal());
                 yield login.isAnonymous()

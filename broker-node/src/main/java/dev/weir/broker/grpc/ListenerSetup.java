@@ -249,6 +249,9 @@ public final class ListenerSetup implements ProtocolDetector.ConnectionSetup {
         }
         var channel = detector.channel();
         extension.install(http2, () -> Http2LoginGate.onLoginStarted(channel));
+        if (!slot.isAdmitted()) {
+            ForwardedRequestDetector.install(http2, slot);
+        }
         if (limitsResets) {
             Http2ResetLimiter.install(channel, http2, refusals);
         }

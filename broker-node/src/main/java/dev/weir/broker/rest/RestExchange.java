@@ -149,8 +149,7 @@ final class RestExchange {
                         throw new ApiException(failure.error());
                     }
                 };
-        if (!ConnectionSlot.of(channel)
-                .admit(principal, request.headers().contains(ClientAddress.FORWARDED_FOR))) {
+        if (!ConnectionSlot.of(channel).admit(principal)) {
             throw new ApiException(
                     ApiError.of(
                             ErrorReason.NODE_OVERLOADED,

@@ -61,6 +61,9 @@ public final class ConnectionAdmission {
     /// An exempt connection can hold as many rejected calls as an admitted one, without a charge.
     private static final int PENDING_PER_EXEMPTION = 32;
 
+    /// Leaves one to a known proxy while an unknown one is exempt.
+    private static final int MIN_EXEMPTIONS = 3;
+
     private final int maxConnections;
     private final int maxPending;
     private final boolean isLoginRequired;
@@ -102,7 +105,8 @@ public final class ConnectionAdmission {
                                 Math.min(fitting, maxConnections / 4), MIN_PENDING, MAX_PENDING)
                         : Math.max(maxConnections, MAX_PENDING);
         this.pending = new FairShareLimiter<>(maxPending, Integer.MAX_VALUE);
-        this.exemptions = new ProxyExemptions(Math.max(2, maxPending / PENDING_PER_EXEMPTION));
+        this.exemptions =
+                new ProxyExemptions(Math.max(MIN_EXEMPTIONS, maxPending / PENDING_PER_EXEMPTION));
         this.admitted = new FairShare(maxConnections);
     }
 

@@ -62,6 +62,7 @@ public final class ConnectionSlot {
     private final InetAddress network;
     private volatile State state = State.PENDING;
     private volatile boolean isShared;
+    private volatile boolean isForwarded;
     private volatile boolean isExempt;
     private volatile Runnable onDeadline = () -> {};
 
@@ -127,20 +128,15 @@ public final class ConnectionSlot {
         return isAdmitted();
     }
 
-    /// Like [#admit(Principal)], for a protocol that HTTP proxies can forward.
-    ///
-    /// @param isForwarded whether the request has `X-Forwarded-For`
-    public boolean admit(Principal client, boolean isForwarded) {
-        if (isForwarded && state == State.PENDING) {
-            admission.exemptions().onForwardedLogin(network);
-        }
-        return admit(client);
+    /// Records that the peer claims to be an HTTP proxy, by sending `X-Forwarded-For`.
+    public void markForwarded() {
+        isForwarded = true;
     }
 
     /// Returns whether a pending connection may exceed the limits on its traffic; see
     /// [ProxyExemptions]. Its deadline still applies.
     public synchronized boolean tryExempt() {
-        if (!isExempt && state == State.PENDING) {
+        if (isForwarded && !isExempt && state == State.PENDING) {
             isExempt = admission.exemptions().tryAcquire(network);
         }
         return isExempt;
@@ -163,6 +159,9 @@ public final class ConnectionSlot {
     private synchronized void tryAdmit(Principal client) {
         if (state != State.PENDING) {
             return;
+        }
+        if (isForwarded) {
+            admission.exemptions().onForwardedLogin(network);
         }
         if (admission.tryAcquire(client, network)) {
             principal = client;

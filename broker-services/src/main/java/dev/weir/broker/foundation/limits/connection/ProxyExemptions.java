@@ -10,12 +10,14 @@ import java.net.InetAddress;
 import java.util.LinkedHashSet;
 import java.util.SequencedSet;
 
-/// Exempts a few pending HTTP/2 connections of known proxies from the limits on their traffic.
+/// Exempts a few pending HTTP/2 connections of proxies from the limits on their traffic.
 ///
 /// One client can fill a proxy's new connection with requests that never log in. Without an
-/// exemption, the node would not read far enough to find the valid login of another client. A proxy
-/// is known once a forwarded request from its address has logged in, so a peer without credentials
-/// cannot become one.
+/// exemption, the node would not read far enough to find the valid login of another client.
+///
+/// A proxy is *known* once a forwarded request from its address has logged in. Anyone can claim to
+/// be a proxy, so an unknown one gets an exemption only while none is in use. That suffices for the
+/// first login after the node's start.
 ///
 /// Thread-safe.
 final class ProxyExemptions {
@@ -41,7 +43,8 @@ final class ProxyExemptions {
     }
 
     synchronized boolean tryAcquire(InetAddress network) {
-        boolean isGranted = proxies.contains(network) && exempt.admits(ownerOf(network), 1);
+        boolean isGranted =
+                proxies.contains(network) ? exempt.admits(ownerOf(network), 1) : exempt.used() == 0;
         if (isGranted) {
             exempt.add(ownerOf(network), 1);
         }

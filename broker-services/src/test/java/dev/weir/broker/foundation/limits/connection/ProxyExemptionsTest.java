@@ -11,9 +11,10 @@ import java.net.InetAddress;
 class ProxyExemptionsTest {
 
     @Test
-    void onlyAKnownProxyGetsExemptionsAndOnlyItsShare() {
+    void unknownProxiesShareOneExemptionAndAKnownOneGetsItsShare() {
         var proxy = InetAddress.ofLiteral("10.0.0.1");
-        var exemptions = new ProxyExemptions(2);
+        var exemptions = new ProxyExemptions(3);
+        assertThat(exemptions.tryAcquire(InetAddress.ofLiteral("10.0.0.66"))).isTrue();
         assertThat(exemptions.tryAcquire(proxy)).isFalse();
 
         exemptions.onForwardedLogin(proxy);

@@ -5,10 +5,20 @@ import static dev.weir.testkit.Await.await;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.weir.api.v1.AclOperation;
+import dev.weir.api.v1.AclPatternType;
+import dev.weir.api.v1.AclPermission;
+import dev.weir.api.v1.AclResourceType;
+import dev.weir.api.v1.CreateAclsRequest;
+import dev.weir.api.v1.SecurityServiceGrpc;
 import dev.weir.broker.AuthenticationFixture;
+import dev.weir.client.ConnectionConfig;
+import dev.weir.client.LeaderRouting;
+import dev.weir.client.WeirClient;
 import dev.weir.it.TestTools;
 import dev.weir.testkit.FreePorts;
 
+import org.apache.kafka.clients.admin.Admin;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -75,21 +85,7 @@ class ProxyProtocolIT {
     @CsvSource({"send-proxy, 127.0.1.1", "send-proxy-v2, 127.0.1.2"})
     void oneClientLocksOutNoOtherClientOfTheProxy(String option, String attacker) throws Exception {
         int port = FreePorts.next();
-        var config =
-                Files.writeString(
-                        directory.resolve("haproxy.cfg"),
-                        CONFIG.formatted(port, fixture.port(), PROXY, option));
-        var haproxy =
-                new ProcessBuilder(
-                                TestTools.find("haproxy"),
-                                "-db",
-                                "-n",
-                                "100",
-                                "-f",
-                                config.toString())
-                        .redirectErrorStream(true)
-                        .redirectOutput(directory.resolve("haproxy.log").toFile())
-                        .start();
+        var haproxy = startHaproxy(port, fixture.port(), option);
         var sockets = new ArrayList<Socket>();
         try {
             await("HAProxy").until(() -> isServed("127.0.2.1", port, ""));
@@ -107,6 +103,79 @@ class ProxyProtocolIT {
                 socket.close();
             }
         }
+    }
+
+    @Test
+    void aclsSeeTheClientsAddressAfterAKafkaOrGrpcLogin(@TempDir Path data) throws Exception {
+        int port = FreePorts.next();
+        var address = "127.0.0.1:" + port;
+        var settings =
+                Map.of(
+                        "proxy.protocol.trusted.addresses",
+                        PROXY,
+                        "kafka.advertised.address",
+                        address);
+        try (var node = AuthenticationFixture.startNode(data, settings)) {
+            node.createUser("bob");
+            createTopicHiddenFrom(node, "hidden-from-client", "127.0.0.1");
+            createTopicHiddenFrom(node, "hidden-from-proxy", PROXY);
+            var haproxy = startHaproxy(port, node.port(), "send-proxy-v2");
+            try {
+                for (var mechanism : List.of("PLAIN", "SCRAM-SHA-256")) {
+                    var config =
+                            node.kafkaConfig(
+                                    node.noCertificate(),
+                                    mechanism,
+                                    "bob",
+                                    AuthenticationFixture.PASSWORD);
+                    config.put("bootstrap.servers", address);
+                    try (var admin = Admin.create(config)) {
+                        assertThat(admin.listTopics().names().get())
+                                .containsExactly("hidden-from-proxy");
+                    }
+                }
+                var config =
+                        ConnectionConfig.of(address)
+                                .withTls(node.certificate("bob", Duration.ofDays(1)))
+                                .withRouting(LeaderRouting.VIA_BOOTSTRAP);
+                try (var client = WeirClient.connect(config)) {
+                    assertThat(client.admin().listTopics().toString())
+                            .contains("hidden-from-proxy")
+                            .doesNotContain("hidden-from-client");
+                }
+            } finally {
+                haproxy.destroyForcibly().waitFor();
+            }
+        }
+    }
+
+    private static void createTopicHiddenFrom(
+            AuthenticationFixture node, String topic, String host) {
+        node.createTopic(topic, 1);
+        var request = CreateAclsRequest.newBuilder();
+        request.addAclsBuilder()
+                .setResourceType(AclResourceType.ACL_RESOURCE_TYPE_TOPIC)
+                .setResourceName(topic)
+                .setPatternType(AclPatternType.ACL_PATTERN_TYPE_LITERAL)
+                .setPrincipal("User:bob")
+                .setHost(host)
+                .setOperation(AclOperation.ACL_OPERATION_ALL)
+                .setPermission(AclPermission.ACL_PERMISSION_DENY);
+        var _ =
+                SecurityServiceGrpc.newBlockingStub(node.cluster().channel(1))
+                        .createAcls(request.build());
+    }
+
+    private static Process startHaproxy(int port, int nodePort, String option) throws IOException {
+        var config =
+                Files.writeString(
+                        directory.resolve("haproxy.cfg"),
+                        CONFIG.formatted(port, nodePort, PROXY, option));
+        return new ProcessBuilder(
+                        TestTools.find("haproxy"), "-db", "-n", "100", "-f", config.toString())
+                .redirectErrorStream(true)
+                .redirectOutput(directory.resolve("haproxy.log").toFile())
+                .start();
     }
 
     /// Fills the login queue of one address, and logs in as a new user from another one.

@@ -136,6 +136,38 @@ class SharedConnectionTest {
     }
 
     @Test
+    void knownUsersAndNewConnectionsNeedNoMemoryForUnauthenticatedRequests() throws Exception {
+        var user = newUser();
+        var budget = budget(UNAUTHENTICATED);
+        budget.charge(budget.limitBytes());
+        try (var http1 = proxy.open(fixture.port(), "http/1.1")) {
+            var request = "GET %s HTTP/1.1\r\nHost: localhost\r\nConnection: %s\r\nA: %s\r\n\r\n";
+            for (var connection : List.of("keep-alive", "close")) {
+                var large = request.formatted(REST, connection, "a".repeat(30_000));
+                http1.getOutputStream().write(large.getBytes(StandardCharsets.US_ASCII));
+            }
+            assertThat(TlsPeer.readToEnd(http1)).asString().containsSubsequence("AVRO", "AVRO");
+
+            for (var path : List.of(REST, GRPC)) {
+                try (var peer =
+                        new Http2Peer(new TlsPeer(fixture.noCertificate()), fixture.port())) {
+                    assertServed(peer, path, user);
+                    // Takes the place of the one request that is not charged.
+                    var _ =
+                            start(
+                                    peer,
+                                    path,
+                                    "10.0.0.1",
+                                    basic(user, AuthenticationFixture.PASSWORD));
+                    assertServed(peer, path, user);
+                }
+            }
+        } finally {
+            budget.release(budget.limitBytes());
+        }
+    }
+
+    @Test
     void incompleteFrameOfASharedConnectionIsChargedToItsAddress() throws Exception {
         try (var peer = new Http2Peer(proxy, fixture.port())) {
             assertServed(peer, GRPC, newUser());
@@ -166,21 +198,28 @@ class SharedConnectionTest {
     }
 
     @Test
-    void floodOnANewConnectionOfAKnownProxyDoesNotHideAValidLogin() throws Exception {
-        var ingress = new TlsPeer(fixture.noCertificate());
+    void floodOnANewConnectionDoesNotHideAValidLogin() throws Exception {
         var user = newUser();
-        try (var earlier = new Http2Peer(ingress, fixture.port())) {
-            assertServed(earlier, GRPC, user);
+        try (var ofUnknownProxy = openFlooded()) {
+            assertServed(ofUnknownProxy, GRPC, user);
         }
 
-        try (var peer = new Http2Peer(ingress, fixture.port())) {
-            for (int i = 0; i < 40; i++) {
-                int id = start(peer, GRPC, "10.0.0.66", basic("mallory", "wrong"));
-                peer.write(frame(DATA, 0, id, new byte[16_000]));
-            }
-
-            assertServed(peer, GRPC, user);
+        // The proxy is known now, so it gets several exemptions.
+        try (var first = openFlooded();
+                var second = openFlooded()) {
+            assertCompletes(first, startHealthCheck(first));
+            assertServed(second, GRPC, user);
         }
+    }
+
+    /// Opens a connection without a certificate, and exceeds its limits with failing calls.
+    private Http2Peer openFlooded() throws IOException {
+        var peer = new Http2Peer(new TlsPeer(fixture.noCertificate()), fixture.port());
+        for (int i = 0; i < 40; i++) {
+            int id = start(peer, GRPC, "10.0.0.66", basic("mallory", "wrong"));
+            peer.write(frame(DATA, 0, id, new byte[16_000]));
+        }
+        return peer;
     }
 
     @Test
