@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.client.internal.connection;
 
+import dev.weir.client.ErrorReasons;
 import dev.weir.client.ClientException;
 
 import java.util.Map;
@@ -31,6 +32,15 @@ public final class PendingAttempts {
     public void onFailure(Object key, ClientException failure) {
         attempts.remove(key);
         failures.put(key, failure);
+    }
+
+    /// Records a successful fetch response. A node responds without records while it retries a
+    /// download, so only records show that tiered storage is available again.
+    public void onFetched(Object key, boolean hasRecords) {
+        var failure = failures.get(key);
+        if (hasRecords || failure == null || !failure.reason().equals(ErrorReasons.REMOTE_STORAGE_UNAVAILABLE)) {
+            end(key);
+        }
     }
 
     /// Removes an operation that has completed or was abandoned.
