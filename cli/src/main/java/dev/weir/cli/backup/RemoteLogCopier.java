@@ -33,26 +33,18 @@ final class RemoteLogCopier implements AutoCloseable {
     /// version of an empty partition is far lower.
     static final long VERSION = 1L << 32;
 
-    private static final int SERVER_SIDE_COPIES = 16;
-
-    /// Between two services, each copy holds a whole object in the heap.
-    private static final int CLIENT_SIDE_COPIES = 2;
+    private static final int MAX_CONCURRENT_COPIES = 16;
 
     private final SourceBucket source;
     private final ObjectStore target;
     private final ClusterRetrier retrier;
-    private final Semaphore permits;
+    private final Semaphore permits = new Semaphore(MAX_CONCURRENT_COPIES);
     private final AtomicLong copiedBytes = new AtomicLong();
 
     RemoteLogCopier(SourceBucket source, StoreLocation location, ClusterRetrier retrier) {
         this.source = source;
         this.target = location.open();
         this.retrier = retrier;
-        boolean isOneService =
-                source.location() instanceof StoreLocation.S3 from
-                        && location instanceof StoreLocation.S3 to
-                        && from.endpoint().equals(to.endpoint());
-        this.permits = new Semaphore(isOneService ? SERVER_SIDE_COPIES : CLIENT_SIDE_COPIES);
     }
 
     long copiedBytes() {

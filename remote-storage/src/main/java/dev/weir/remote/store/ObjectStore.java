@@ -82,12 +82,12 @@ public interface ObjectStore extends AutoCloseable {
     void delete(String key);
 
     /// Copies an object into this store. If both stores are on the same S3 service, the service
-    /// copies it. Otherwise, the whole object passes through the heap.
+    /// copies it. Otherwise, the whole object passes through the heap, at most two at a time.
     ///
     /// @param source this store or another one
     /// @throws ObjectStoreException.NotFound if the source object does not exist
     default void copy(ObjectStore source, String sourceKey, String targetKey) {
-        put(targetKey, source.get(sourceKey, Integer.MAX_VALUE));
+        ClientSideCopy.run(source, sourceKey, this, targetKey);
     }
 
     /// Releases the store's threads. Calls in progress may fail.
