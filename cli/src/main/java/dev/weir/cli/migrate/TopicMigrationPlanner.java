@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.cli.migrate;
 
+import java.util.Set;
 import dev.weir.api.v1.ConfigEntry;
 import dev.weir.api.v1.TopicListing;
 import dev.weir.client.ClientException;
@@ -82,17 +83,14 @@ final class TopicMigrationPlanner {
         var settings = new TreeMap<String, String>();
         var unsupported = new ArrayList<String>();
         var omittedValidation = new ArrayList<String>();
-        // Some settings are valid only together, such as the local and the total retention.
         var wanted = new TreeMap<>(configs);
         wanted.keySet().removeIf(key -> !copiesSchemas && SchemaConfigKeys.contains(key));
-        boolean areAllSupported =
-                wanted.isEmpty() || isSupported(topic, targetPartitions > 0, wanted);
+        var supported = supportedKeys(wanted, each -> isSupported(topic, targetPartitions > 0, each));
         configs.forEach(
                 (key, value) -> {
                     if (!copiesSchemas && SchemaConfigKeys.contains(key)) {
                         omittedValidation.add(key + "=" + value);
-                    } else if (areAllSupported
-                            || isSupported(topic, targetPartitions > 0, Map.of(key, value))) {
+                    } else if (supported.contains(key)) {
                         settings.put(key, value);
                     } else {
                         unsupported.add(key + "=" + value);
@@ -111,6 +109,26 @@ final class TopicMigrationPlanner {
                 settings,
                 unsupported,
                 omittedValidation);
+    }
+
+    /// Returns the keys of settings that the target accepts together. Some are valid only with
+    /// others, such as a local retention above the default total one, so rejected settings are tried
+    /// again until no more are accepted.
+    static Set<String> supportedKeys(Map<String, String> wanted, Predicate<Map<String, String>> isSupported) {
+        if (wanted.isEmpty() || isSupported.test(wanted)) {
+            return wanted.keySet();
+        }
+        var accepted = new TreeMap<String, String>();
+        int count;
+        do {
+            count = accepted.size();
+            wanted.forEach((key, value) -> {
+                if (accepted.putIfAbsent(key, value) == null && !isSupported.test(accepted)) {
+                    accepted.remove(key);
+                }
+            });
+        } while (accepted.size() > count);
+        return accepted.keySet();
     }
 
     /// Rejects an existing target topic that another client has written to.
