@@ -29,6 +29,7 @@ export function configText({ name, value }) {
   if (name.endsWith(".subject.name.strategy") && value) return value.split(".").at(-1);
   if (!/^-?\d+$/.test(value)) return value || "none";
   if (name.endsWith("reassignment.min.free.bytes") && value === "-1") return "automatic";
+  if (name.startsWith("local.retention.") && value === "-2") return `same as ${name.slice("local.".length)}`;
   if ((isTime(name) || isSize(name)) && UNLIMITED.has(value)) return "no limit";
   return isTime(name) ? exactDuration(value) : isSize(name) ? size(value) : value;
 }

@@ -98,6 +98,9 @@ public enum ConfigUnit {
         if (key.equals(ConfigKeys.REPLICA_REASSIGNMENT_MIN_FREE_BYTES.name()) && number == -1) {
             return value + " = automatic";
         }
+        if (key.startsWith("local.retention.") && number == TieringConfigKeys.SAME_AS_TOTAL) {
+            return value + " = same as " + key.substring("local.".length());
+        }
         if (number == -1 || number == Long.MAX_VALUE) {
             return value + " = " + UNLIMITED;
         }
