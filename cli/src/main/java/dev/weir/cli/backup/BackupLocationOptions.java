@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.cli.backup;
 
+import dev.weir.cli.backup.core.TieredSource;
 import dev.weir.remote.store.ObjectStore;
 import dev.weir.remote.store.StoreLocation;
 import dev.weir.time.Clock;
@@ -8,6 +9,7 @@ import dev.weir.time.Clock;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
 import java.util.function.Function;
@@ -37,6 +39,8 @@ final class BackupLocationOptions {
             description = "The region of the bucket. Default: that of the AWS configuration.")
     private String region = "";
 
+    private S3Service inherited = S3Service.DEFAULT;
+
     BackupDirectory openForWriting(ClusterRetrier retrier) {
         return bucket().map(
                         each ->
@@ -45,7 +49,7 @@ final class BackupLocationOptions {
                                         store ->
                                                 BucketBackupStorage.openForWriting(
                                                         store, each.url(), retrier, Clock.SYSTEM)))
-                .orElseGet(() -> BackupDirectory.openForWriting(Path.of(location)));
+                .orElseGet(() -> BackupDirectory.openForWriting(directory().orElseThrow()));
     }
 
     BackupDirectory openForReading(ClusterRetrier retrier) {
@@ -56,7 +60,7 @@ final class BackupLocationOptions {
                                         store ->
                                                 BucketBackupStorage.openForReading(
                                                         store, each.url(), retrier)))
-                .orElseGet(() -> BackupDirectory.openForReading(Path.of(location)));
+                .orElseGet(() -> BackupDirectory.openForReading(directory().orElseThrow()));
     }
 
     private static BackupDirectory open(
@@ -69,17 +73,48 @@ final class BackupLocationOptions {
         }
     }
 
-    /// Returns the location, or empty if it is a plain directory.
+    /// Returns the location, or empty if it has the layout of a backup directory.
+    ///
+    /// The two layouts have different locks. An existing backup therefore keeps its layout, whether
+    /// it is named by a path or by a `file:` URL.
     Optional<StoreLocation> bucket() {
-        return Optional.of(location).filter(URL.asMatchPredicate()).map(this::parse);
+        return directory().isPresent() ? Optional.empty() : Optional.of(named());
+    }
+
+    private Optional<Path> directory() {
+        if (!(named() instanceof StoreLocation.Directory(var root))
+                || Files.isDirectory(root.resolve(BucketBackupLock.DIRECTORY))) {
+            return Optional.empty();
+        }
+        if (!isUrl()) {
+            return Optional.of(Path.of(location));
+        }
+        return Files.exists(root.resolve(BackupStorage.LOCK))
+                ? Optional.of(root)
+                : Optional.empty();
+    }
+
+    private boolean isUrl() {
+        return URL.matcher(location).matches();
+    }
+
+    private StoreLocation named() {
+        return isUrl() ? parse(location) : new StoreLocation.Directory(Path.of(location));
+    }
+
+    /// Uses a cluster's endpoint and region by default, if the location is in its tiered storage.
+    void inheritFrom(TieredSource cluster) {
+        if ((named().url() + "/").startsWith(parse(cluster.url()).url() + "/")) {
+            inherited = S3Service.of(cluster);
+        }
+    }
+
+    S3Service service() {
+        return new S3Service(endpoint, region).orElse(inherited);
     }
 
     /// Returns a location with the endpoint and region of these options.
     StoreLocation parse(String url) {
-        try {
-            return StoreLocation.parse(url, endpoint, region);
-        } catch (IllegalArgumentException e) {
-            throw new BackupException("the location is invalid: " + e.getMessage(), e);
-        }
+        return service().locationOf(url);
     }
 }

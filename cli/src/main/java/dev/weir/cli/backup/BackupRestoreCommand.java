@@ -100,6 +100,7 @@ final class BackupRestoreCommand extends ClientCommand {
                     "--replication-factor is %d: it must be at least 1"
                             .formatted(replicationFactor));
         }
+        useClusterEndpoint(client);
         var choices =
                 new RestoreOptions(
                         options.filter(),
@@ -112,7 +113,8 @@ final class BackupRestoreCommand extends ClientCommand {
                         Optional.ofNullable(newName),
                         settingsRun == null ? OptionalInt.empty() : OptionalInt.of(settingsRun),
                         options.location().bucket(),
-                        tieredFrom.location(options.location()));
+                        tieredFrom.location(options.location()),
+                        options.location().service());
         RestorePlan plan;
         long writtenBytes;
         List<TieredTopicRestorer.Range> tiered;
@@ -131,6 +133,18 @@ final class BackupRestoreCommand extends ClientCommand {
             tiered = restorer.tieredPartitions();
         }
         printResult(plan, tiered, writtenBytes);
+    }
+
+    private void useClusterEndpoint(WeirClient client) {
+        if (options.location().bucket().isPresent()) {
+            try (var progress = new BackupProgressPrinter(err())) {
+                new ClusterBucket(
+                                client.admin(),
+                                new ClusterRetrier(options.retryTimeout(), progress))
+                        .settings()
+                        .ifPresent(options.location()::inheritFrom);
+            }
+        }
     }
 
     private void printResult(

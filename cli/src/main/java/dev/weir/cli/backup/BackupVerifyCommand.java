@@ -61,7 +61,11 @@ final class BackupVerifyCommand implements Callable<Integer> {
         try (progress;
                 var directory = location.openForReading(retrier);
                 var finder =
-                        new TieredTopicFinder(tieredFrom.location(location), retrier, progress)) {
+                        new TieredTopicFinder(
+                                tieredFrom.location(location),
+                                location.service(),
+                                retrier,
+                                progress)) {
             var stored = directory.requireManifest();
             manifest =
                     GroupOffsetSelector.selectForRestore(

@@ -40,10 +40,6 @@ record ClusterBucket(Admin admin, ClusterRetrier retrier) {
                 .filter(each -> !each.url().isEmpty());
     }
 
-    static StoreLocation locationOf(TieredSource source) {
-        return StoreLocation.parse(source.url(), source.endpoint(), source.region());
-    }
-
     /// Returns the id with which the cluster's keys begin, or empty below feature level 7.
     Optional<UUID> formationId() {
         return formationOf(

@@ -29,6 +29,7 @@ import java.util.OptionalInt;
 /// @param bucket the location that the operator named, unless it is a plain directory. If it holds
 ///   no backup, it may hold tiered topics
 /// @param tieredFrom a copy of the source cluster's bucket
+/// @param service applies to the bucket of a cluster that has no `remote.storage.endpoint`
 public record RestoreOptions(
         TopicFilter filter,
         int replicationFactor,
@@ -40,4 +41,5 @@ public record RestoreOptions(
         Optional<String> newName,
         OptionalInt settingsRun,
         Optional<StoreLocation> bucket,
-        Optional<StoreLocation> tieredFrom) {}
+        Optional<StoreLocation> tieredFrom,
+        S3Service service) {}

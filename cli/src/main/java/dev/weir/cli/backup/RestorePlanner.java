@@ -194,25 +194,12 @@ final class RestorePlanner {
         var stored =
                 directory
                         .manifest()
-                        .or(this::findWithoutBackup)
+                        .or(() -> options.bucket().flatMap(tiered::findWithoutBackup))
                         .orElseGet(directory::requireManifest);
         var manifest = options.skipsSchemas() ? stored.withoutSchemas() : stored;
         return options.settingsRun().isEmpty()
                 ? manifest
                 : new FormerSettings(directory).applyTo(manifest, options.settingsRun().getAsInt());
-    }
-
-    private Optional<BackupManifest> findWithoutBackup() {
-        return options.bucket()
-                .flatMap(
-                        location ->
-                                tiered.finder()
-                                        .findWithoutBackup(
-                                                location,
-                                                options.filter(),
-                                                admin.listTopics(false).getTopicsList().stream()
-                                                        .map(each -> AdminResults.hex(each.getId()))
-                                                        .collect(Collectors.toSet())));
     }
 
     private BackupShortfall checkShortfall(BackupManifest manifest, List<TopicBackup> topics) {

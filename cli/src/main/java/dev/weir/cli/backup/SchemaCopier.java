@@ -17,6 +17,8 @@ import dev.weir.common.config.SchemaConfigKeys;
 
 import org.jspecify.annotations.Nullable;
 
+import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -35,6 +37,9 @@ final class SchemaCopier {
 
     /// Limits the ids that a restore skips if a clock is wrong. About three years.
     private static final int MAX_AGE_SECONDS = 100_000_000;
+
+    /// No cluster has had tiered storage before this time.
+    private static final Instant TIERING_ORIGIN = Instant.parse("2026-01-01T00:00:00Z");
 
     private final WeirClient client;
     private final BackupDirectory directory;
@@ -133,7 +138,8 @@ final class SchemaCopier {
                         && client.admin().serverInfo().getClusterId().equals(manifest.clusterId());
         var saved = directory.readSchemas(manifest);
         if (hasUnknownIds && saved.highestId() == 0 && hasRegistry()) {
-            saved = new RegistryExport(saved.versions(), saved.settings(), 1);
+            int highestId = manifest.run() == 0 ? assumedHighestId(Instant.now()) : 1;
+            saved = new RegistryExport(saved.versions(), saved.settings(), highestId);
         }
         var stored = isInPlace ? saved : withIdsSince(saved, manifest.createdAtMs());
         var export = isInPlace && selection.isPresent() ? stored.withoutSettings() : stored;
@@ -146,6 +152,16 @@ final class SchemaCopier {
         } catch (CommandFailedException e) {
             throw withAlternative(e);
         }
+    }
+
+    /// Returns the highest id to assume for a lost cluster without a backup. That cluster may have
+    /// been restored in the same way, and has then skipped up to one id per second, so the result
+    /// grows twice as fast. The limit leaves ids for new schemas even if the clock is wrong.
+    static int assumedHighestId(Instant now) {
+        return Math.clamp(
+                2 * Duration.between(TIERING_ORIGIN, now).toSeconds(),
+                1,
+                SchemaConfigKeys.MAX_SKIPPED_ID / 2);
     }
 
     /// Returns false if the cluster uses an external registry.

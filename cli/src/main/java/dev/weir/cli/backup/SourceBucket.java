@@ -2,6 +2,7 @@
 package dev.weir.cli.backup;
 
 import dev.weir.cli.backup.core.MissingRange;
+import dev.weir.cli.backup.core.TopicBackup;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.remote.format.DataEntry;
 import dev.weir.remote.format.Manifest;
@@ -46,7 +47,13 @@ record SourceBucket(
     ///
     /// @param id 32 hexadecimal digits
     /// @param writtenAtMs the time of its last manifest, on the store's clock
-    record Topic(String id, ManifestTopic description, long writtenAtMs) {}
+    /// @param offsetCount the number of uploaded offsets in all partitions
+    record Topic(String id, ManifestTopic description, long writtenAtMs, long offsetCount) {
+        /// Returns the name by which `--topic` tells it from other topics of the same name.
+        String label() {
+            return TopicBackup.labelWithId(description.name(), id);
+        }
+    }
 
     private record Newest(
             Optional<Manifest> manifest, long writtenAtMs, Optional<String> failure) {}
@@ -105,13 +112,21 @@ record SourceBucket(
                 var newest = newest(keys(id, Integer.parseInt(name)));
                 newest.failure.ifPresent(listener::onWarning);
                 newest.manifest.ifPresent(
-                        each -> candidates.add(new Topic(id, each.topic(), newest.writtenAtMs)));
+                        each ->
+                                candidates.add(
+                                        new Topic(
+                                                id,
+                                                each.topic(),
+                                                newest.writtenAtMs,
+                                                each.endOffset() - each.startOffset())));
             }
         }
+        long offsetCount = candidates.stream().mapToLong(Topic::offsetCount).sum();
         return candidates.stream()
                 .max(
                         Comparator.<Topic>comparingInt(each -> each.description.partitionCount())
-                                .thenComparingLong(Topic::writtenAtMs));
+                                .thenComparingLong(Topic::writtenAtMs))
+                .map(each -> new Topic(id, each.description, each.writtenAtMs, offsetCount));
     }
 
     private List<String> directories(String prefix) {
@@ -149,8 +164,13 @@ record SourceBucket(
 
     private Newest firstReadable(PartitionKeys keys) {
         Optional<String> failure = Optional.empty();
-        for (var listed :
-                list(store, keys, ObjectKind.MANIFEST, retrier).descendingMap().entrySet()) {
+        var manifests = list(store, keys, ObjectKind.MANIFEST, retrier);
+        // Only a partition that never had records can be attached. If it has uploaded any with a
+        // lower version, a restore's manifest is left from an abandoned attempt.
+        if (!manifests.isEmpty() && manifests.firstKey().version() < RemoteLogCopier.VERSION) {
+            manifests.keySet().removeIf(id -> id.version() == RemoteLogCopier.VERSION);
+        }
+        for (var listed : manifests.descendingMap().entrySet()) {
             var key = listed.getValue().key();
             try {
                 return new Newest(

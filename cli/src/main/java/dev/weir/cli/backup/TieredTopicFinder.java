@@ -23,6 +23,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.Predicate;
@@ -33,6 +34,7 @@ import java.util.stream.IntStream;
 /// less than at the last run. The bucket is opened on first use. Not thread-safe.
 final class TieredTopicFinder implements AutoCloseable {
     private final Optional<StoreLocation> tieredFrom;
+    private final S3Service service;
     private final ClusterRetrier retrier;
     private final BackupListener listener;
 
@@ -57,7 +59,11 @@ final class TieredTopicFinder implements AutoCloseable {
 
     /// @param tieredFrom replaces the location that the backup has
     TieredTopicFinder(
-            Optional<StoreLocation> tieredFrom, ClusterRetrier retrier, BackupListener listener) {
+            Optional<StoreLocation> tieredFrom,
+            S3Service service,
+            ClusterRetrier retrier,
+            BackupListener listener) {
+        this.service = service;
         this.tieredFrom = tieredFrom;
         this.retrier =
                 retrier.withRemedy(
@@ -76,7 +82,7 @@ final class TieredTopicFinder implements AutoCloseable {
             var location =
                     tieredFrom.orElseGet(
                             () ->
-                                    ClusterBucket.locationOf(
+                                    service.locationOf(
                                             Objects.requireNonNull(manifest.tieredSource())));
             store = location.open();
             bucket =
@@ -92,12 +98,13 @@ final class TieredTopicFinder implements AutoCloseable {
     /// Describes the topics below a `remote.storage.url` as if they were a backup.
     ///
     /// @param named that URL, optionally followed by the formation id of one cluster
+    /// @param targetId the formation id of the target cluster
     /// @param liveIds the topics of the target cluster, which are restored only if they are named
     ///   with their id
     /// @return empty if no cluster has objects there
     /// @throws BackupException unless exactly one cluster has a selected topic
     Optional<BackupManifest> findWithoutBackup(
-            StoreLocation named, TopicFilter filter, Set<String> liveIds) {
+            StoreLocation named, TopicFilter filter, Optional<UUID> targetId, Set<String> liveIds) {
         var formationId =
                 SourceBucket.parseId(named.url().substring(named.url().lastIndexOf('/') + 1));
         var location = formationId.isPresent() ? parentOf(named) : named;
@@ -117,20 +124,24 @@ final class TieredTopicFinder implements AutoCloseable {
         }
         var choices = new ArrayList<String>();
         var manifest = BackupManifest.empty("");
+        List<SourceBucket.Topic> topics = List.of();
         for (var id : formationIds) {
             var candidate = new SourceBucket(location, opened, id, retrier);
             var found =
                     candidate.topics(
                             topicId -> !liveIds.contains(topicId) || isNamedById(topicId, filter),
                             listener);
-            var versions = versionsOf(found, new HashSet<>(), each -> !liveIds.contains(each.id()));
+            var versions =
+                    versionsOf(found, new HashSet<>(), each -> !isNamedById(each.id(), filter));
             if (versions.stream().anyMatch(each -> filter.test(each.label()))) {
                 choices.add(
-                        "%s (last upload: %s)"
+                        "%s (%slast upload: %s)"
                                 .formatted(
                                         candidate.url(),
+                                        targetId.equals(Optional.of(id)) ? "this cluster, " : "",
                                         Instant.ofEpochMilli(found.getFirst().writtenAtMs())));
                 bucket = candidate;
+                topics = found;
                 manifest = manifest.withTopics(versions);
             }
         }
@@ -144,12 +155,43 @@ final class TieredTopicFinder implements AutoCloseable {
                     "%s has topics of several clusters: specify one of %s"
                             .formatted(named.url(), String.join(", ", choices)));
         }
+        if (targetId.equals(Optional.of(bucket().formationId()))) {
+            requireUniqueNames(topics, filter);
+        }
         return Optional.of(manifest);
     }
 
     private static boolean isNamedById(String topicId, TopicFilter filter) {
         return filter.included().stream()
                 .anyMatch(label -> label.endsWith("@" + topicId.substring(0, 8)));
+    }
+
+    /// Of several deleted topics, the latest is often not the wanted one: it may be an abandoned
+    /// restore, or a topic that an application created again. The objects of the others expire, so
+    /// a wrong guess would lose their records.
+    private static void requireUniqueNames(List<SourceBucket.Topic> deleted, TopicFilter filter) {
+        var byName =
+                deleted.stream().collect(Collectors.groupingBy(each -> each.description().name()));
+        byName.forEach(
+                (name, topics) -> {
+                    if (topics.size() > 1 && filter.test(name)) {
+                        throw new BackupException(
+                                "several deleted topics were named %s: select one with %s"
+                                        .formatted(
+                                                name,
+                                                topics.stream()
+                                                        .map(TieredTopicFinder::describeChoice)
+                                                        .collect(Collectors.joining(" or "))));
+                    }
+                });
+    }
+
+    private static String describeChoice(SourceBucket.Topic topic) {
+        return "--topic %s (offsets: %d, last upload: %s)"
+                .formatted(
+                        topic.label(),
+                        topic.offsetCount(),
+                        Instant.ofEpochMilli(topic.writtenAtMs()));
     }
 
     private static StoreLocation parentOf(StoreLocation location) {
@@ -176,6 +218,7 @@ final class TieredTopicFinder implements AutoCloseable {
                         .collect(Collectors.toSet());
         if (source == null
                 || (!filter.included().isEmpty() && untiered.containsAll(filter.included()))) {
+            warnAboutNewerUploads(manifest, filter);
             return manifest.topics();
         }
         List<SourceBucket.Topic> found;
@@ -224,6 +267,23 @@ final class TieredTopicFinder implements AutoCloseable {
                                         && each.writtenAtMs() / 1000
                                                 >= manifest.createdAtMs() / 1000));
         return versions;
+    }
+
+    /// A backup with its own copy of a tiered topic does not use the bucket, although uploads
+    /// continued after its last run.
+    private void warnAboutNewerUploads(BackupManifest manifest, TopicFilter filter) {
+        manifest.topics().stream()
+                .filter(each -> !each.isTiered() && filter.test(each.label()))
+                .filter(
+                        each ->
+                                Boolean.parseBoolean(
+                                        each.configs().get(TieringConfigKeys.ENABLE.name())))
+                .findFirst()
+                .ifPresent(
+                        each ->
+                                listener.onWarning(
+                                        "the source cluster's remote.storage.url may have newer records of tiered topics than the backup: to read them, run a command such as 'weir backup restore URL --topic %s --as NAME'"
+                                                .formatted(each.name())));
     }
 
     /// Converts topics into versions. The first one of a name that passes `mayBeCurrent` is

@@ -34,6 +34,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Collectors;
 
 /// The part of a restore that concerns topics whose records are in the source cluster's bucket. It
 /// copies each partition's objects, and attaches them to the empty partition of the target. Not
@@ -73,11 +74,21 @@ final class TieredTopicRestorer implements AutoCloseable {
         this.listener = listener;
         this.retrier = new ClusterRetrier(options.retryTimeout(), listener);
         this.cluster = new ClusterBucket(admin, retrier);
-        this.finder = new TieredTopicFinder(options.tieredFrom(), retrier, listener);
+        this.finder =
+                new TieredTopicFinder(options.tieredFrom(), options.service(), retrier, listener);
     }
 
     TieredTopicFinder finder() {
         return finder;
+    }
+
+    /// Describes the deleted or lost topics below a `remote.storage.url` as if they were a backup.
+    Optional<BackupManifest> findWithoutBackup(StoreLocation named) {
+        var liveIds =
+                admin.listTopics(false).getTopicsList().stream()
+                        .map(each -> AdminResults.hex(each.getId()))
+                        .collect(Collectors.toSet());
+        return finder.findWithoutBackup(named, options.filter(), cluster.formationId(), liveIds);
     }
 
     /// Returns a backup whose selected tiered topics and group offsets match the bucket.
@@ -93,7 +104,7 @@ final class TieredTopicRestorer implements AutoCloseable {
             return stored;
         }
         requireSupport();
-        location = cluster.settings().map(ClusterBucket::locationOf).orElse(null);
+        location = cluster.settings().map(options.service()::locationOf).orElse(null);
         var resumed =
                 retrier.call(
                         "look for an interrupted restore",
@@ -229,6 +240,10 @@ final class TieredTopicRestorer implements AutoCloseable {
                         "%d tiered partition(s), such as %s, have records that are newer than the last backup, and may lack their schema"
                                 .formatted(newer.size(), newer.getFirst().partition));
             }
+        } else if (!ranges.isEmpty()) {
+            warnings.add(
+                    "tiered topics lack any records that were not uploaded, and new records take"
+                            + " their offsets");
         }
         return warnings;
     }
@@ -325,6 +340,12 @@ final class TieredTopicRestorer implements AutoCloseable {
                 retrier.call(
                         "attach the objects of " + partition,
                         () -> admin.attachRemoteLog(request.build()));
+        // The group offsets were selected for the planned end, and could skip new records.
+        if (response.getEndOffset() < Objects.requireNonNull(ranges.get(partition)).endOffset) {
+            throw new BackupException(
+                    "another restore has filled %s up to offset %d: wait until it has finished, or run this command again if it was interrupted"
+                            .formatted(partition, response.getEndOffset()));
+        }
         ranges.computeIfPresent(
                 partition,
                 (_, planned) ->

@@ -225,9 +225,14 @@ public final class MigrateCommand extends ClientCommand {
     private void warnAboutTiering(TopicMigrationPlan topic) {
         if (topic.unsupportedConfigs().contains(TieringConfigKeys.ENABLE.name() + "=true")) {
             err().println(
-                            "warning: %s is tiered in the source, but all its records will be on Weir's disks: to tier it, set remote.storage.url with 'weir cluster config' and run this command again".formatted(topic.name()));
-        } else if (Boolean.parseBoolean(topic.settings().get(TieringConfigKeys.ENABLE.name())) && Boolean.parseBoolean(topic.settings().get(TieringConfigKeys.COPY_DISABLE.name()))) {
-            err().println("warning: %s has remote.log.copy.disable=true, so the records in the source's remote tier will be on Weir's disks: check that they fit".formatted(topic.name()));
+                            "warning: %s is tiered in the source, but all its records will be on Weir's disks: to tier it, set remote.storage.url with 'weir cluster config' and run this command again"
+                                    .formatted(topic.name()));
+        } else if (Boolean.parseBoolean(topic.settings().get(TieringConfigKeys.ENABLE.name()))
+                && Boolean.parseBoolean(
+                        topic.settings().get(TieringConfigKeys.COPY_DISABLE.name()))) {
+            err().println(
+                            "warning: %s has remote.log.copy.disable=true, so the records in the source's remote tier will be on Weir's disks: check that they fit"
+                                    .formatted(topic.name()));
         }
     }
 

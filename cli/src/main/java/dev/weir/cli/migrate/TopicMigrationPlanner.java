@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.cli.migrate;
 
-import java.util.Set;
 import dev.weir.api.v1.ConfigEntry;
 import dev.weir.api.v1.TopicListing;
 import dev.weir.client.ClientException;
@@ -21,6 +20,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.UUID;
@@ -85,7 +85,8 @@ final class TopicMigrationPlanner {
         var omittedValidation = new ArrayList<String>();
         var wanted = new TreeMap<>(configs);
         wanted.keySet().removeIf(key -> !copiesSchemas && SchemaConfigKeys.contains(key));
-        var supported = supportedKeys(wanted, each -> isSupported(topic, targetPartitions > 0, each));
+        var supported =
+                supportedKeys(wanted, each -> isSupported(topic, targetPartitions > 0, each));
         configs.forEach(
                 (key, value) -> {
                     if (!copiesSchemas && SchemaConfigKeys.contains(key)) {
@@ -112,9 +113,10 @@ final class TopicMigrationPlanner {
     }
 
     /// Returns the keys of settings that the target accepts together. Some are valid only with
-    /// others, such as a local retention above the default total one, so rejected settings are tried
-    /// again until no more are accepted.
-    static Set<String> supportedKeys(Map<String, String> wanted, Predicate<Map<String, String>> isSupported) {
+    /// others, such as a local retention above the default total one, so rejected settings are
+    /// tried again until no more are accepted.
+    static Set<String> supportedKeys(
+            Map<String, String> wanted, Predicate<Map<String, String>> isSupported) {
         if (wanted.isEmpty() || isSupported.test(wanted)) {
             return wanted.keySet();
         }
@@ -122,11 +124,13 @@ final class TopicMigrationPlanner {
         int count;
         do {
             count = accepted.size();
-            wanted.forEach((key, value) -> {
-                if (accepted.putIfAbsent(key, value) == null && !isSupported.test(accepted)) {
-                    accepted.remove(key);
-                }
-            });
+            wanted.forEach(
+                    (key, value) -> {
+                        if (accepted.putIfAbsent(key, value) == null
+                                && !isSupported.test(accepted)) {
+                            accepted.remove(key);
+                        }
+                    });
         } while (accepted.size() > count);
         return accepted.keySet();
     }

@@ -155,4 +155,12 @@ class RemoteLogCopierTest {
         store.delete(key);
         assertThat(source.read(from).failure().orElseThrow()).contains("no manifest");
     }
+
+    @Test
+    void ignoresManifestThatAbandonedRestoreNeverAttached() {
+        upload(RemoteLogCopier.VERSION, 0, 1);
+        assertThat(source.read(from).endOffset()).isEqualTo(10);
+        upload(3, 0, 5);
+        assertThat(source.read(from).endOffset()).isEqualTo(50);
+    }
 }

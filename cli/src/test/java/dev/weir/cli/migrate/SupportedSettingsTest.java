@@ -12,6 +12,13 @@ class SupportedSettingsTest {
     @Test
     void unknownSettingDoesNotDropOnesThatAreValidOnlyTogether() {
         var wanted = new TreeMap<>(Map.of("local", "30d", "total", "365d", "unknown", "1"));
-        assertThat(TopicMigrationPlanner.supportedKeys(wanted, each -> !each.containsKey("unknown") && (each.containsKey("total") || !each.containsKey("local")))).containsExactly("local", "total");
+        assertThat(
+                        TopicMigrationPlanner.supportedKeys(
+                                wanted,
+                                each ->
+                                        !each.containsKey("unknown")
+                                                && (each.containsKey("total")
+                                                        || !each.containsKey("local"))))
+                .containsExactly("local", "total");
     }
 }

@@ -783,7 +783,8 @@ class BackupCommandTest {
                                     Optional.empty(),
                                     OptionalInt.empty(),
                                     Optional.empty(),
-                                    Optional.empty()),
+                                    Optional.empty(),
+                                    S3Service.DEFAULT),
                             new BackupProgressPrinter(new PrintWriter(new StringWriter())));
             restorer.restore(restorer.plan());
         }

@@ -326,7 +326,7 @@ class TieredRestoreTest {
         assertThat(run(source, "topic describe old").out()).contains("local.retention.bytes");
 
         run(source, "topic delete orders");
-        assertThat(run(source, restore + " --dry-run").err())
+        assertThat(attempt(source, restore + " --dry-run").err())
                 .containsPattern("--topic orders@[0-9a-f]{8}");
         run(source, "backup restore " + backup + " --topic orders@1");
         assertThat(dump(source.address(), "orders")).isEqualTo(expected);
@@ -437,5 +437,47 @@ class TieredRestoreTest {
         assertThat(dump(target.address(), "orders")).isEqualTo(expected);
 
         assertThat(create().err()).contains("keeps its own copy until you use --discard orders@1");
+    }
+
+    @Test
+    void asksWhichOfSeveralDeletedTopicsToRestore() {
+        fill("orders", 0, 30);
+        upload(source, "orders");
+        var label = labelWithId();
+        run(source, "backup create " + backup);
+        run(source, "topic delete orders");
+        assertThat(run(source, "backup restore " + backup + " --dry-run").err())
+                .contains("may have newer records", "--topic orders --as NAME");
+        var restore = "backup restore " + tiered.url() + endpoint + " --topic ";
+        run(source, restore + label + " --dry-run");
+        createTiered("orders", 1);
+        fill("orders", 0, 3);
+        upload(source, "orders");
+        run(source, "topic delete orders");
+
+        var refused = attempt(source, restore + "orders");
+        assertThat(refused.exitCode()).isOne();
+        assertThat(refused.err()).contains(label + " (offsets: 30,", "(offsets: 3,");
+        var result = run(source, restore + label);
+        assertThat(result.out()).containsPattern("orders-0 +0 +30");
+        assertThat(result.err()).contains("that were not uploaded").doesNotContain("newer records");
+    }
+
+    @Test
+    void restoresRecordsThatDisablingTieringHasDeleted() {
+        fill("orders", 0, 30);
+        upload(source, "orders");
+        var restore =
+                "backup restore " + tiered.url() + endpoint + " --as old --topic " + labelWithId();
+        run(
+                source,
+                "topic alter orders --config remote.storage.enable=false --config"
+                        + " remote.log.delete.on.disable=true --yes");
+
+        assertThat(run(source, restore).out()).containsPattern("old-0 +0 +30");
+    }
+
+    private String labelWithId() {
+        return "orders@" + keys("/data/").getFirst().split("/", -1)[1].substring(0, 8);
     }
 }

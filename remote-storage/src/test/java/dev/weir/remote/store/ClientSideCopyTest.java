@@ -18,9 +18,22 @@ class ClientSideCopyTest {
         var released = new CompletableFuture<Boolean>();
         source.put("a", new byte[1]);
         target.beforeRequest((_, _) -> released.join());
-        var threads = IntStream.range(0, 5).mapToObj(i -> Thread.ofPlatform().start(() -> target.copy(source, "a", "b" + i))).toList();
+        var threads =
+                IntStream.range(0, 5)
+                        .mapToObj(
+                                i ->
+                                        Thread.ofPlatform()
+                                                .start(() -> target.copy(source, "a", "b" + i)))
+                        .toList();
         try {
-            await("all copies to block").until(() -> threads.stream().allMatch(each -> each.getState() == Thread.State.WAITING));
+            await("all copies to block")
+                    .until(
+                            () ->
+                                    threads.stream()
+                                            .allMatch(
+                                                    each ->
+                                                            each.getState()
+                                                                    == Thread.State.WAITING));
             assertThat(source.requestCount(StoreOperation.GET)).isLessThanOrEqualTo(2);
         } finally {
             released.complete(true);

@@ -89,12 +89,17 @@ public record TopicBackup(
             return name;
         }
         if (run == NO_RUN) {
-            return name + "@" + id.substring(0, 8);
+            return labelWithId(name, id);
         }
         return name
                 + "@"
                 + run
                 + (former == null || former.sequence() == 1 ? "" : "." + former.sequence());
+    }
+
+    /// Returns the label of a former version that no run wrote.
+    public static String labelWithId(String name, String id) {
+        return name + "@" + id.substring(0, 8);
     }
 
     /// Returns whether this is a former version with records that the cluster may have lost.

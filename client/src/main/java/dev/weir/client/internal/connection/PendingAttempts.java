@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.client.internal.connection;
 
-import dev.weir.client.ErrorReasons;
 import dev.weir.client.ClientException;
+import dev.weir.client.ErrorReasons;
 
 import java.util.Map;
 import java.util.Optional;
@@ -38,7 +38,9 @@ public final class PendingAttempts {
     /// download, so only records show that tiered storage is available again.
     public void onFetched(Object key, boolean hasRecords) {
         var failure = failures.get(key);
-        if (hasRecords || failure == null || !failure.reason().equals(ErrorReasons.REMOTE_STORAGE_UNAVAILABLE)) {
+        if (hasRecords
+                || failure == null
+                || !failure.reason().equals(ErrorReasons.REMOTE_STORAGE_UNAVAILABLE)) {
             end(key);
         }
     }

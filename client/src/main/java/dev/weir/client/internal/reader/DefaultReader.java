@@ -499,7 +499,7 @@ public final class DefaultReader implements Reader {
             rewindIfDiverged(assignment, response.getStartOffset());
         }
         assignment.onSuccess();
-nodes.pendingAttempts().onFetched(assignment, !response.getRecordBatches().isEmpty());
+        nodes.pendingAttempts().onFetched(assignment, !response.getRecordBatches().isEmpty());
         assignment.cursor.onResponse(
                 response.getHighWatermark(),
                 response.getLeaderEpoch(),

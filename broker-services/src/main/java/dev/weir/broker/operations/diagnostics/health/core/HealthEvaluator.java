@@ -43,7 +43,9 @@ public final class HealthEvaluator {
                     HealthCode.NODE_UNREACHABLE,
                     HealthCode.NODE_STALLED,
                     HealthCode.CLIENT_ADDRESS_UNREACHABLE,
-                    HealthCode.REQUESTS_FAILING, HealthCode.REMOTE_READ_FAILING, HealthCode.REMOTE_RECORDS_LOST,
+                    HealthCode.REQUESTS_FAILING,
+                    HealthCode.REMOTE_READ_FAILING,
+                    HealthCode.REMOTE_RECORDS_LOST,
                     HealthCode.REPLICAS_CORRUPT);
 
     /// Sorting is stable, so findings of equal rank keep the order in which they were added.

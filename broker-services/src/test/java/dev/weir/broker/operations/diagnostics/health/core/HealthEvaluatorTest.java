@@ -466,11 +466,14 @@ class HealthEvaluatorTest {
         assertThat(health().lag().orElseThrow().maxMs()).isZero();
     }
 
-@Test
-void doesNotClaimThatReadsWorkWhileRemoteRecordsAreUnreadable() {
-for (var code : List.of(HealthCode.REMOTE_READ_FAILING, HealthCode.REMOTE_RECORDS_LOST)) {
-cluster.node(2).problems.clear();
-cluster.node(2).problems.add(new NodeProblem(code, Severity.DEGRADED, "orders-0", "Check."));
-assertThat(health().title()).startsWith("Some writes or reads may fail.");
-}}
+    @Test
+    void doesNotClaimThatReadsWorkWhileRemoteRecordsAreUnreadable() {
+        for (var code : List.of(HealthCode.REMOTE_READ_FAILING, HealthCode.REMOTE_RECORDS_LOST)) {
+            cluster.node(2).problems.clear();
+            cluster.node(2)
+                    .problems
+                    .add(new NodeProblem(code, Severity.DEGRADED, "orders-0", "Check."));
+            assertThat(health().title()).startsWith("Some writes or reads may fail.");
+        }
+    }
 }
