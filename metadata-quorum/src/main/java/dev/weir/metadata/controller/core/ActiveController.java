@@ -286,6 +286,7 @@ public final class ActiveController {
         effects.addAll(ended);
         isMaintenanceDue |= !ended.isEmpty();
         reconciliation.expireReports(nowMs);
+        changedPartitions.addAll(faults.tick(nowMs));
         guard.tick(latestImage().brokers(), sessions.liveBrokers(latestImage().brokers()));
         if (phase instanceof Phase.Waiting(var term, var untilMs) && nowMs >= untilMs) {
             activate(term, effects);

@@ -4,6 +4,9 @@ package dev.weir.metadata.controller.core;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.controller.core.ControllerCommand.ReportFaultyReplicas;
 
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.SortedSet;
@@ -19,6 +22,11 @@ import java.util.UUID;
 /// controller.
 final class FaultyReplicaTracker {
 
+    /// How long a replica counts as recently full. It suffices for an upload to tiered storage.
+    static final long RECENTLY_FULL_MS = 60_000;
+
+    private record Replica(TopicIdPartition partition, int nodeId) {}
+
     private record Report(
             UUID incarnation, long number, SortedMap<TopicIdPartition, ReplicaFault> faults) {
 
@@ -28,6 +36,11 @@ final class FaultyReplicaTracker {
     }
 
     private final TreeMap<Integer, Report> byNode = new TreeMap<>();
+
+    /// When each replica was last known to be full, oldest first.
+    private final LinkedHashMap<Replica, Long> lastFullMs = new LinkedHashMap<>();
+
+    private long lastTickMs;
 
     /// Stores a report from the broker's registered process, unless a newer one is already stored.
     ///
@@ -40,6 +53,13 @@ final class FaultyReplicaTracker {
             return false;
         }
         byNode.put(report.nodeId(), next);
+        if (last != null) {
+            last.faults().forEach((partition, fault) -> {
+                if (fault == ReplicaFault.FULL) {
+                    lastFullMs.putLast(new Replica(partition, report.nodeId()), lastTickMs);
+                }
+            });
+        }
         return last == null
                 ? !next.faults().isEmpty()
                 : !last.incarnation().equals(next.incarnation())
@@ -52,6 +72,23 @@ final class FaultyReplicaTracker {
         return report != null && report.incarnation().equals(incarnation)
                 ? Optional.ofNullable(report.faults().get(partition))
                 : Optional.empty();
+    }
+
+    /// Returns whether an earlier report had the replica as full within [#RECENTLY_FULL_MS]. It may
+    /// still be, because a replica stops reporting that once it gets no appends.
+    boolean wasRecentlyFull(TopicIdPartition partition, int nodeId) {
+        return lastFullMs.containsKey(new Replica(partition, nodeId));
+    }
+
+    /// Advances the monotonic time, and returns the partitions of the replicas that no longer count
+    /// as recently full.
+    List<TopicIdPartition> tick(long nowMs) {
+        lastTickMs = nowMs;
+        var expired = new ArrayList<TopicIdPartition>();
+        while (!lastFullMs.isEmpty() && nowMs - lastFullMs.firstEntry().getValue() >= RECENTLY_FULL_MS) {
+            expired.add(lastFullMs.pollFirstEntry().getKey().partition());
+        }
+        return expired;
     }
 
     /// Returns the partitions in any stored report.
@@ -78,5 +115,6 @@ final class FaultyReplicaTracker {
 
     void clear() {
         byNode.clear();
+lastFullMs.clear();
     }
 }

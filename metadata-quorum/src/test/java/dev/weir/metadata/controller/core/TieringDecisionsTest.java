@@ -1,6 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.controller.core;
 
+import dev.weir.metadata.controller.core.CommandResult;
+import dev.weir.metadata.controller.core.ControllerCommand;
+import dev.weir.metadata.controller.core.CommandRejection;
+import dev.weir.common.TopicIdPartition;
+import dev.weir.metadata.controller.core.RemoteLogCommit;
+import dev.weir.metadata.controller.core.FeatureGate;
 import static dev.weir.metadata.controller.core.ControllerFixtures.P0;
 import static dev.weir.metadata.controller.core.ControllerFixtures.TOPIC;
 import static dev.weir.metadata.controller.core.ControllerFixtures.accepted;
@@ -60,6 +66,33 @@ class TieringDecisionsTest {
         image = image.with(List.of(new ConfigSet(CLUSTER, TopicDefaults.AWAITED_NODES, "")));
         apply(set(CLUSTER, "remote.storage.url=s3://bucket/a"));
         apply(set(ORDERS, ENABLE));
+    }
+
+    @Test
+    void fullLeaderKeepsUploadingWhileTheOtherReplicasWereRecentlyFull() {
+        var context = ControllerFixtures.context(image, 1, 2, 3);
+        report(context, 1, 1, Map.of(P0, ReplicaFault.FULL));
+        for (int node : List.of(2, 3)) {
+            assertThat(electedLeader(context)).isNotEqualTo(1);
+            report(context, node, 1, Map.of(P0, ReplicaFault.FULL));
+            report(context, node, 2, Map.of());
+        }
+
+        assertThat(context.faults().tick(FaultyReplicaTracker.RECENTLY_FULL_MS - 1)).isEmpty();
+        assertThat(electedLeader(context)).isOne();
+        apply(set(ORDERS, DISABLE));
+        assertThat(electedLeader(context.with(image))).as("without tiering").isNotEqualTo(1);
+
+        assertThat(context.faults().tick(FaultyReplicaTracker.RECENTLY_FULL_MS)).contains(P0);
+        assertThat(electedLeader(context)).isNotEqualTo(1);
+    }
+
+    private static void report(DecisionContext context, int node, long number, Map<TopicIdPartition, ReplicaFault> faults) {
+        context.faults().put(new ControllerCommand.ReportFaultyReplicas(node, ControllerFixtures.incarnation(node), number, new TreeMap<>(faults)));
+    }
+
+    private static int electedLeader(DecisionContext context) {
+        return PartitionLeaderElector.targetState(P0, p0(context.image()), context).leader().orElseThrow();
     }
 
     @Test
