@@ -480,7 +480,7 @@ final class PartitionEventProcessor implements MailboxHandler<PartitionMailboxMe
                         reportCommittedTruncation(report);
                 case ReplicaEffect.ReportAbortAfterUncleanElection report -> reportAbort(report);
                 case ReplicaEffect.ReportIncompleteLeader report -> reportIncompleteLeader(report);
-                case ReplicaEffect.AdvanceLogStart(long offset) -> log.advanceLogStart(offset);
+                case ReplicaEffect.AdvanceLogStart(long offset) -> adoptLogStart(offset);
             }
         }
         if (pushed != null) {
@@ -527,6 +527,15 @@ final class PartitionEventProcessor implements MailboxHandler<PartitionMailboxMe
             flusher.markNeeded();
         }
         resumeCleanup();
+    }
+
+    /// A tiered log can receive more records between two periodic checks than its disk holds, so a
+    /// follower deletes its segments when the leader does.
+    private void adoptLogStart(long offset) {
+        log.advanceLogStart(offset);
+        if (!view.remote().isEmpty()) {
+            mailbox().post(new PartitionMailboxMessage.Clean());
+        }
     }
 
     private void freeSpace() {

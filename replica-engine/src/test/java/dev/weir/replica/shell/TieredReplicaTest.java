@@ -58,6 +58,16 @@ class TieredReplicaTest {
     }
 
     @Test
+    void followersFreeTheirDisksWithoutAPeriodicCheck() {
+        write("a", "b", "c");
+        expire();
+
+        commit(0, 2, 1);
+
+        assertThat(cluster.nodes.values()).allSatisfy(node -> assertThat(node.log.segments()).hasSize(1));
+    }
+
+    @Test
     void idleActiveSegmentIsRemovedOnTime() {
         write("a");
         commit(0, 1, 1);
