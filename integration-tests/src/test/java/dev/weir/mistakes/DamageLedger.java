@@ -87,6 +87,7 @@ final class DamageLedger {
             machine.awaitStopped();
             ids.removeAll(StoredRecords.below(machine.dataDir()));
         }
+        ids.removeAll(StoredRecords.inBucket(cluster.bucketDir()));
         if (destroyed.addAll(ids)) {
             events.accept("the step destroyed the last copy of " + ids.size() + " records");
         }

@@ -5,6 +5,7 @@ import dev.weir.api.v1.ExplainClusterRequest;
 import dev.weir.api.v1.ExplainServiceGrpc;
 import dev.weir.api.v1.HealthStatus;
 import dev.weir.api.v1.PartitionDescription;
+import dev.weir.broker.foundation.net.TopicRefs;
 import dev.weir.testkit.Await;
 
 import java.time.Duration;
@@ -170,10 +171,11 @@ final class MistakeChecker {
         return rest;
     }
 
-    /// The evidence of a missing record is a copy on a node that has joined, a deleted journal that
-    /// had it, or a forced repair of its partition. A copy of a transactional record is none,
-    /// because without its marker it does not show that it was committed. Neither is a copy that is
-    /// presumed uncommitted, which no node can tell from one that really is.
+    /// The evidence of a missing record is a copy on a node that has joined or among the objects of
+    /// an existing topic, a deleted journal that had it, or a forced repair of its partition. A
+    /// copy of a transactional record is none, because without its marker it does not show that it
+    /// was committed. Neither is a copy that is presumed uncommitted, which no node can tell from
+    /// one that really is.
     private List<String> falseHealth() {
         var missing = unreadable();
         if (missing.isEmpty()) {
@@ -185,6 +187,13 @@ final class MistakeChecker {
                     StoredRecords.below(
                             machine.dataDir(),
                             directory -> !directory.toString().endsWith(".presumed-uncommitted")));
+        }
+        for (var view : cluster.view().stream().toList()) {
+            for (var topic : view.metadata().getImage().getTopicsList()) {
+                var topicId = TopicRefs.id(topic.getId()).toString();
+                stored.addAll(
+                        StoredRecords.inBucket(cluster.bucketDir(), key -> key.contains(topicId)));
+            }
         }
         missing.removeIf(
                 id -> {

@@ -50,13 +50,22 @@ final class MistakeCluster implements AutoCloseable {
 
     private static final Map<String, String> SETTINGS =
             Map.of(
-                    "worker.threads", "1",
-                    "flush.threads", "1",
-                    "quorum.election.timeout.ms", "500",
-                    "broker.heartbeat.interval.ms", "200",
-                    "replica.lag.time.max.ms", "2000",
-                    "log.retention.check.interval.ms", "200",
-                    "shutdown.drain.ms", "0");
+                    "worker.threads",
+                    "1",
+                    "flush.threads",
+                    "1",
+                    "quorum.election.timeout.ms",
+                    "500",
+                    "broker.heartbeat.interval.ms",
+                    "200",
+                    "replica.lag.time.max.ms",
+                    "2000",
+                    "log.retention.check.interval.ms",
+                    "200",
+                    "remote.storage.file.enable",
+                    "true",
+                    "shutdown.drain.ms",
+                    "0");
 
     private final Path directory;
     private final int voterCount;
@@ -134,6 +143,11 @@ final class MistakeCluster implements AutoCloseable {
 
     private Path nodeDir(int id) {
         return directory.resolve("node-" + id);
+    }
+
+    /// Returns the directory of tiered storage, which no step damages.
+    Path bucketDir() {
+        return directory.resolve("bucket");
     }
 
     Path backupDir() {

@@ -41,6 +41,9 @@ record MistakePlan(
 
     private static final int MAX_STEPS = 6;
 
+    /// Lower seeds have found faults without tiered storage, and must keep their plans.
+    private static final long FIRST_TIERED_SEED = 2_001;
+
     static MistakePlan of(long seed) {
         var random = new SplittableRandom(seed);
         int nodeCount = pick(random, List.of(1, 2, 3, 3, 3, 3, 3, 3, 4, 5));
@@ -66,6 +69,11 @@ record MistakePlan(
                 replicationFactor,
                 plan.hasTransactions,
                 List.copyOf(steps));
+    }
+
+    /// Returns whether the topics that are not compacted use tiered storage.
+    boolean isTiered() {
+        return seed >= FIRST_TIERED_SEED && seed % 2 == 1;
     }
 
     List<Integer> nodeIds() {
@@ -203,7 +211,14 @@ record MistakePlan(
 
     @Override
     public String toString() {
-        return "seed %d: nodes=%d voters=%d replicas=%d transactions=%b steps=%s"
-                .formatted(seed, nodeCount, voterCount, replicationFactor, hasTransactions, steps);
+        return "seed %d: nodes=%d voters=%d replicas=%d transactions=%b tiered=%b steps=%s"
+                .formatted(
+                        seed,
+                        nodeCount,
+                        voterCount,
+                        replicationFactor,
+                        hasTransactions,
+                        isTiered(),
+                        steps);
     }
 }

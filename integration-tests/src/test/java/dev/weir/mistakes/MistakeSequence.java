@@ -25,6 +25,7 @@ final class MistakeSequence {
     private static final int LAG_RECORD_BYTES = 10_000;
 
     private static final Duration MAX_EXPIRY_TIME = Duration.ofSeconds(12);
+    private static final Duration MAX_TIERING_TIME = Duration.ofSeconds(3);
     private static final Duration JOIN_TIME = Duration.ofSeconds(2);
 
     private final MistakePlan plan;
@@ -105,6 +106,10 @@ final class MistakeSequence {
         var step = plan.steps().get(index);
         saveCopies(index + 1);
         write();
+        // The other steps meet an upload in progress.
+        if (plan.isTiered() && step.seed() % 3 != 0) {
+            awaitTiering();
+        }
         log("step " + (index + 1) + ": " + step);
         var random = new SplittableRandom(step.seed());
         var machines = cluster.machines(step.nodes());
@@ -144,6 +149,28 @@ final class MistakeSequence {
                 "wrote %d records; settled: %b; %s"
                         .formatted(
                                 workload.expected().size() - before, isSettled, describeCluster()));
+    }
+
+    /// Gives the records of the plain topic time to leave the disks.
+    private void awaitTiering() {
+        var _ =
+                Polling.reaches(
+                        MAX_TIERING_TIME,
+                        () ->
+                                cluster.ready().stream()
+                                        .flatMap(
+                                                machine ->
+                                                        StoredRecords.below(machine.dataDir())
+                                                                .stream())
+                                        .noneMatch(
+                                                id ->
+                                                        workload.expected()
+                                                                .getOrDefault(id, "")
+                                                                .startsWith(Workload.PLAIN)));
+        var onlyRemote = StoredRecords.inBucket(cluster.bucketDir());
+        cluster.machines()
+                .forEach(machine -> onlyRemote.removeAll(StoredRecords.below(machine.dataDir())));
+        log(onlyRemote.size() + " records are only in the bucket");
     }
 
     private String describeCluster() {

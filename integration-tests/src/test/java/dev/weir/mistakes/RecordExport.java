@@ -12,7 +12,7 @@ final class RecordExport {
     private RecordExport() {}
 
     /// Returns the ids of the records in the backup, in the replicas that the operator has moved
-    /// aside, and on the nodes.
+    /// aside, on the nodes and in the bucket.
     ///
     /// Only the files of assigned replicas are read on a node that serves requests, because `weir
     /// quarantine` must export everything else. All files of any other node count.
@@ -29,6 +29,7 @@ final class RecordExport {
                 ids.addAll(StoredRecords.below(machine.dataDir()));
             }
         }
+        ids.addAll(StoredRecords.inBucket(cluster.bucketDir()));
         return ids;
     }
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.mistakes;
 
+import dev.weir.it.tiered.BucketContent;
 import dev.weir.log.disk.RealDisk;
 import dev.weir.log.error.LogException;
 import dev.weir.log.inspection.InspectedBatch;
@@ -12,6 +13,9 @@ import dev.weir.record.BatchValidator;
 import dev.weir.record.Record;
 import dev.weir.record.RecordBatch;
 import dev.weir.record.RecordReader;
+import dev.weir.remote.store.ObjectStoreException;
+import dev.weir.remote.store.StoreLocation;
+import dev.weir.testkit.Await;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -70,6 +74,36 @@ final class StoredRecords {
     static Set<String> inBackup(Path backup) {
         var ids = new HashSet<String>();
         FileTrees.files(backup.resolve("segments")).forEach(file -> addBatches(read(file), ids));
+        return ids;
+    }
+
+    /// Returns the records that a restore would find in a directory of tiered storage: those of
+    /// each partition's newest manifest. Call it after reading the disks, which records leave for
+    /// the bucket.
+    static Set<String> inBucket(Path bucket) {
+        return inBucket(bucket, _ -> true);
+    }
+
+    /// Like [#inBucket(Path)], for the partitions whose key prefix `isIncluded` accepts.
+    static Set<String> inBucket(Path bucket, Predicate<String> isIncluded) {
+        var ids = new HashSet<String>();
+        if (!Files.isDirectory(bucket)) {
+            return ids;
+        }
+        try (var store = new StoreLocation.Directory(bucket).open()) {
+            var content =
+                    Await.await("a listing whose manifests still exist")
+                            .ignoreException(ObjectStoreException.NotFound.class)
+                            .until(() -> BucketContent.read(store), _ -> true);
+            for (var prefix : content.manifests().keySet().stream().filter(isIncluded).toList()) {
+                for (var entry : content.entries(prefix)) {
+                    // An object this small has one chunk, which starts with its batches.
+                    entry.object()
+                            .ifPresent(
+                                    name -> addBatches(read(bucket.resolve(prefix + name)), ids));
+                }
+            }
+        }
         return ids;
     }
 

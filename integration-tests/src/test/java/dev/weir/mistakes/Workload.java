@@ -20,6 +20,7 @@ import dev.weir.api.v1.TransactionAbort;
 import dev.weir.api.v1.TransactionCommit;
 import dev.weir.api.v1.TransactionServiceGrpc;
 import dev.weir.api.v1.TransactionStart;
+import dev.weir.it.tiered.TieredCluster;
 
 import io.grpc.Channel;
 import io.grpc.stub.StreamObserver;
@@ -92,17 +93,21 @@ final class Workload {
             return true;
         }
         // A reassignment rightly deletes a replica that a step may just have counted as a copy.
-        var noBalancing =
+        var settings =
                 AlterConfigsRequest.newBuilder().putSet("replica.balance.on.join.enable", "false");
-        noBalancing.getScopeBuilder().setCluster(true);
-        if (cluster.alterConfigs(noBalancing.build())) {
+        if (plan.isTiered()) {
+            settings.putSet("remote.storage.url", "file://" + cluster.bucketDir());
+            settings.putSet("remote.log.upload.interval.ms", "100");
+        }
+        settings.getScopeBuilder().setCluster(true);
+        if (cluster.alterConfigs(settings.build())) {
             for (var topic : missing) {
                 var request =
                         CreateTopicRequest.newBuilder()
                                 .setName(topic)
                                 .setPartitions(topic.equals(PLAIN) ? 3 : 1)
                                 .setReplicationFactor(plan.replicationFactor())
-                                .putAllConfigs(topic.equals(COMPACTED) ? FAST_COMPACTION : Map.of())
+                                .putAllConfigs(configs(topic))
                                 .build();
                 var _ =
                         MistakeCluster.call(
@@ -114,6 +119,13 @@ final class Workload {
             var _ = cluster.settle();
         }
         return false;
+    }
+
+    private Map<String, String> configs(String topic) {
+        if (topic.equals(COMPACTED)) {
+            return FAST_COMPACTION;
+        }
+        return plan.isTiered() ? TieredCluster.TIERED : Map.of();
     }
 
     /// Writes to every partition.
