@@ -62,6 +62,14 @@
       <scope>test</scope>
     </dependency>
     <dependency>
+      <!-- Has LocalTieredStorage, with which Kafka tiers to a directory. -->
+      <groupId>org.apache.kafka</groupId>
+      <artifactId>kafka-storage</artifactId>
+      <version>${kafka.version}</version>
+      <classifier>test</classifier>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
       <!-- Includes Kafka Connect. -->
       <groupId>org.apache.kafka</groupId>
       <artifactId>kafka-tools</artifactId>

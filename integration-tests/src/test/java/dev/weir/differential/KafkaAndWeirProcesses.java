@@ -54,17 +54,19 @@ final class KafkaAndWeirProcesses implements AutoCloseable {
     }
 
     /// Starts Kafka from the test class path. It may not accept connections yet.
-    InetSocketAddress startKafka() throws IOException, InterruptedException {
+    ///
+    /// @param settings further broker settings, each as `KEY=VALUE`, which override the others
+    InetSocketAddress startKafka(String... settings) throws IOException, InterruptedException {
         int controllerPort = FreePorts.next();
-        var first = startKafkaNode(1, controllerPort);
+        var first = startKafkaNode(1, controllerPort, settings);
         for (int node = 2; node <= nodes; node++) {
-            startKafkaNode(node, controllerPort);
+            startKafkaNode(node, controllerPort, settings);
         }
         return first;
     }
 
     /// Node 1 is also the only controller.
-    private InetSocketAddress startKafkaNode(int node, int controllerPort)
+    private InetSocketAddress startKafkaNode(int node, int controllerPort, String... settings)
             throws IOException, InterruptedException {
         int port = FreePorts.next();
         var properties = directory.resolve("kafka" + node + ".properties");
@@ -106,7 +108,9 @@ final class KafkaAndWeirProcesses implements AutoCloseable {
                                                 : "",
                                         nodes)
                         + (nodes == 1 ? "" : KAFKA_CLUSTER_CONFIG)
-                        + String.join("\n", sharedConfig()));
+                        + String.join("\n", sharedConfig())
+                        + "\n"
+                        + String.join("\n", settings));
         var format =
                 java(
                         node,

@@ -99,6 +99,16 @@ final class LoopDeviceDisk implements AutoCloseable {
         }
     }
 
+    long usableBytes() {
+        return mount.toFile().getUsableSpace();
+    }
+
+    /// Unmounts the file system and deletes its image.
+    void delete() throws IOException {
+        close();
+        Files.delete(file());
+    }
+
     @Override
     public void close() {
         unfreeze();

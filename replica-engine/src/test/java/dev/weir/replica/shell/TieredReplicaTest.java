@@ -64,7 +64,8 @@ class TieredReplicaTest {
 
         commit(0, 2, 1);
 
-        assertThat(cluster.nodes.values()).allSatisfy(node -> assertThat(node.log.segments()).hasSize(1));
+        assertThat(cluster.nodes.values())
+                .allSatisfy(node -> assertThat(node.log.segments()).hasSize(1));
     }
 
     @Test

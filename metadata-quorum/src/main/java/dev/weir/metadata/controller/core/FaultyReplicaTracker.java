@@ -54,11 +54,14 @@ final class FaultyReplicaTracker {
         }
         byNode.put(report.nodeId(), next);
         if (last != null) {
-            last.faults().forEach((partition, fault) -> {
-                if (fault == ReplicaFault.FULL) {
-                    lastFullMs.putLast(new Replica(partition, report.nodeId()), lastTickMs);
-                }
-            });
+            last.faults()
+                    .forEach(
+                            (partition, fault) -> {
+                                if (fault == ReplicaFault.FULL) {
+                                    lastFullMs.putLast(
+                                            new Replica(partition, report.nodeId()), lastTickMs);
+                                }
+                            });
         }
         return last == null
                 ? !next.faults().isEmpty()
@@ -85,7 +88,8 @@ final class FaultyReplicaTracker {
     List<TopicIdPartition> tick(long nowMs) {
         lastTickMs = nowMs;
         var expired = new ArrayList<TopicIdPartition>();
-        while (!lastFullMs.isEmpty() && nowMs - lastFullMs.firstEntry().getValue() >= RECENTLY_FULL_MS) {
+        while (!lastFullMs.isEmpty()
+                && nowMs - lastFullMs.firstEntry().getValue() >= RECENTLY_FULL_MS) {
             expired.add(lastFullMs.pollFirstEntry().getKey().partition());
         }
         return expired;
@@ -115,6 +119,6 @@ final class FaultyReplicaTracker {
 
     void clear() {
         byNode.clear();
-lastFullMs.clear();
+        lastFullMs.clear();
     }
 }

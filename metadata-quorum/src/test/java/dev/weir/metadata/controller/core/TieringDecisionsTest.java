@@ -1,12 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.controller.core;
 
-import dev.weir.metadata.controller.core.CommandResult;
-import dev.weir.metadata.controller.core.ControllerCommand;
-import dev.weir.metadata.controller.core.CommandRejection;
-import dev.weir.common.TopicIdPartition;
-import dev.weir.metadata.controller.core.RemoteLogCommit;
-import dev.weir.metadata.controller.core.FeatureGate;
 import static dev.weir.metadata.controller.core.ControllerFixtures.P0;
 import static dev.weir.metadata.controller.core.ControllerFixtures.TOPIC;
 import static dev.weir.metadata.controller.core.ControllerFixtures.accepted;
@@ -18,6 +12,7 @@ import static dev.weir.metadata.controller.core.ControllerFixtures.withPartition
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.common.RemoteLogState;
+import dev.weir.common.TopicIdPartition;
 import dev.weir.common.config.ConfigKeys;
 import dev.weir.common.config.ConfigScope;
 import dev.weir.common.validation.TopicNameValidator;
@@ -87,12 +82,24 @@ class TieringDecisionsTest {
         assertThat(electedLeader(context)).isNotEqualTo(1);
     }
 
-    private static void report(DecisionContext context, int node, long number, Map<TopicIdPartition, ReplicaFault> faults) {
-        context.faults().put(new ControllerCommand.ReportFaultyReplicas(node, ControllerFixtures.incarnation(node), number, new TreeMap<>(faults)));
+    private static void report(
+            DecisionContext context,
+            int node,
+            long number,
+            Map<TopicIdPartition, ReplicaFault> faults) {
+        context.faults()
+                .put(
+                        new ControllerCommand.ReportFaultyReplicas(
+                                node,
+                                ControllerFixtures.incarnation(node),
+                                number,
+                                new TreeMap<>(faults)));
     }
 
     private static int electedLeader(DecisionContext context) {
-        return PartitionLeaderElector.targetState(P0, p0(context.image()), context).leader().orElseThrow();
+        return PartitionLeaderElector.targetState(P0, p0(context.image()), context)
+                .leader()
+                .orElseThrow();
     }
 
     @Test
