@@ -61,8 +61,8 @@ public final class ConnectionAdmission {
     /// An exempt connection can hold as many rejected calls as an admitted one, without a charge.
     private static final int PENDING_PER_EXEMPTION = 32;
 
-    /// Leaves one to a known proxy while an unknown one is exempt.
-    private static final int MIN_EXEMPTIONS = 3;
+    /// Leaves one to a known proxy while two unknown ones are exempt.
+    private static final int MIN_EXEMPTIONS = 4;
 
     private final int maxConnections;
     private final int maxPending;
@@ -72,7 +72,7 @@ public final class ConnectionAdmission {
     private final IntConsumer openConnections;
     private final Runnable onRejected;
     private final FairShareLimiter<ConnectionSlot> pending;
-    private final ProxyExemptions exemptions;
+    private final ProxyExemptions<ConnectionSlot> exemptions;
 
     @GuardedBy("this")
     private final FairShare admitted;
@@ -106,7 +106,7 @@ public final class ConnectionAdmission {
                         : Math.max(maxConnections, MAX_PENDING);
         this.pending = new FairShareLimiter<>(maxPending, Integer.MAX_VALUE);
         this.exemptions =
-                new ProxyExemptions(Math.max(MIN_EXEMPTIONS, maxPending / PENDING_PER_EXEMPTION));
+                new ProxyExemptions<>(Math.max(MIN_EXEMPTIONS, maxPending / PENDING_PER_EXEMPTION), ConnectionSlot::evict);
         this.admitted = new FairShare(maxConnections);
     }
 
@@ -294,7 +294,7 @@ public final class ConnectionAdmission {
                 : ResourceOwner.SYSTEM;
     }
 
-    ProxyExemptions exemptions() {
+    ProxyExemptions<ConnectionSlot> exemptions() {
         return exemptions;
     }
 

@@ -137,7 +137,7 @@ public final class ConnectionSlot {
     /// [ProxyExemptions]. Its deadline still applies.
     public synchronized boolean tryExempt() {
         if (isForwarded && !isExempt && state == State.PENDING) {
-            isExempt = admission.exemptions().tryAcquire(network);
+            isExempt = admission.exemptions().tryAcquire(network, this);
         }
         return isExempt;
     }
@@ -152,7 +152,7 @@ public final class ConnectionSlot {
         admission.removePending(network, this);
         if (isExempt) {
             isExempt = false;
-            admission.exemptions().release(network);
+            admission.exemptions().release(network, this);
         }
     }
 
@@ -251,7 +251,7 @@ public final class ConnectionSlot {
         onDeadline.run();
     }
 
-    /// Closes the connection because a newer one has taken its place in the pool.
+    /// Closes the connection because a newer one has taken its place in the pool or its exemption.
     void evict() {
         channel.eventLoop()
                 .execute(

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.foundation.limits.connection;
 
+import java.util.List;
+import java.util.ArrayList;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Test;
@@ -10,18 +12,47 @@ import java.net.InetAddress;
 /// Tests which pending connections are exempt from the limits on their traffic.
 class ProxyExemptionsTest {
 
+    private static final InetAddress PROXY = InetAddress.ofLiteral("10.0.0.1");
+    private static final InetAddress FORGER = InetAddress.ofLiteral("10.0.0.66");
+    private static final InetAddress OTHER_FORGER = InetAddress.ofLiteral("10.0.0.67");
+
+    private final List<String> evicted = new ArrayList<>();
+    private final ProxyExemptions<String> exemptions = new ProxyExemptions<>(4, evicted::add);
+
     @Test
-    void unknownProxiesShareOneExemptionAndAKnownOneGetsItsShare() {
-        var proxy = InetAddress.ofLiteral("10.0.0.1");
-        var exemptions = new ProxyExemptions(3);
-        assertThat(exemptions.tryAcquire(InetAddress.ofLiteral("10.0.0.66"))).isTrue();
-        assertThat(exemptions.tryAcquire(proxy)).isFalse();
+    void oneAddressNeitherBlocksNorDisplacesAnUnknownProxy() {
+        assertThat(exemptions.tryAcquire(FORGER, "first")).isTrue();
+        assertThat(exemptions.tryAcquire(FORGER, "second")).isFalse();
+        assertThat(exemptions.tryAcquire(PROXY, "proxy")).isTrue();
 
-        exemptions.onForwardedLogin(proxy);
-        assertThat(exemptions.tryAcquire(proxy)).isTrue();
-        assertThat(exemptions.tryAcquire(proxy)).isFalse();
+        exemptions.release(FORGER, "first");
+        assertThat(exemptions.tryAcquire(FORGER, "second")).isTrue();
+        assertThat(evicted).isEmpty();
+    }
 
-        exemptions.release(proxy);
-        assertThat(exemptions.tryAcquire(proxy)).isTrue();
+    @Test
+    void furtherUnknownAddressDisplacesTheOldest() {
+        exemptForgers();
+
+        assertThat(exemptions.tryAcquire(PROXY, "proxy")).isTrue();
+        assertThat(evicted).containsExactly("oldest");
+    }
+
+    @Test
+    void knownProxyGetsItsShareBesideUnknownOnes() {
+        exemptForgers();
+
+        exemptions.onForwardedLogin(PROXY);
+        assertThat(exemptions.tryAcquire(PROXY, "first")).isTrue();
+        assertThat(exemptions.tryAcquire(PROXY, "second")).isFalse();
+
+        exemptions.release(PROXY, "first");
+        assertThat(exemptions.tryAcquire(PROXY, "second")).isTrue();
+        assertThat(evicted).isEmpty();
+    }
+
+    private void exemptForgers() {
+        assertThat(exemptions.tryAcquire(FORGER, "oldest")).isTrue();
+        assertThat(exemptions.tryAcquire(OTHER_FORGER, "newest")).isTrue();
     }
 }
