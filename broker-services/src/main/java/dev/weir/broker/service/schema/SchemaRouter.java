@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.service.schema;
 
+import dev.weir.broker.foundation.limits.memory.HeapScale;
 import dev.weir.broker.cluster.routing.LeaderRequest;
 import dev.weir.broker.cluster.routing.LeaderRequest.Retry;
 import dev.weir.broker.foundation.error.ApiError;
@@ -32,6 +33,10 @@ final class SchemaRouter {
     private static final long TIMEOUT_MS = 20_000;
     private static final int MAX_READS_PER_OWNER = 8;
 
+    /// A response cannot be charged before it has arrived, so the heap limits their number. One
+    /// owner cannot reach this limit.
+    private static final int MAX_READS = HeapScale.of(12);
+
     /// Invokes one method of the service that holds the state.
     interface Call<T> {
         CompletableFuture<T> invoke(SchemaService target, RequestContext caller);
@@ -42,7 +47,7 @@ final class SchemaRouter {
     private final SchemaService local;
     private final SchemaService empty;
     private final SchemaService unconfirmedEmpty;
-    private final OwnerTaskLimiter reads = new OwnerTaskLimiter(MAX_READS_PER_OWNER);
+    private final OwnerTaskLimiter reads = new OwnerTaskLimiter(MAX_READS_PER_OWNER, MAX_READS);
 
     SchemaRouter(
             SchemaRegistry.Dependencies node,
@@ -57,6 +62,9 @@ final class SchemaRouter {
 
     /// Executes a client's read whose response can have megabytes. Each owner has only a few in
     /// progress, because the responses of all users share one connection from the coordinator.
+    ///
+    /// A read waits for a turn only once, which prevents deadlocks: a forwarded one has had its turn
+    /// on the first node, and the cache loads with [#call].
     <T> CompletableFuture<T> read(RequestContext caller, Call<T> call) {
         if (caller.isForwarded()) {
             return call(caller, call);
