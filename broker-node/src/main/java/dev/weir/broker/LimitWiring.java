@@ -120,7 +120,6 @@ record LimitWiring(
     }
 
     private TopicLimits topicLimits() {
-        return new TopicLimits(
-                metadata.get().brokers(), ComponentConfigs.defaultMaxReplicas(config));
+        return new TopicLimits(metadata.get(), ComponentConfigs.defaultMaxReplicas(config));
     }
 }

@@ -1,7 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.image;
 
+import dev.weir.common.feature.FeatureLevels;
+import dev.weir.common.validation.TopicNameValidator;
+
+import java.util.List;
 import java.util.OptionalInt;
+import java.util.stream.Stream;
 
 /// Computes how many replicas and how much topic configuration a cluster may have, so that they fit
 /// in the Java heaps of its nodes (ADR 0049).
@@ -11,7 +16,7 @@ import java.util.OptionalInt;
 /// Immutable.
 ///
 /// @param defaultLimit the replica limit of a node that has not reported one
-public record TopicLimits(BrokersImage brokers, int defaultLimit) {
+public record TopicLimits(ClusterImage image, int defaultLimit) {
 
     /// Every node holds the metadata of all partitions, and their reports when it collects the
     /// cluster's health. The cluster may have this many replicas for each that its smallest node
@@ -25,14 +30,42 @@ public record TopicLimits(BrokersImage brokers, int defaultLimit) {
 
     private static final int MIN_CONFIG_BYTES = 1 << 20;
 
-    /// Returns the number of replicas that a node may host.
+    /// The part of a node's capacity that a full schema registry needs, in addition to the memory
+    /// that replicas can never use.
+    private static final int SCHEMAS_DIVISOR = 6;
+
+    /// Returns the number of replicas that a node may host. It is lower on the [#schemaNodes].
     public int replicasOfNode(int nodeId) {
+        int capacity = capacityOfNode(nodeId);
+        return schemaNodes(image).contains(nodeId)
+                ? capacity - capacity / SCHEMAS_DIVISOR
+                : capacity;
+    }
+
+    /// Returns the nodes that may have to load the schema registry's state, including the targets
+    /// of a reassignment that has yet to start.
+    public static List<Integer> schemaNodes(ClusterImage image) {
+        return image.topics()
+                .topic(TopicNameValidator.SCHEMAS_TOPIC)
+                .filter(_ -> image.featureLevel() >= FeatureLevels.SCHEMA_REGISTRY_LEVEL)
+                .map(topic -> topic.partitions().getFirst())
+                .map(
+                        state ->
+                                Stream.concat(
+                                        state.replicas().stream(), state.finalReplicas().stream()))
+                .map(nodes -> nodes.distinct().toList())
+                .orElse(List.of());
+    }
+
+    /// Returns the number of replicas that fit a node's heap without the schema registry.
+    public int capacityOfNode(int nodeId) {
         return reportedBy(nodeId).orElse(defaultLimit);
     }
 
     /// Returns the limit in a node's registration, if it has one.
     public OptionalInt reportedBy(int nodeId) {
-        return brokers.broker(nodeId)
+        return image.brokers()
+                .broker(nodeId)
                 .map(broker -> broker.registration().maxReplicas())
                 .orElse(OptionalInt.empty());
     }
@@ -55,8 +88,8 @@ public record TopicLimits(BrokersImage brokers, int defaultLimit) {
 
     /// Nodes that are leaving do not count.
     private long replicasOfSmallestNode() {
-        return brokers.assignable().stream()
-                .mapToInt(broker -> replicasOfNode(broker.nodeId()))
+        return image.brokers().assignable().stream()
+                .mapToInt(broker -> capacityOfNode(broker.nodeId()))
                 .min()
                 .orElse(defaultLimit);
     }

@@ -71,7 +71,9 @@ public final class SchemaRegistry implements AutoCloseable {
         long maxBytes(ClusterImage image) {
             return Math.min(
                     SchemaRegistryConfig.maxBytes(image),
-                    shardLimit.bytes(1, TopicNameValidator.SCHEMAS_TOPIC, 0, image));
+                    Math.min(
+                            shardLimit.bytes(1, TopicNameValidator.SCHEMAS_TOPIC, 0, image),
+                            RegistryCapacity.ofCluster(image)));
         }
 
         /// Returns the time until the caller's deadline, which must be set.

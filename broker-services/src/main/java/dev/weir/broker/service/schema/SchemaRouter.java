@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.service.schema;
 
-import dev.weir.broker.foundation.limits.memory.HeapScale;
 import dev.weir.broker.cluster.routing.LeaderRequest;
 import dev.weir.broker.cluster.routing.LeaderRequest.Retry;
 import dev.weir.broker.foundation.error.ApiError;
@@ -9,6 +8,7 @@ import dev.weir.broker.foundation.error.ApiException;
 import dev.weir.broker.foundation.error.ControllerErrors;
 import dev.weir.broker.foundation.error.ErrorReason;
 import dev.weir.broker.foundation.error.Failures;
+import dev.weir.broker.foundation.limits.memory.HeapScale;
 import dev.weir.broker.foundation.security.RequestContext;
 import dev.weir.broker.service.coordinator.runtime.CoordinatorRouter;
 import dev.weir.broker.service.schema.model.SchemaService;
@@ -63,8 +63,8 @@ final class SchemaRouter {
     /// Executes a client's read whose response can have megabytes. Each owner has only a few in
     /// progress, because the responses of all users share one connection from the coordinator.
     ///
-    /// A read waits for a turn only once, which prevents deadlocks: a forwarded one has had its turn
-    /// on the first node, and the cache loads with [#call].
+    /// A read waits for a turn only once, which prevents deadlocks: a forwarded one has had its
+    /// turn on the first node, and the cache loads with [#call].
     <T> CompletableFuture<T> read(RequestContext caller, Call<T> call) {
         if (caller.isForwarded()) {
             return call(caller, call);

@@ -58,7 +58,7 @@ record DecisionContext(
     }
 
     TopicLimits topicLimits() {
-        return new TopicLimits(image.brokers(), settings.maxReplicasPerBroker());
+        return new TopicLimits(image, settings.maxReplicasPerBroker());
     }
 
     /// Returns whether a broker is neither fenced nor shutting down.

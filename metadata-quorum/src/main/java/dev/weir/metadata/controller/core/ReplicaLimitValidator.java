@@ -49,7 +49,7 @@ final class ReplicaLimitValidator {
     /// Returns a rejection unless the new partitions fit the nodes on which they have been placed.
     static Optional<ControllerDecision> validate(
             List<PartitionState> added, DecisionContext context) {
-        return validateGrowth(countByNode(added), context)
+        return validateGrowth(countByNode(added), context.topicLimits(), context)
                 .or(() -> validateCluster(clusterReplicas(added), context));
     }
 
@@ -59,7 +59,9 @@ final class ReplicaLimitValidator {
         var growth = new TreeMap<>(after.topics().counts().replicas().byKey());
         replicas(context).byKey().forEach((node, count) -> growth.merge(node, -count, Long::sum));
         long added = clusterReplicas(after) - clusterReplicas(context.image());
-        return validateGrowth(growth, context).or(() -> validateCluster(added, context));
+        // A node that receives the schema registry has a lower limit afterwards.
+        return validateGrowth(growth, context.with(after).topicLimits(), context)
+                .or(() -> validateCluster(added, context));
     }
 
     /// Returns the number of further replicas that fit a node.
@@ -87,17 +89,17 @@ final class ReplicaLimitValidator {
     }
 
     private static Optional<ControllerDecision> validateGrowth(
-            SortedMap<Integer, Long> growthByNode, DecisionContext context) {
+            SortedMap<Integer, Long> growthByNode, TopicLimits limits, DecisionContext context) {
         for (var entry : growthByNode.entrySet()) {
             int node = entry.getKey();
             long growth = entry.getValue();
-            if (growth > freeOn(node, context)) {
+            if (growth > 0 && replicas(context).of(node) + growth > limits.replicasOfNode(node)) {
                 return reject(
                         "node %d would host %d replicas, but has memory for %d; increase its WEIR_HEAP, use other nodes, or delete unused topics%s"
                                 .formatted(
                                         node,
                                         replicas(context).of(node) + growth,
-                                        context.topicLimits().replicasOfNode(node),
+                                        limits.replicasOfNode(node),
                                         upgradeRemedy(List.of(node), context)));
             }
         }

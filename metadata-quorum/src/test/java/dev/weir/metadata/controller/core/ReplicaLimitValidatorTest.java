@@ -10,6 +10,7 @@ import dev.weir.metadata.controller.core.ControllerCommand.AlterTopic;
 import dev.weir.metadata.controller.core.ControllerCommand.CreateTopic;
 import dev.weir.metadata.controller.core.ControllerCommand.RegisterBroker;
 import dev.weir.metadata.image.ClusterImage;
+import dev.weir.metadata.image.TopicLimits;
 import dev.weir.metadata.record.BrokerUnfenced;
 import dev.weir.metadata.record.FeatureLevelSet;
 
@@ -92,6 +93,48 @@ class ReplicaLimitValidatorTest {
                                         false,
                                         true)))
                 .isEmpty();
+    }
+
+    @Test
+    void onlyNodesWithTheSchemaRegistryLeaveMemoryForIt() {
+        startNodes(60);
+        createSchemasTopic();
+        assertThat(create("orders", 50, 1)).contains("only 49 more");
+        assertThat(create("orders", 49, 1)).isEmpty();
+
+        start(2, 60);
+        assertThat(create("more", 60, 1)).isEmpty();
+        assertThat(new TopicLimits(image, 1).replicasOfCluster()).isEqualTo(720);
+    }
+
+    @Test
+    void schemaRegistryIsCreatedOnAFullNode() {
+        startNodes(60);
+        assertThat(create("orders", 60, 1)).isEmpty();
+        createSchemasTopic();
+
+        assertThat(replicasOn(1)).isEqualTo(61);
+    }
+
+    @Test
+    void schemaRegistryDoesNotMoveToANodeWithoutMemoryForIt() {
+        startNodes(60);
+        createSchemasTopic();
+        assertThat(create("orders", 49, 1)).isEmpty();
+        start(2, 60);
+        assertThat(create("more", 55, 1)).isEmpty();
+        var targets = Map.of(new TopicIdPartition(new UUID(9, 9), 0), List.of(2));
+
+        assertThat(decide(new ControllerCommand.AlterReassignments(new TreeMap<>(targets), false)))
+                .contains("node 2 would host 56 replicas", "memory for 50;");
+    }
+
+    private void createSchemasTopic() {
+        var one = OptionalInt.of(1);
+        var command =
+                new CreateTopic(
+                        new UUID(9, 9), "__weir_schemas", one, one, new TreeMap<>(), false, true);
+        assertThat(decide(command)).isEmpty();
     }
 
     @Test

@@ -106,7 +106,9 @@ public final class ConnectionAdmission {
                         : Math.max(maxConnections, MAX_PENDING);
         this.pending = new FairShareLimiter<>(maxPending, Integer.MAX_VALUE);
         this.exemptions =
-                new ProxyExemptions<>(Math.max(MIN_EXEMPTIONS, maxPending / PENDING_PER_EXEMPTION), ConnectionSlot::evict);
+                new ProxyExemptions<>(
+                        Math.max(MIN_EXEMPTIONS, maxPending / PENDING_PER_EXEMPTION),
+                        ConnectionSlot::evict);
         this.admitted = new FairShare(maxConnections);
     }
 

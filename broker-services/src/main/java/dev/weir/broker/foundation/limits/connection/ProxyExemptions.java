@@ -1,17 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.foundation.limits.connection;
 
-import java.util.LinkedHashMap;
-import java.util.SequencedMap;
-import java.util.function.Consumer;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 
 import dev.weir.common.limits.FairShare;
 import dev.weir.common.limits.ResourceOwner;
 
 import java.net.InetAddress;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
+import java.util.SequencedMap;
 import java.util.SequencedSet;
+import java.util.function.Consumer;
 
 /// Exempts a few pending HTTP/2 connections of proxies from the limits on their traffic.
 ///

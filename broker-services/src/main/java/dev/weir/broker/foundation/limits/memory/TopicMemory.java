@@ -80,7 +80,7 @@ public final class TopicMemory {
                             }
                         });
         long used = counts.total();
-        long limit = (long) limits.replicasOfNode(nodeId) * TopicLimits.CLUSTER_FACTOR;
+        long limit = (long) limits.capacityOfNode(nodeId) * TopicLimits.CLUSTER_FACTOR;
         return LimitUsage.ofCount(
                 "cluster-replicas",
                 used,
