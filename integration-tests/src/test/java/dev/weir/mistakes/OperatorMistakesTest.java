@@ -25,8 +25,10 @@ import java.util.stream.LongStream;
 @Tag("chaos")
 @Isolated
 class OperatorMistakesTest {
-    /// Seeds that have found faults, or that use each of the [TimelineRemedies].
-    private static final String FIXED_SEEDS = "14,25,44,49,55,60,62,67,68,76,167,244,298,374,1083";
+    /// Seeds that have found faults, or that use each of the [TimelineRemedies]. Those above 2000
+    /// roll back or cut the power of clusters with tiered topics.
+    private static final String FIXED_SEEDS =
+            "14,25,44,49,55,60,62,67,68,76,167,244,298,374,1083,2009,2013,2031,2043";
 
     @Test
     @Timeout(value = 12, unit = TimeUnit.HOURS)
