@@ -84,6 +84,11 @@ final class BackupVerifyCommand implements Callable<Integer> {
             settingsRuns = List.copyOf(new FormerSettings(directory).runs());
             shortfall = BackupShortfall.of(manifest);
             shortfall.describe().forEach(progress::onWarning);
+            if (manifest.topics().stream().anyMatch(TopicBackup::isTiered)) {
+                progress.onWarning(
+                        "the objects of tiered topics were checked for their presence and size, but"
+                                + " their records were not read");
+            }
         }
         var out = spec.commandLine().getOut();
         if (output.isJson()) {

@@ -223,6 +223,16 @@ final class TieredTopicRestorer implements AutoCloseable {
                     "this cluster gets remote.storage.url=%s, because it has none"
                             .formatted(finder.bucket().location().url()));
         }
+        // Only a backup can tell a partition without uploads from one whose objects are gone.
+        var unknown =
+                ranges().stream()
+                        .filter(each -> each.backupEndOffset == null && each.endOffset == 0)
+                        .toList();
+        if (!unknown.isEmpty()) {
+            warnings.add(
+                    "%d tiered partition(s), such as %s, have no records in the bucket and are restored as empty: any records that they had were not uploaded, have expired or were deleted"
+                            .formatted(unknown.size(), unknown.getFirst().partition));
+        }
         if (isFromOtherCluster()) {
             warnings.add(
                     "tiered topics are copied from %s, and lack any records that were not uploaded; the objects there are not deleted"

@@ -202,7 +202,8 @@ class TieredRestoreTest {
         assertThat(result.out())
                 .containsPattern("orders-0 +0 +120 +100")
                 .containsPattern("late-1 +0 +7 +-");
-        assertThat(result.err()).contains("may lack their schema");
+        assertThat(result.err())
+                .contains("may lack their schema", "late-0, have no records in the bucket");
         assertThat(keys("")).containsAll(objects);
         try (var store = tiered.open()) {
             objects.forEach(store::delete);
