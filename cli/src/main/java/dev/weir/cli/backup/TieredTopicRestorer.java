@@ -255,6 +255,11 @@ final class TieredTopicRestorer implements AutoCloseable {
                     "tiered topics lack any records that were not uploaded, and new records take"
                             + " their offsets");
         }
+        if (!ranges.isEmpty()) {
+            warnings.add(
+                    "each tiered partition ends at its own last upload, so the last committed"
+                            + " transactions may be restored in part");
+        }
         return warnings;
     }
 
