@@ -286,7 +286,7 @@ public final class ActiveController {
         effects.addAll(ended);
         isMaintenanceDue |= !ended.isEmpty();
         reconciliation.expireReports(nowMs);
-        changedPartitions.addAll(faults.tick(nowMs));
+        changedPartitions.addAll(faults.tick(latestImage(), nowMs));
         guard.tick(latestImage().brokers(), sessions.liveBrokers(latestImage().brokers()));
         if (phase instanceof Phase.Waiting(var term, var untilMs) && nowMs >= untilMs) {
             activate(term, effects);
@@ -548,8 +548,10 @@ public final class ActiveController {
                         LogEndReportDecider.record(report, context);
                         isMaintenanceDue = true;
                     }
-                    case ControllerCommand.ReportFaultyReplicas report ->
-                            isMaintenanceDue |= faults.put(report);
+                    case ControllerCommand.ReportFaultyReplicas report -> {
+isMaintenanceDue |= faults.put(report);
+faults.backoff().onReport(report.incarnation(), report.faults(), context.image());
+}
                     default -> {
                         // Other commands without records change no state.
                     }

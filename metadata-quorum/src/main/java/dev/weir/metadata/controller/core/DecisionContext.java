@@ -133,9 +133,23 @@ record DecisionContext(
     }
 
     /// Returns whether a live node is a suitable leader: it is not shutting down, unfit, drained or
-    /// leaving the cluster, and its replica has no fault.
+    /// leaving the cluster, and its replica has no fault and is not in a [FullDiskBackoff].
     boolean isFitToLead(TopicIdPartition id, int nodeId) {
-        return fault(id, nodeId).isEmpty() && isFitToLead(nodeId);
+        return fault(id, nodeId).isEmpty() && isFitToLead(nodeId) && !isBackingOff(id, nodeId);
+    }
+
+    /// A replica that was full does not replace a leader whose only problem is the same.
+    private boolean isBackingOff(TopicIdPartition id, int nodeId) {
+        if (!faults.backoff().wasFull(id, nodeId, image)) {
+            return false;
+        }
+        var partition = image.topics().partition(id).orElseThrow();
+        int leader = partition.leader().orElse(nodeId);
+        return leader != nodeId
+                && faults.backoff().wasFull(id, leader, image)
+                && (isFull(id, leader) || fault(id, leader).isEmpty())
+                && isLive(id, partition, leader)
+                && isFitToLead(leader);
     }
 
     /// Returns whether a live node is a suitable leader for its replicas that have no fault.

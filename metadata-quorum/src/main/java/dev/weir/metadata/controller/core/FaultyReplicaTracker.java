@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.controller.core;
 
+import dev.weir.metadata.image.ClusterImage;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.controller.core.ControllerCommand.ReportFaultyReplicas;
 
@@ -22,11 +23,6 @@ import java.util.UUID;
 /// controller.
 final class FaultyReplicaTracker {
 
-    /// How long a replica counts as recently full. It suffices for an upload to tiered storage.
-    static final long RECENTLY_FULL_MS = 60_000;
-
-    private record Replica(TopicIdPartition partition, int nodeId) {}
-
     private record Report(
             UUID incarnation, long number, SortedMap<TopicIdPartition, ReplicaFault> faults) {
 
@@ -37,10 +33,7 @@ final class FaultyReplicaTracker {
 
     private final TreeMap<Integer, Report> byNode = new TreeMap<>();
 
-    /// When each replica was last known to be full, oldest first.
-    private final LinkedHashMap<Replica, Long> lastFullMs = new LinkedHashMap<>();
-
-    private long lastTickMs;
+    private final FullDiskBackoff backoff = new FullDiskBackoff();
 
     /// Stores a report from the broker's registered process, unless a newer one is already stored.
     ///
@@ -53,16 +46,6 @@ final class FaultyReplicaTracker {
             return false;
         }
         byNode.put(report.nodeId(), next);
-        if (last != null) {
-            last.faults()
-                    .forEach(
-                            (partition, fault) -> {
-                                if (fault == ReplicaFault.FULL) {
-                                    lastFullMs.putLast(
-                                            new Replica(partition, report.nodeId()), lastTickMs);
-                                }
-                            });
-        }
         return last == null
                 ? !next.faults().isEmpty()
                 : !last.incarnation().equals(next.incarnation())
@@ -77,22 +60,17 @@ final class FaultyReplicaTracker {
                 : Optional.empty();
     }
 
-    /// Returns whether an earlier report had the replica as full within [#RECENTLY_FULL_MS]. It may
-    /// still be, because a replica stops reporting that once it gets no appends.
-    boolean wasRecentlyFull(TopicIdPartition partition, int nodeId) {
-        return lastFullMs.containsKey(new Replica(partition, nodeId));
+    FullDiskBackoff backoff() {
+        return backoff;
     }
 
-    /// Advances the monotonic time, and returns the partitions of the replicas that no longer count
-    /// as recently full.
-    List<TopicIdPartition> tick(long nowMs) {
-        lastTickMs = nowMs;
-        var expired = new ArrayList<TopicIdPartition>();
-        while (!lastFullMs.isEmpty()
-                && nowMs - lastFullMs.firstEntry().getValue() >= RECENTLY_FULL_MS) {
-            expired.add(lastFullMs.pollFirstEntry().getKey().partition());
+    /// Advances the monotonic time, and returns the partitions whose [FullDiskBackoff] has ended.
+    List<TopicIdPartition> tick(ClusterImage image, long nowMs) {
+        var ended = backoff.tick(image, nowMs);
+        if (!ended.isEmpty()) {
+            byNode.values().forEach(each -> backoff.onReport(each.incarnation(), each.faults(), image));
         }
-        return expired;
+        return ended;
     }
 
     /// Returns the partitions in any stored report.
@@ -119,6 +97,6 @@ final class FaultyReplicaTracker {
 
     void clear() {
         byNode.clear();
-        lastFullMs.clear();
+        backoff.clear();
     }
 }

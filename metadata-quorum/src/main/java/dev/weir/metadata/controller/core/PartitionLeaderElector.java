@@ -175,26 +175,7 @@ final class PartitionLeaderElector {
             PartitionState partition,
             DecisionContext context) {
         var rest = members.stream().filter(node -> !context.isFull(id, node)).toList();
-        return anyCanLead(id, rest, partition, context) && !keepsFullLeader(id, partition, context)
-                ? rest
-                : members;
-    }
-
-    /// A tiered partition frees space by uploading, and a change of leader discards the upload in
-    /// progress. Its full leader is therefore not replaced by members that were recently full too.
-    /// If all disks are full, the leader would otherwise change every few seconds, forever.
-    private static boolean keepsFullLeader(
-            TopicIdPartition id, PartitionState partition, DecisionContext context) {
-        int leader = partition.leader().orElse(-1);
-        return context.isFull(id, leader)
-                && context.isLive(id, partition, leader)
-                && context.isFitToLead(leader)
-                && TopicTieringConfig.isEnabled(context.image().configs(), id.topicId())
-                && partition.isr().stream()
-                        .allMatch(
-                                node ->
-                                        context.isFull(id, node)
-                                                || context.faults().wasRecentlyFull(id, node));
+        return anyCanLead(id, rest, partition, context) ? rest : members;
     }
 
     /// Removes slow members unless writes would then be rejected, which is worse than waiting.
@@ -241,8 +222,7 @@ final class PartitionLeaderElector {
         }
         var leader = next.leader().getAsInt();
         if (context.isFitToLead(id, leader)
-                || !context.isLive(id, before, leader)
-                || keepsFullLeader(id, next, context)) {
+                || !context.isLive(id, before, leader)) {
             return next;
         }
         // An unfit or stopping leader is replaced only by a member that is fit to lead.

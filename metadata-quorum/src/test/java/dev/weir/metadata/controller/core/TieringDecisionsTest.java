@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.controller.core;
 
+import dev.weir.metadata.record.RemoteLogChanged;
+import dev.weir.metadata.record.PartitionChanged;
 import static dev.weir.metadata.controller.core.ControllerFixtures.P0;
 import static dev.weir.metadata.controller.core.ControllerFixtures.TOPIC;
 import static dev.weir.metadata.controller.core.ControllerFixtures.accepted;
@@ -73,13 +75,43 @@ class TieringDecisionsTest {
             report(context, node, 2, Map.of());
         }
 
-        assertThat(context.faults().tick(FaultyReplicaTracker.RECENTLY_FULL_MS - 1)).isEmpty();
+        assertThat(context.faults().tick(image, FullDiskBackoff.INITIAL_MS - 1)).isEmpty();
         assertThat(electedLeader(context)).isOne();
         apply(set(ORDERS, DISABLE));
         assertThat(electedLeader(context.with(image))).as("without tiering").isNotEqualTo(1);
 
-        assertThat(context.faults().tick(FaultyReplicaTracker.RECENTLY_FULL_MS)).contains(P0);
+        assertThat(context.faults().tick(context.image(), FullDiskBackoff.INITIAL_MS)).contains(P0);
         assertThat(electedLeader(context)).isNotEqualTo(1);
+    }
+
+    /// Each write finds the leader full, the others rejoin at once, and the balancer always runs.
+    @ParameterizedTest
+    @ValueSource(longs = {10_000, 200_000})
+    void uploadOfAnHourCompletesAlthoughAllDisksAreFull(long writeIntervalMs) {
+        var context = ControllerFixtures.context(image, 1, 2, 3);
+        long nowMs = 0;
+        for (long electedMs = 0; nowMs - electedMs < 3_600_000; nowMs += writeIntervalMs) {
+            assertThat(nowMs).isLessThan(5 * 3_600_000);
+            var _ = context.faults().tick(image, nowMs);
+            var state = p0(image);
+            int leader = state.leader().orElseThrow();
+            report(context, leader, nowMs + 1, Map.of(P0, ReplicaFault.FULL));
+            int next = electedLeader(context);
+            report(context, leader, nowMs + 2, Map.of());
+            if (next == leader && RequestedElection.preferred(P0, state, context).isPresent()) {
+                next = 1;
+            }
+            if (next != leader) {
+                electedMs = nowMs;
+                var changed = PartitionTransitions.asSingleChange(state, PartitionTransitions.withLeader(state, OptionalInt.of(next)));
+                image = image.with(List.of(PartitionChanged.to(TOPIC, 0, changed)));
+                context = context.with(image);
+            }
+        }
+
+        assertThat(context.faults().tick(image, nowMs)).isEmpty();
+        image = image.with(List.of(new RemoteLogChanged(TOPIC, 0, log(1, 10))));
+        assertThat(context.faults().tick(image, nowMs)).as("after the upload").contains(P0);
     }
 
     private static void report(
@@ -87,6 +119,7 @@ class TieringDecisionsTest {
             int node,
             long number,
             Map<TopicIdPartition, ReplicaFault> faults) {
+context.faults().backoff().onReport(ControllerFixtures.incarnation(node), faults, context.image());
         context.faults()
                 .put(
                         new ControllerCommand.ReportFaultyReplicas(
