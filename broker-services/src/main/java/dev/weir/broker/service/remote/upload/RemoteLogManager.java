@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.service.remote.upload;
 
+import java.util.stream.Stream;
 import dev.weir.broker.foundation.problem.core.HealthCode;
 import dev.weir.broker.foundation.problem.core.NodeProblem;
 import dev.weir.broker.foundation.problem.core.Severity;
@@ -60,6 +61,7 @@ final class RemoteLogManager implements ImageListener {
     private final CommitSender commits;
     private final TombstonePurger purger;
     private final HeartbeatPoller heartbeat;
+    private final LostTieringCheck lostTiering;
     private final DiskFillEstimator disks;
 
     private final Set<TopicIdPartition> changed = ConcurrentHashMap.newKeySet();
@@ -84,6 +86,7 @@ final class RemoteLogManager implements ImageListener {
         commits = new CommitSender(node.nodeId(), node.metadata().gateway());
         heartbeat = new HeartbeatPoller(node);
         purger = new TombstonePurger(node, heartbeat);
+        lostTiering = new LostTieringCheck(node);
         var threads = new NamedThreadFactory("remote-disk-space");
         disks =
                 new DiskFillEstimator(
@@ -209,18 +212,18 @@ final class RemoteLogManager implements ImageListener {
                 .forEach(turn -> check(turn.entry()));
         publishedSizes = totalSizes;
         if (isTick) {
-            problems =
-                    RemoteLogProblems.of(
+            var ofLogs = RemoteLogProblems.of(
                             troubled.values(),
                             totalSizes.backlogBytes(),
                             diskTrend(nowMs),
                             purger.check());
+problems = Stream.concat(ofLogs.stream(), lostTiering.check(nowMs).stream()).toList();
         }
         boolean hasTombstones = !node.metadata().image().topics().tombstones().isEmpty();
         long heartbeatMs =
                 hasTieredTopics || hasTombstones ? heartbeat.check(nowMs) : Long.MAX_VALUE;
         if (entries.isEmpty()) {
-            return isTick && !hasTombstones ? heartbeatMs : nextTickMs;
+            return isTick && !hasTombstones && !lostTiering.isPending() ? heartbeatMs : nextTickMs;
         }
         return Math.min(
                 Math.min(nextTickMs, commits.send(nowMs)), byDeadline.getFirst().nextCheckMs());
