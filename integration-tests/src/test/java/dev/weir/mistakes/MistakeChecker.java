@@ -148,9 +148,10 @@ final class MistakeChecker {
     }
 
     private List<ReplicaPair> replicaPairs(String topic, PartitionDescription partition) {
+long startOffset = cluster.machines(partition.getIsrList()).stream().filter(machine -> machine.id() != partition.getLeader()).mapToLong(machine -> ReplicaContent.localStartOffset(machine, topic, partition)).max().orElse(0);
         var contents = new TreeMap<Integer, ReplicaContent>();
         for (var machine : cluster.machines(partition.getIsrList())) {
-            ReplicaContent.read(machine, topic, partition)
+            ReplicaContent.read(machine, topic, partition, startOffset)
                     .filter(content -> !content.hasCorruption())
                     .ifPresent(content -> contents.put(machine.id(), content));
         }

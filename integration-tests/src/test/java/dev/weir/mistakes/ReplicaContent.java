@@ -33,12 +33,33 @@ record ReplicaContent(SortedMap<String, String> records, long endOffset, boolean
     /// Reads a replica from offset 0. Returns empty if it does not serve all its records now.
     static Optional<ReplicaContent> read(
             Machine machine, String topic, PartitionDescription partition) {
+        return read(machine, topic, partition, 0);
+    }
+
+    /// Returns the first offset that a follower serves. It refuses those below its local log, which
+    /// starts at or before the remote end. Returns 0 if it serves nothing now.
+    static long localStartOffset(Machine follower, String topic, PartitionDescription partition) {
+        long low = 0;
+        long high = partition.getRemoteLog().getEndOffset();
+        while (low < high) {
+            long middle = (low + high) / 2;
+            if (read(follower, topic, partition, middle).isPresent()) {
+                high = middle;
+            } else {
+                low = middle + 1;
+            }
+        }
+        return low > 0 && read(follower, topic, partition, low).isPresent() ? low : 0;
+    }
+
+    /// Like [#read(Machine, String, PartitionDescription)], from the batch with `startOffset`.
+    static Optional<ReplicaContent> read(Machine machine, String topic, PartitionDescription partition, long startOffset) {
         var subscribe =
                 Subscribe.newBuilder()
                         .setTopic(TopicRef.newBuilder().setName(topic))
                         .setPartition(partition.getPartition())
                         .setFromFollower(machine.id() != partition.getLeader());
-        return MistakeCluster.call(machine, channel -> new Fetch(channel, subscribe).result.join())
+        return MistakeCluster.call(machine, channel -> new Fetch(channel, subscribe, startOffset).result.join())
                 .flatMap(content -> content);
     }
 
@@ -58,7 +79,8 @@ record ReplicaContent(SortedMap<String, String> records, long endOffset, boolean
         private long endOffset = Long.MAX_VALUE;
         private boolean hasCorruption;
 
-        Fetch(Channel channel, Subscribe.Builder subscribe) {
+        Fetch(Channel channel, Subscribe.Builder subscribe, long startOffset) {
+nextOffset = startOffset;
             this.subscribe = subscribe;
             synchronized (this) {
                 requests = FetchServiceGrpc.newStub(channel).fetch(this);
