@@ -154,6 +154,24 @@ final class SchemaCopier {
         }
     }
 
+    /// Returns a warning for a restore of records whose schemas the backup may lack, unless the
+    /// cluster is known to have no other schema ids. Skipping ids protects only later schemas.
+    Optional<String> warnAboutIdCollisions(BackupManifest manifest) {
+        String situation;
+        try {
+            var ids = new TreeSet<Integer>();
+            new RegistryExporter(client.schemas()).export().versions().forEach(each -> ids.add(each.getId()));
+            directory.readSchemas(manifest).versions().forEach(each -> ids.remove(each.getId()));
+            if (ids.isEmpty()) {
+                return Optional.empty();
+            }
+            situation = "already has %d schema id(s) of its own, from %d to %d".formatted(ids.size(), ids.first(), ids.last());
+        } catch (ClientException | CommandFailedException e) {
+            situation = "cannot be checked (" + e.getMessage() + ")";
+        }
+        return Optional.of("this cluster's registry %s: if the source cluster gave one of its ids to another schema, restored tiered records are decoded with the wrong schema; unless their schemas are the same, restore into a cluster with an empty registry".formatted(situation));
+    }
+
     /// Returns the highest id to assume for a lost cluster without a backup. That cluster may have
     /// been restored in the same way, and has then skipped up to one id per second, so the result
     /// grows twice as fast. The limit leaves ids for new schemas even if the clock is wrong.

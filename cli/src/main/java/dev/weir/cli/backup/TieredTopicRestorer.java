@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.cli.backup;
 
+import dev.weir.client.ErrorReasons;
+import dev.weir.client.ClientException;
 import com.google.protobuf.ByteString;
 
 import dev.weir.api.v1.AttachRemoteLogRequest;
@@ -104,6 +106,7 @@ final class TieredTopicRestorer implements AutoCloseable {
             return stored;
         }
         requireSupport();
+        tiered.forEach(each -> retrier.run("attach objects to topic " + nameOf(each), () -> checkPermission(nameOf(each))));
         location = cluster.settings().map(options.service()::locationOf).orElse(null);
         var resumed =
                 retrier.call(
@@ -171,6 +174,20 @@ final class TieredTopicRestorer implements AutoCloseable {
                     "the records of tiered topics are only in the bucket, so they need"
                             + " remote.storage.enable=true: omit that --config, or skip them with"
                             + " --exclude");
+        }
+    }
+
+    /// Finds a missing permission before the copying, which can take hours. A node authorizes a
+    /// request before it validates it, and one without a manifest changes nothing.
+    private void checkPermission(String topic) {
+        var request = AttachRemoteLogRequest.newBuilder();
+        request.getPartitionBuilder().getTopicBuilder().setName(topic);
+        try {
+            var _ = admin.attachRemoteLog(request.build());
+        } catch (ClientException.Rejected e) {
+            if (!e.reason().equals(ErrorReasons.UNKNOWN_TOPIC_OR_PARTITION) && !e.reason().equals(ErrorReasons.INVALID_REQUEST)) {
+                throw e;
+            }
         }
     }
 

@@ -304,6 +304,20 @@ class TieredRestoreTest {
         assertThat(values).containsExactly("new");
     }
 
+    @Test
+    void warnsThatSchemaIdsOfARegistryInUseCanCollide() {
+        fill("orders", 0, 3);
+        upload(source, "orders");
+        var restore = "backup restore " + tiered.url() + endpoint;
+        assertThat(run(target, restore + " --dry-run").err()).doesNotContain("wrong schema");
+
+        register(target, "int");
+        run(target, "topic create orders --partitions 1");
+        assertThat(run(target, restore + " --skip-schemas --dry-run").err()).contains("wrong schema");
+        run(target, "topic delete orders");
+        assertThat(run(target, restore).err()).contains("already has 1 schema id(s)", "wrong schema");
+    }
+
     /// Redpanda 13727.
     @Test
     void restoresDeletedTopicWithUnlimitedSettingsAfterItsNameIsUsedAgain() {
