@@ -148,7 +148,14 @@ final class MistakeChecker {
     }
 
     private List<ReplicaPair> replicaPairs(String topic, PartitionDescription partition) {
-long startOffset = cluster.machines(partition.getIsrList()).stream().filter(machine -> machine.id() != partition.getLeader()).mapToLong(machine -> ReplicaContent.localStartOffset(machine, topic, partition)).max().orElse(0);
+        long startOffset =
+                cluster.machines(partition.getIsrList()).stream()
+                        .filter(machine -> machine.id() != partition.getLeader())
+                        .mapToLong(
+                                machine ->
+                                        ReplicaContent.localStartOffset(machine, topic, partition))
+                        .max()
+                        .orElse(0);
         var contents = new TreeMap<Integer, ReplicaContent>();
         for (var machine : cluster.machines(partition.getIsrList())) {
             ReplicaContent.read(machine, topic, partition, startOffset)

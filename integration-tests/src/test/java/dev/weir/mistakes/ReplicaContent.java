@@ -53,13 +53,16 @@ record ReplicaContent(SortedMap<String, String> records, long endOffset, boolean
     }
 
     /// Like [#read(Machine, String, PartitionDescription)], from the batch with `startOffset`.
-    static Optional<ReplicaContent> read(Machine machine, String topic, PartitionDescription partition, long startOffset) {
+    static Optional<ReplicaContent> read(
+            Machine machine, String topic, PartitionDescription partition, long startOffset) {
         var subscribe =
                 Subscribe.newBuilder()
                         .setTopic(TopicRef.newBuilder().setName(topic))
                         .setPartition(partition.getPartition())
                         .setFromFollower(machine.id() != partition.getLeader());
-        return MistakeCluster.call(machine, channel -> new Fetch(channel, subscribe, startOffset).result.join())
+        return MistakeCluster.call(
+                        machine,
+                        channel -> new Fetch(channel, subscribe, startOffset).result.join())
                 .flatMap(content -> content);
     }
 
@@ -80,7 +83,7 @@ record ReplicaContent(SortedMap<String, String> records, long endOffset, boolean
         private boolean hasCorruption;
 
         Fetch(Channel channel, Subscribe.Builder subscribe, long startOffset) {
-nextOffset = startOffset;
+            nextOffset = startOffset;
             this.subscribe = subscribe;
             synchronized (this) {
                 requests = FetchServiceGrpc.newStub(channel).fetch(this);

@@ -91,15 +91,15 @@ final class RestorePlanner {
                         ? Optional.empty()
                         : Optional.of(topics.stream().map(TopicBackup::name).toList());
         var schemaCopier = new SchemaCopier(client, directory, retrier);
-var schemas = schemaCopier
-                        .plan(
-                                manifest,
-                                selection,
-                                !options.skipsSchemas() && tiered.isFromOtherCluster());
+        var schemas =
+                schemaCopier.plan(
+                        manifest,
+                        selection,
+                        !options.skipsSchemas() && tiered.isFromOtherCluster());
         warnings.addAll(schemas.warnings());
-if (tiered.isFromOtherCluster()) {
-schemaCopier.warnAboutIdCollisions(manifest).ifPresent(warnings::add);
-}
+        if (tiered.isFromOtherCluster()) {
+            schemaCopier.warnAboutIdCollisions(manifest).ifPresent(warnings::add);
+        }
         var existing =
                 admin.listTopics(false).getTopicsList().stream()
                         .collect(Collectors.toMap(TopicListing::getName, each -> each));

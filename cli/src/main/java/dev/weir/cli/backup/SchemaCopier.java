@@ -160,16 +160,23 @@ final class SchemaCopier {
         String situation;
         try {
             var ids = new TreeSet<Integer>();
-            new RegistryExporter(client.schemas()).export().versions().forEach(each -> ids.add(each.getId()));
+            new RegistryExporter(client.schemas())
+                    .export()
+                    .versions()
+                    .forEach(each -> ids.add(each.getId()));
             directory.readSchemas(manifest).versions().forEach(each -> ids.remove(each.getId()));
             if (ids.isEmpty()) {
                 return Optional.empty();
             }
-            situation = "already has %d schema id(s) of its own, from %d to %d".formatted(ids.size(), ids.first(), ids.last());
+            situation =
+                    "already has %d schema id(s) of its own, from %d to %d"
+                            .formatted(ids.size(), ids.first(), ids.last());
         } catch (ClientException | CommandFailedException e) {
             situation = "cannot be checked (" + e.getMessage() + ")";
         }
-        return Optional.of("this cluster's registry %s: if the source cluster gave one of its ids to another schema, restored tiered records are decoded with the wrong schema; unless their schemas are the same, restore into a cluster with an empty registry".formatted(situation));
+        return Optional.of(
+                "this cluster's registry %s: if the source cluster gave one of its ids to another schema, restored tiered records are decoded with the wrong schema; unless their schemas are the same, restore into a cluster with an empty registry"
+                        .formatted(situation));
     }
 
     /// Returns the highest id to assume for a lost cluster without a backup. That cluster may have

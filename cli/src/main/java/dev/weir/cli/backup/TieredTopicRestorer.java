@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.cli.backup;
 
-import dev.weir.client.ErrorReasons;
-import dev.weir.client.ClientException;
 import com.google.protobuf.ByteString;
 
 import dev.weir.api.v1.AttachRemoteLogRequest;
@@ -14,6 +12,8 @@ import dev.weir.cli.backup.core.TopicBackup;
 import dev.weir.cli.copy.CommittedOffset;
 import dev.weir.client.Admin;
 import dev.weir.client.AdminResults;
+import dev.weir.client.ClientException;
+import dev.weir.client.ErrorReasons;
 import dev.weir.client.TopicPartition;
 import dev.weir.client.WeirClient;
 import dev.weir.common.TopicIdPartition;
@@ -106,7 +106,11 @@ final class TieredTopicRestorer implements AutoCloseable {
             return stored;
         }
         requireSupport();
-        tiered.forEach(each -> retrier.run("attach objects to topic " + nameOf(each), () -> checkPermission(nameOf(each))));
+        tiered.forEach(
+                each ->
+                        retrier.run(
+                                "attach objects to topic " + nameOf(each),
+                                () -> checkPermission(nameOf(each))));
         location = cluster.settings().map(options.service()::locationOf).orElse(null);
         var resumed =
                 retrier.call(
@@ -185,7 +189,8 @@ final class TieredTopicRestorer implements AutoCloseable {
         try {
             var _ = admin.attachRemoteLog(request.build());
         } catch (ClientException.Rejected e) {
-            if (!e.reason().equals(ErrorReasons.UNKNOWN_TOPIC_OR_PARTITION) && !e.reason().equals(ErrorReasons.INVALID_REQUEST)) {
+            if (!e.reason().equals(ErrorReasons.UNKNOWN_TOPIC_OR_PARTITION)
+                    && !e.reason().equals(ErrorReasons.INVALID_REQUEST)) {
                 throw e;
             }
         }

@@ -313,9 +313,11 @@ class TieredRestoreTest {
 
         register(target, "int");
         run(target, "topic create orders --partitions 1");
-        assertThat(run(target, restore + " --skip-schemas --dry-run").err()).contains("wrong schema");
+        assertThat(run(target, restore + " --skip-schemas --dry-run").err())
+                .contains("wrong schema");
         run(target, "topic delete orders");
-        assertThat(run(target, restore).err()).contains("already has 1 schema id(s)", "wrong schema");
+        assertThat(run(target, restore).err())
+                .contains("already has 1 schema id(s)", "wrong schema");
     }
 
     /// Redpanda 13727.

@@ -549,9 +549,10 @@ public final class ActiveController {
                         isMaintenanceDue = true;
                     }
                     case ControllerCommand.ReportFaultyReplicas report -> {
-isMaintenanceDue |= faults.put(report);
-faults.backoff().onReport(report.incarnation(), report.faults(), context.image());
-}
+                        isMaintenanceDue |= faults.put(report);
+                        faults.backoff()
+                                .onReport(report.incarnation(), report.faults(), context.image());
+                    }
                     default -> {
                         // Other commands without records change no state.
                     }

@@ -1,12 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.controller.core;
 
-import dev.weir.metadata.image.ClusterImage;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.controller.core.ControllerCommand.ReportFaultyReplicas;
+import dev.weir.metadata.image.ClusterImage;
 
-import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Optional;
 import java.util.SortedMap;
@@ -68,7 +66,8 @@ final class FaultyReplicaTracker {
     List<TopicIdPartition> tick(ClusterImage image, long nowMs) {
         var ended = backoff.tick(image, nowMs);
         if (!ended.isEmpty()) {
-            byNode.values().forEach(each -> backoff.onReport(each.incarnation(), each.faults(), image));
+            byNode.values()
+                    .forEach(each -> backoff.onReport(each.incarnation(), each.faults(), image));
         }
         return ended;
     }

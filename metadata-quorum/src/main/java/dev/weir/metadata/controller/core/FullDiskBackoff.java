@@ -1,17 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.controller.core;
 
-import java.util.Optional;
-import java.util.ArrayList;
-import java.util.List;
-import java.util.UUID;
-import java.util.TreeSet;
-import java.util.Set;
-import java.util.TreeMap;
-import java.util.Map;
+import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.config.TopicTieringConfig;
 import dev.weir.metadata.image.ClusterImage;
-import dev.weir.common.TopicIdPartition;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.UUID;
 
 /// Limits the leader changes that full disks cause in a tiered partition.
 ///
@@ -29,7 +30,8 @@ final class FullDiskBackoff {
 
     /// @param remoteEndOffset the end of the remote log when the period began
     /// @param incarnations the processes whose replica was full during the period
-    private record Period(long startMs, long durationMs, long remoteEndOffset, Set<UUID> incarnations) {}
+    private record Period(
+            long startMs, long durationMs, long remoteEndOffset, Set<UUID> incarnations) {}
 
     private final Map<TopicIdPartition, Period> running = new TreeMap<>();
 
@@ -39,12 +41,16 @@ final class FullDiskBackoff {
     private long lastTickMs;
 
     /// Records the full replicas of tiered partitions among the faults of one process.
-    void onReport(UUID incarnation, Map<TopicIdPartition, ReplicaFault> faults, ClusterImage image) {
-        faults.forEach((id, fault) -> {
-            if (fault == ReplicaFault.FULL) {
-                remoteEndOffset(id, image).ifPresent(end -> periodOf(id, end).incarnations().add(incarnation));
-            }
-        });
+    void onReport(
+            UUID incarnation, Map<TopicIdPartition, ReplicaFault> faults, ClusterImage image) {
+        faults.forEach(
+                (id, fault) -> {
+                    if (fault == ReplicaFault.FULL) {
+                        remoteEndOffset(id, image)
+                                .ifPresent(
+                                        end -> periodOf(id, end).incarnations().add(incarnation));
+                    }
+                });
     }
 
     /// Returns whether the node's current process had a full replica in the running period.
@@ -52,7 +58,10 @@ final class FullDiskBackoff {
         var period = running.get(id);
         return period != null
                 && remoteEndOffset(id, image).isPresent()
-                && image.brokers().broker(nodeId).filter(broker -> period.incarnations().contains(broker.incarnation())).isPresent();
+                && image.brokers()
+                        .broker(nodeId)
+                        .filter(broker -> period.incarnations().contains(broker.incarnation()))
+                        .isPresent();
     }
 
     /// Advances the monotonic time, and returns the partitions whose period has ended. An upload
@@ -60,15 +69,20 @@ final class FullDiskBackoff {
     List<TopicIdPartition> tick(ClusterImage image, long nowMs) {
         lastTickMs = nowMs;
         var ended = new ArrayList<TopicIdPartition>();
-        running.forEach((id, period) -> {
-            if (nowMs - period.startMs() >= (awaitsUpload(id, period, image) ? period.durationMs() : INITIAL_MS)) {
-                ended.add(id);
-                previous.put(id, period);
-            }
-        });
+        running.forEach(
+                (id, period) -> {
+                    if (nowMs - period.startMs()
+                            >= (awaitsUpload(id, period, image)
+                                    ? period.durationMs()
+                                    : INITIAL_MS)) {
+                        ended.add(id);
+                        previous.put(id, period);
+                    }
+                });
         if (!ended.isEmpty()) {
             ended.forEach(running::remove);
-            previous.entrySet().removeIf(each -> !awaitsUpload(each.getKey(), each.getValue(), image));
+            previous.entrySet()
+                    .removeIf(each -> !awaitsUpload(each.getKey(), each.getValue(), image));
         }
         return ended;
     }
@@ -80,8 +94,12 @@ final class FullDiskBackoff {
 
     private Period periodOf(TopicIdPartition id, long remoteEndOffset) {
         var last = previous.remove(id);
-        long durationMs = last != null && last.remoteEndOffset() == remoteEndOffset ? 2 * last.durationMs() : INITIAL_MS;
-        return running.computeIfAbsent(id, _ -> new Period(lastTickMs, durationMs, remoteEndOffset, new TreeSet<>()));
+        long durationMs =
+                last != null && last.remoteEndOffset() == remoteEndOffset
+                        ? 2 * last.durationMs()
+                        : INITIAL_MS;
+        return running.computeIfAbsent(
+                id, _ -> new Period(lastTickMs, durationMs, remoteEndOffset, new TreeSet<>()));
     }
 
     private static boolean awaitsUpload(TopicIdPartition id, Period period, ClusterImage image) {
@@ -90,7 +108,8 @@ final class FullDiskBackoff {
 
     /// Returns empty unless the partition exists and is tiered.
     private static Optional<Long> remoteEndOffset(TopicIdPartition id, ClusterImage image) {
-        return image.topics().partition(id)
+        return image.topics()
+                .partition(id)
                 .filter(_ -> TopicTieringConfig.isEnabled(image.configs(), id.topicId()))
                 .map(state -> state.remoteLog().endOffset());
     }

@@ -3,7 +3,6 @@ package dev.weir.metadata.controller.core;
 
 import dev.weir.common.TopicIdPartition;
 import dev.weir.common.feature.FeatureLevels;
-import dev.weir.metadata.config.TopicTieringConfig;
 import dev.weir.metadata.record.PartitionState;
 
 import java.util.List;
@@ -221,8 +220,7 @@ final class PartitionLeaderElector {
                     next, OptionalInt.of(bestCandidate(id, liveIsr, context)));
         }
         var leader = next.leader().getAsInt();
-        if (context.isFitToLead(id, leader)
-                || !context.isLive(id, before, leader)) {
+        if (context.isFitToLead(id, leader) || !context.isLive(id, before, leader)) {
             return next;
         }
         // An unfit or stopping leader is replaced only by a member that is fit to lead.

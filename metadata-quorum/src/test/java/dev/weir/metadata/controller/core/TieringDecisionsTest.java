@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.controller.core;
 
-import dev.weir.metadata.record.RemoteLogChanged;
-import dev.weir.metadata.record.PartitionChanged;
 import static dev.weir.metadata.controller.core.ControllerFixtures.P0;
 import static dev.weir.metadata.controller.core.ControllerFixtures.TOPIC;
 import static dev.weir.metadata.controller.core.ControllerFixtures.accepted;
@@ -28,7 +26,9 @@ import dev.weir.metadata.controller.core.ControllerCommand.RemoteLogCommand.Remo
 import dev.weir.metadata.controller.core.ControllerCommand.RemoteLogCommand.StartDeleteDelay;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.record.ConfigSet;
+import dev.weir.metadata.record.PartitionChanged;
 import dev.weir.metadata.record.PartitionState;
+import dev.weir.metadata.record.RemoteLogChanged;
 import dev.weir.metadata.record.RemoteLogTombstone;
 import dev.weir.metadata.record.TopicCreated;
 
@@ -103,7 +103,10 @@ class TieringDecisionsTest {
             }
             if (next != leader) {
                 electedMs = nowMs;
-                var changed = PartitionTransitions.asSingleChange(state, PartitionTransitions.withLeader(state, OptionalInt.of(next)));
+                var changed =
+                        PartitionTransitions.asSingleChange(
+                                state,
+                                PartitionTransitions.withLeader(state, OptionalInt.of(next)));
                 image = image.with(List.of(PartitionChanged.to(TOPIC, 0, changed)));
                 context = context.with(image);
             }
@@ -119,7 +122,9 @@ class TieringDecisionsTest {
             int node,
             long number,
             Map<TopicIdPartition, ReplicaFault> faults) {
-context.faults().backoff().onReport(ControllerFixtures.incarnation(node), faults, context.image());
+        context.faults()
+                .backoff()
+                .onReport(ControllerFixtures.incarnation(node), faults, context.image());
         context.faults()
                 .put(
                         new ControllerCommand.ReportFaultyReplicas(

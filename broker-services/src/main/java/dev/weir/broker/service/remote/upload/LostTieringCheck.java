@@ -1,24 +1,26 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.service.remote.upload;
 
-import java.util.concurrent.atomic.LongAccumulator;
-import java.util.concurrent.CompletableFuture;
-import java.util.stream.IntStream;
-import java.util.Optional;
-import java.util.ArrayList;
-import java.util.List;
-import java.util.Set;
-import org.jspecify.annotations.Nullable;
-import dev.weir.common.limits.ResourceOwner;
-import dev.weir.metadata.image.RecoveryEpoch;
 import dev.weir.broker.foundation.problem.core.NodeProblem;
-import dev.weir.remote.core.JobFailure;
-import dev.weir.remote.format.ObjectKind;
-import dev.weir.remote.format.PartitionKeys;
+import dev.weir.common.TopicIdPartition;
+import dev.weir.common.limits.ResourceOwner;
 import dev.weir.metadata.config.RemoteStorageConfig;
 import dev.weir.metadata.config.TopicTieringConfig;
 import dev.weir.metadata.image.ClusterImage;
-import dev.weir.common.TopicIdPartition;
+import dev.weir.metadata.image.RecoveryEpoch;
+import dev.weir.remote.core.JobFailure;
+import dev.weir.remote.format.ObjectKind;
+import dev.weir.remote.format.PartitionKeys;
+
+import org.jspecify.annotations.Nullable;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.LongAccumulator;
+import java.util.stream.IntStream;
 
 /// Finds topics whose `remote.storage.enable=true` was lost in a quorum recovery. No leader looks
 /// at their manifests, so their uploaded records would seem to have expired.
@@ -52,9 +54,10 @@ final class LostTieringCheck {
     /// Starts a search if one is due, and returns the current finding.
     Optional<NodeProblem> check(long nowMs) {
         var image = node.metadata().image();
-        var current = RemoteStorageConfig.of(image.configs())
-                .map(location -> new Scope(RecoveryEpoch.of(image.offset()), location))
-                .filter(each -> each.recoveryEpoch() > 0);
+        var current =
+                RemoteStorageConfig.of(image.configs())
+                        .map(location -> new Scope(RecoveryEpoch.of(image.offset()), location))
+                        .filter(each -> each.recoveryEpoch() > 0);
         if (!current.equals(scope)) {
             scope = current;
             search = null;
@@ -63,10 +66,17 @@ final class LostTieringCheck {
             nextSearchMs = current.isPresent() ? nowMs : Long.MAX_VALUE;
         }
         if (search == null && nowMs >= nextSearchMs) {
-            search = CompletableFuture.supplyAsync(() -> find(image), node.storage().uploadExecutor(ResourceOwner.SYSTEM));
+            search =
+                    CompletableFuture.supplyAsync(
+                            () -> find(image), node.storage().uploadExecutor(ResourceOwner.SYSTEM));
         } else if (search != null && search.isDone()) {
             if (search.isCompletedExceptionally()) {
-                failure = JobFailure.after(failure, String.valueOf(search.exceptionNow().getMessage()), node.limits(), nowMs);
+                failure =
+                        JobFailure.after(
+                                failure,
+                                String.valueOf(search.exceptionNow().getMessage()),
+                                node.limits(),
+                                nowMs);
                 nextSearchMs = failure.retryMs();
             } else {
                 failure = null;
@@ -77,21 +87,31 @@ final class LostTieringCheck {
         }
         var lost = found.stream().filter(each -> isUnknown(each, image)).toList();
         if (lost.isEmpty()) {
-            return PartitionReport.lasting(Optional.ofNullable(failure), nowMs).map(RemoteLogProblems::uncheckedTiering);
+            return PartitionReport.lasting(Optional.ofNullable(failure), nowMs)
+                    .map(RemoteLogProblems::uncheckedTiering);
         }
         var keys = lost.getFirst().keys();
         var topic = image.topics().topic(keys.partition().topicId()).orElseThrow();
-        return Optional.of(RemoteLogProblems.lostTiering(topic.name(), PartitionKeys.topicPrefix(keys.formationId(), topic.topicId()), lost.size() - 1));
+        return Optional.of(
+                RemoteLogProblems.lostTiering(
+                        topic.name(),
+                        PartitionKeys.topicPrefix(keys.formationId(), topic.topicId()),
+                        lost.size() - 1));
     }
 
     /// Returns one manifest of each affected topic.
     private List<StoredManifest> find(ClusterImage image) {
         var formationId = node.storage().formationId();
-        var stored = Set.copyOf(node.storage().store().listDirectories(PartitionKeys.clusterPrefix(formationId)));
+        var stored =
+                Set.copyOf(
+                        node.storage()
+                                .store()
+                                .listDirectories(PartitionKeys.clusterPrefix(formationId)));
         var manifests = new ArrayList<StoredManifest>();
         for (var topic : image.topics().all()) {
             var id = topic.topicId();
-            if (stored.contains(id.toString()) && !TopicTieringConfig.isEnabled(image.configs(), id)) {
+            if (stored.contains(id.toString())
+                    && !TopicTieringConfig.isEnabled(image.configs(), id)) {
                 IntStream.range(0, topic.partitions().size())
                         .mapToObj(index -> new TopicIdPartition(id, index))
                         .map(partition -> newest(new PartitionKeys(formationId, partition)))
@@ -106,8 +126,14 @@ final class LostTieringCheck {
     /// Returns version 0 if the partition has no manifest.
     private StoredManifest newest(PartitionKeys keys) {
         var version = new LongAccumulator(Math::max, 0);
-        node.storage().store().forEach(keys.prefix(ObjectKind.MANIFEST),
-                object -> keys.parse(object.key()).ifPresent(name -> version.accumulate(name.id().version())));
+        node.storage()
+                .store()
+                .forEach(
+                        keys.prefix(ObjectKind.MANIFEST),
+                        object ->
+                                keys.parse(object.key())
+                                        .ifPresent(
+                                                name -> version.accumulate(name.id().version())));
         return new StoredManifest(keys, version.get());
     }
 
@@ -115,6 +141,9 @@ final class LostTieringCheck {
     private static boolean isUnknown(StoredManifest manifest, ClusterImage image) {
         var id = manifest.keys().partition();
         return !TopicTieringConfig.isEnabled(image.configs(), id.topicId())
-                && image.topics().partition(id).filter(state -> state.remoteLog().version() < manifest.version()).isPresent();
+                && image.topics()
+                        .partition(id)
+                        .filter(state -> state.remoteLog().version() < manifest.version())
+                        .isPresent();
     }
 }

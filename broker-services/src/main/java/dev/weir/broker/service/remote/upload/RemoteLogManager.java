@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.service.remote.upload;
 
-import java.util.stream.Stream;
 import dev.weir.broker.foundation.problem.core.HealthCode;
 import dev.weir.broker.foundation.problem.core.NodeProblem;
 import dev.weir.broker.foundation.problem.core.Severity;
@@ -35,6 +34,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /// Keeps a [LedPartition] for each tiered partition that this node leads, and checks it when its
 /// metadata changes, a job ends, it is written to, or a deadline passes. An idle partition is not
@@ -212,12 +212,13 @@ final class RemoteLogManager implements ImageListener {
                 .forEach(turn -> check(turn.entry()));
         publishedSizes = totalSizes;
         if (isTick) {
-            var ofLogs = RemoteLogProblems.of(
+            var ofLogs =
+                    RemoteLogProblems.of(
                             troubled.values(),
                             totalSizes.backlogBytes(),
                             diskTrend(nowMs),
                             purger.check());
-problems = Stream.concat(ofLogs.stream(), lostTiering.check(nowMs).stream()).toList();
+            problems = Stream.concat(ofLogs.stream(), lostTiering.check(nowMs).stream()).toList();
         }
         boolean hasTombstones = !node.metadata().image().topics().tombstones().isEmpty();
         long heartbeatMs =

@@ -90,16 +90,22 @@ final class RemoteLogProblems {
     ///
     /// @param prefix the prefix of the topic's objects
     static NodeProblem lostTiering(String topic, String prefix, int otherTopics) {
-        return new NodeProblem(HealthCode.REMOTE_LOG_CONFLICT, Severity.BROKEN,
-            "topic %s%s has uploaded records, but is not tiered since a quorum recovery, so they appear to have expired".formatted(topic, otherTopics > 0 ? " (and " + otherTopics + " more)" : ""),
-            "Set the topic's former retention, and run 'weir topic alter %s --config remote.storage.enable=true'. To give up those records instead, delete the objects below %s.".formatted(topic, prefix));
+        return new NodeProblem(
+                HealthCode.REMOTE_LOG_CONFLICT,
+                Severity.BROKEN,
+                "topic %s%s has uploaded records, but is not tiered since a quorum recovery, so they appear to have expired"
+                        .formatted(topic, otherTopics > 0 ? " (and " + otherTopics + " more)" : ""),
+                "Set the topic's former retention, and run 'weir topic alter %s --config remote.storage.enable=true'. To give up those records instead, delete the objects below %s."
+                        .formatted(topic, prefix));
     }
 
     /// Returns the finding of a [LostTieringCheck] that keeps failing.
     static NodeProblem uncheckedTiering(String reason) {
-        return new NodeProblem(HealthCode.REMOTE_CLEANUP_STUCK, Severity.DEGRADED,
-            "cannot look for uploads that a quorum recovery has lost: " + reason,
-            "Check the object store, and that the node may list objects.");
+        return new NodeProblem(
+                HealthCode.REMOTE_CLEANUP_STUCK,
+                Severity.DEGRADED,
+                "cannot look for uploads that a quorum recovery has lost: " + reason,
+                "Check the object store, and that the node may list objects.");
     }
 
     private static Optional<String> describe(

@@ -1,48 +1,46 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.service.remote.upload;
 
-import org.junit.jupiter.api.AfterEach;
-import java.nio.file.Files;
-import java.io.IOException;
-import dev.weir.metadata.record.PartitionState;
-import dev.weir.metadata.record.PartitionCreated;
-import dev.weir.metadata.record.TopicCreated;
-import dev.weir.common.RemoteLogState;
-import dev.weir.metadata.record.RemoteLogChanged;
-import dev.weir.metadata.image.RecoveryEpoch;
-import java.util.concurrent.atomic.AtomicLong;
-import java.util.concurrent.CompletionStage;
-import java.util.concurrent.CompletableFuture;
-import java.util.UUID;
-import java.util.OptionalInt;
-import java.util.Optional;
-import java.util.Map;
-import java.util.List;
-import java.time.Duration;
-import java.nio.file.Path;
-import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.api.Test;
-import dev.weir.time.Clock;
-import dev.weir.replica.Clocks;
-import dev.weir.remote.store.StoreOperation;
-import dev.weir.remote.format.PartitionKeys;
-import dev.weir.remote.format.ObjectKind;
-import dev.weir.remote.format.ObjectId;
-import dev.weir.metadata.record.RemoteLogTombstone;
-import dev.weir.metadata.record.ConfigSet;
-import dev.weir.metadata.quorum.QuorumStatus;
-import dev.weir.metadata.image.ClusterImage;
-import dev.weir.metadata.controller.core.ControllerCommand;
-import dev.weir.metadata.controller.core.CommandOutcome;
-import dev.weir.common.limits.ResourceOwner;
-import dev.weir.common.config.ConfigScope;
-import dev.weir.common.TopicIdPartition;
-import dev.weir.broker.service.remote.RemoteStorage;
-import dev.weir.broker.service.admin.StubMetadataSource;
-import dev.weir.broker.foundation.limits.memory.MemoryBudget;
-import dev.weir.broker.EmptyPartitionRegistry;
-import static org.assertj.core.api.Assertions.assertThat;
 import static dev.weir.testkit.Await.await;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.weir.broker.EmptyPartitionRegistry;
+import dev.weir.broker.foundation.limits.memory.MemoryBudget;
+import dev.weir.broker.service.admin.StubMetadataSource;
+import dev.weir.broker.service.remote.RemoteStorage;
+import dev.weir.common.RemoteLogState;
+import dev.weir.common.TopicIdPartition;
+import dev.weir.common.config.ConfigScope;
+import dev.weir.metadata.controller.core.CommandOutcome;
+import dev.weir.metadata.controller.core.ControllerCommand;
+import dev.weir.metadata.image.ClusterImage;
+import dev.weir.metadata.image.RecoveryEpoch;
+import dev.weir.metadata.record.ConfigSet;
+import dev.weir.metadata.record.PartitionCreated;
+import dev.weir.metadata.record.PartitionState;
+import dev.weir.metadata.record.RemoteLogChanged;
+import dev.weir.metadata.record.TopicCreated;
+import dev.weir.remote.format.ObjectId;
+import dev.weir.remote.format.ObjectKind;
+import dev.weir.remote.format.PartitionKeys;
+import dev.weir.replica.Clocks;
+import dev.weir.time.Clock;
+
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicLong;
 
 class LostTieringCheckTest {
 
@@ -61,10 +59,18 @@ class LostTieringCheckTest {
     void reportsAnUntieredTopicWithManifestsUntilItIsTieredAgain() {
         var check = start(RecoveryEpoch.nextFirstOffset(0));
 
-        var problem = await("the finding").until(() -> check.check(0), Optional::isPresent).orElseThrow();
-        assertThat(problem.toString()).contains("weir topic alter orders --config remote.storage.enable=true");
+        var problem =
+                await("the finding").until(() -> check.check(0), Optional::isPresent).orElseThrow();
+        assertThat(problem.toString())
+                .contains("weir topic alter orders --config remote.storage.enable=true");
 
-        current = current.with(List.of(new ConfigSet(new ConfigScope.Topic(ID), "remote.storage.enable", "true")));
+        current =
+                current.with(
+                        List.of(
+                                new ConfigSet(
+                                        new ConfigScope.Topic(ID),
+                                        "remote.storage.enable",
+                                        "true")));
         assertThat(check.check(0)).isEmpty();
         await("the last search").until(() -> check.check(60_000).isEmpty() && !check.isPending());
     }
@@ -83,7 +89,9 @@ class LostTieringCheckTest {
         Files.move(bucket.resolve("a"), bucket.resolve("b"));
         var nowMs = new AtomicLong();
 
-        var problem = await("the finding").until(() -> check.check(nowMs.addAndGet(600_000)), Optional::isPresent);
+        var problem =
+                await("the finding")
+                        .until(() -> check.check(nowMs.addAndGet(600_000)), Optional::isPresent);
         assertThat(problem.toString()).contains("cannot look for uploads");
     }
 
@@ -99,24 +107,59 @@ class LostTieringCheckTest {
         var root = bucket.resolve("a");
         assertThat(root.toFile().mkdir()).isTrue();
         var empty = ClusterImage.EMPTY;
-        current = new ClusterImage(offset, empty.activation().branch(ID, 0), empty.features(), empty.topics(), empty.brokers(), empty.configs(), empty.security(), 0)
-            .with(List.of(new ConfigSet(new ConfigScope.Cluster(), "remote.storage.url", "file://" + root),
-                new TopicCreated(ID, "orders"),
-                new PartitionCreated(ID, 0, PartitionState.builder(List.of(1), List.of(ID)).isr(List.of(1)).build())));
+        current =
+                new ClusterImage(
+                                offset,
+                                empty.activation().branch(ID, 0),
+                                empty.features(),
+                                empty.topics(),
+                                empty.brokers(),
+                                empty.configs(),
+                                empty.security(),
+                                0)
+                        .with(
+                                List.of(
+                                        new ConfigSet(
+                                                new ConfigScope.Cluster(),
+                                                "remote.storage.url",
+                                                "file://" + root),
+                                        new TopicCreated(ID, "orders"),
+                                        new PartitionCreated(
+                                                ID,
+                                                0,
+                                                PartitionState.builder(List.of(1), List.of(ID))
+                                                        .isr(List.of(1))
+                                                        .build())));
         storage.connect(() -> current);
-        storage.store().put(new PartitionKeys(ID, new TopicIdPartition(ID, 0)).key(ObjectKind.MANIFEST, new ObjectId(3, 0, 0)), new byte[1]);
-        var metadata = new StubMetadataSource(current) {
-            @Override
-            public ClusterImage image() {
-                return current;
-            }
+        storage.store()
+                .put(
+                        new PartitionKeys(ID, new TopicIdPartition(ID, 0))
+                                .key(ObjectKind.MANIFEST, new ObjectId(3, 0, 0)),
+                        new byte[1]);
+        var metadata =
+                new StubMetadataSource(current) {
+                    @Override
+                    public ClusterImage image() {
+                        return current;
+                    }
 
-            @Override
-            public CompletionStage<CommandOutcome> submit(ControllerCommand command, Duration timeout) {
-                throw new UnsupportedOperationException();
-            }
-        };
+                    @Override
+                    public CompletionStage<CommandOutcome> submit(
+                            ControllerCommand command, Duration timeout) {
+                        throw new UnsupportedOperationException();
+                    }
+                };
         var memory = new MemoryBudget(1 << 20);
-        return new LostTieringCheck(new UploadDependencies(1, Map.of(), metadata, new EmptyPartitionRegistry(), List.of(), storage, memory, memory, new Clocks(Clock.SYSTEM)));
+        return new LostTieringCheck(
+                new UploadDependencies(
+                        1,
+                        Map.of(),
+                        metadata,
+                        new EmptyPartitionRegistry(),
+                        List.of(),
+                        storage,
+                        memory,
+                        memory,
+                        new Clocks(Clock.SYSTEM)));
     }
 }
