@@ -9,6 +9,7 @@ import dev.weir.api.v1.ExplainRecordRequest;
 import dev.weir.api.v1.ExplainRecordResponse;
 import dev.weir.api.v1.ExplainServiceGrpc;
 import dev.weir.api.v1.PartitionDescription;
+import dev.weir.api.v1.RemoteLogDescription;
 import dev.weir.broker.foundation.net.PeerClient;
 import dev.weir.broker.foundation.net.TopicRefs;
 import dev.weir.broker.foundation.security.RequestContext;
@@ -21,6 +22,7 @@ import dev.weir.broker.operations.diagnostics.explain.model.PartitionExplanation
 import dev.weir.broker.operations.diagnostics.explain.model.PartitionExplanation.LeaderLog;
 import dev.weir.broker.service.group.wire.GroupDescriptionMessages;
 import dev.weir.common.DeletionBoundary;
+import dev.weir.common.RemoteLogState;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.config.ConfigResolver.Source;
 import dev.weir.metadata.record.PartitionState;
@@ -157,7 +159,21 @@ public final class ExplainCodec {
                 .leaderEpoch(message.getLeaderEpoch())
                 .partitionEpoch(message.getPartitionEpoch())
                 .deleted(new DeletionBoundary(message.getDeletedEndOffset(), 0))
+                .remoteLog(remoteLog(message.getRemoteLog()))
                 .build();
+    }
+
+    /// A description does not name the manifest, so the result serves only for display.
+    private static RemoteLogState remoteLog(RemoteLogDescription message) {
+        return new RemoteLogState(
+                message.getVersion(),
+                0,
+                0,
+                message.getStartOffset(),
+                message.getEndOffset(),
+                -1,
+                message.getSizeBytes(),
+                -1);
     }
 
     private static ReplicaProgress progress(dev.weir.api.v1.ReplicaProgress message) {
