@@ -180,6 +180,7 @@ record UpgradeStatus(int featureLevel, List<Node> nodes, Binary binary) {
             case FeatureLevels.GROUP_FILTERS_LEVEL -> "filters of consumer groups";
             case FeatureLevels.SHARE_GROUPS_LEVEL -> "share groups";
             case FeatureLevels.SCHEMA_REGISTRY_LEVEL -> "the schema registry and schema validation";
+            case FeatureLevels.TIERED_STORAGE_LEVEL -> "tiered storage";
             default -> "the features that the changelog lists for it";
         };
     }
