@@ -31,13 +31,16 @@ class KafkaAdminErrorTest {
     }
 
     @Test
-    void onlyDirectoryFailuresAreStorageErrors() {
+    void onlyDirectoryAndObjectStoreFailuresAreStorageErrors() {
         assertThat(ErrorReason.values())
                 .filteredOn(
                         reason ->
                                 KafkaAdminError.of(new ApiException(ApiError.of(reason, "text")))
                                                 .error()
                                         == Errors.KAFKA_STORAGE_ERROR)
-                .containsExactlyInAnyOrder(ErrorReason.LOG_DIR_FULL, ErrorReason.LOG_DIR_OFFLINE);
+                .containsExactlyInAnyOrder(
+                        ErrorReason.LOG_DIR_FULL,
+                        ErrorReason.LOG_DIR_OFFLINE,
+                        ErrorReason.REMOTE_STORAGE_UNAVAILABLE);
     }
 }
