@@ -60,6 +60,62 @@ class RemoteLogWriterTest {
     }
 
     @Test
+    void uploadsWhatExceedsTheLocalRetentionBytes() {
+        partition.localRetention = new RetentionLimit(-1, 0);
+        partition.append(3);
+        partition.settle();
+        assertThat(partition.state.endOffset()).isEqualTo(3);
+    }
+
+    @Test
+    void startsNoFurtherObjectAfterItsTurn() {
+        partition.isTurnOver = true;
+        partition.append(20);
+        partition.runJobs();
+        assertThat(partition.writer.proposal(partition.facts()))
+                .map(RemoteLogState::endOffset)
+                .contains(5L);
+    }
+
+    @Test
+    void reservesMemoryForOneObjectAtATime() {
+        var reserved = new ArrayList<Long>();
+        partition.store.beforeRequest(
+                (operation, key) -> {
+                    if (operation == StoreOperation.PUT
+                            && key.startsWith(KEYS.prefix(ObjectKind.DATA))) {
+                        reserved.add(partition.reservedBytes);
+                    }
+                });
+        partition.upload(20);
+        assertThat(reserved).hasSize(4).containsOnly(5L * BATCH_BYTES);
+        assertThat(partition.reservedBytes).isZero();
+    }
+
+    @Test
+    void deletesWhatACommitDroppedBeforeTheDailyCollection() {
+        partition.append(1);
+        partition.advance(24 * INTERVAL_MS);
+        var replaced = KEYS.key(ObjectKind.MANIFEST, partition.facts().manifestId());
+        partition.append(1);
+        partition.advance(INTERVAL_MS + 14_999);
+        assertThat(partition.store.objects()).containsKey(replaced);
+        partition.advance(1);
+        assertThat(partition.store.objects()).doesNotContainKey(replaced);
+    }
+
+    @Test
+    void collectsAFailedUploadBeforeTheDailyCollection() {
+        partition.append(1);
+        partition.advance(24 * INTERVAL_MS);
+        var failed = new ArrayList<String>();
+        partition.fail(StoreOperation.PUT, key -> failed.isEmpty() && failed.add(key));
+        partition.append(1);
+        partition.advance(INTERVAL_MS + MINUTE_MS);
+        assertThat(partition.store.objects()).doesNotContainKey(failed.getFirst());
+    }
+
+    @Test
     void commitsTheObjectsBeforeAFailedPutAndLeavesNoHole() {
         var puts = new AtomicInteger();
         partition.fail(StoreOperation.PUT, _ -> puts.incrementAndGet() == 3);

@@ -71,6 +71,8 @@ final class TieredPartition {
     int epoch;
     int uncleanEpoch;
     Optional<String> otherCluster = Optional.empty();
+    long reservedBytes;
+    boolean isTurnOver;
     boolean isThrottled;
     boolean mayExpire = true;
     boolean isUploading = true;
@@ -80,6 +82,21 @@ final class TieredPartition {
 
     final LocalLog log =
             new LocalLog() {
+                @Override
+                public void reserve(long bytes) {
+                    reservedBytes += bytes;
+                }
+
+                @Override
+                public void release() {
+                    reservedBytes = 0;
+                }
+
+                @Override
+                public boolean shouldYield() {
+                    return isTurnOver;
+                }
+
                 @Override
                 public void chargeHeap(long bytes) {
                     heapCharges.add(bytes);

@@ -18,10 +18,12 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Collectors;
@@ -78,6 +80,17 @@ class S3ResponsesTest {
 
     private String lastAuthorization() {
         return server.requests().getLast().headers().get("authorization");
+    }
+
+    @Test
+    void sendsTheMd5OfAllBuffers() {
+        server.setRule(_ -> STORED);
+        store.put(
+                "a",
+                List.of(ByteBuffer.wrap(new byte[] {'a'}), ByteBuffer.wrap(new byte[] {'b', 'c'})));
+        // The digest of "abc" from RFC 1321.
+        assertThat(server.requests().getFirst().headers())
+                .containsEntry("content-md5", "kAFQmDzST7DWlj99KOF/cg==");
     }
 
     @Test

@@ -13,6 +13,7 @@ import dev.weir.broker.foundation.security.Authorizer;
 import dev.weir.broker.foundation.security.Authorizer.Resource;
 import dev.weir.broker.service.admin.ConfigAdminService;
 import dev.weir.broker.service.catalog.MetadataView.ConfigOverride;
+import dev.weir.common.RemoteLogState;
 import dev.weir.common.config.ConfigScope;
 import dev.weir.metadata.image.ApplyResult;
 import dev.weir.metadata.image.ClusterImage;
@@ -23,6 +24,7 @@ import dev.weir.metadata.record.MetadataBatch;
 import dev.weir.metadata.record.MetadataRecord;
 import dev.weir.metadata.record.PartitionCreated;
 import dev.weir.metadata.record.PartitionState;
+import dev.weir.metadata.record.RemoteLogChanged;
 import dev.weir.metadata.record.TopicCreated;
 import dev.weir.metadata.record.TopicDeleted;
 import dev.weir.metadata.watch.ImageWatchEvent;
@@ -116,6 +118,29 @@ class MetadataReadServiceTest {
         assertThat(changes.get(1).configs()).isEmpty();
         assertThat(changes.get(2).deletedTopics()).containsOnlyKeys(OPEN);
         assertThat(changes.toString()).doesNotContain("secret", SECRET.toString());
+    }
+
+    @Test
+    void watchOmitsCommitsOfRemoteLogs() {
+        var first =
+                apply(
+                        CREATED.image(),
+                        List.of(new RemoteLogChanged(OPEN, 0, RemoteLogState.empty(1))));
+        var second =
+                apply(
+                        first.image(),
+                        List.of(new RemoteLogChanged(OPEN, 0, RemoteLogState.empty(2))));
+        var mixed =
+                apply(
+                        second.image(),
+                        List.of(
+                                new RemoteLogChanged(OPEN, 0, RemoteLogState.empty(3)),
+                                new ConfigRemoved(new ConfigScope.Topic(OPEN), "retention.ms")));
+        var watch =
+                watch(TestMetadataReads.of(CREATED.image(), HIDE_SECRETS, first, second, mixed));
+
+        assertThat(watch.poll().orElseThrow().changes().orElseThrow().configs()).hasSize(1);
+        assertThat(watch.poll()).isEmpty();
     }
 
     @Test

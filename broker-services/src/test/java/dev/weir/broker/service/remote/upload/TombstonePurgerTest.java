@@ -17,11 +17,13 @@ import dev.weir.metadata.controller.core.ControllerCommand;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.quorum.QuorumStatus;
 import dev.weir.metadata.record.ConfigSet;
+import dev.weir.metadata.record.MetadataRecord;
 import dev.weir.metadata.record.RemoteLogTombstone;
 import dev.weir.remote.format.ObjectId;
 import dev.weir.remote.format.ObjectKind;
 import dev.weir.remote.format.PartitionKeys;
 import dev.weir.remote.store.StoreOperation;
+import dev.weir.remote.store.StoredObject;
 import dev.weir.replica.Clocks;
 import dev.weir.time.Clock;
 
@@ -42,41 +44,16 @@ import java.util.concurrent.atomic.AtomicLong;
 class TombstonePurgerTest {
 
     private static final UUID ID = new UUID(1, 1);
+    private static final UUID OTHER = new UUID(1, 2);
+    private static final long DELAY_MS = Duration.ofDays(1).toMillis();
 
     private final AtomicLong wallMs = new AtomicLong(System.currentTimeMillis());
     private final CompletableFuture<ControllerCommand> submitted = new CompletableFuture<>();
 
     @Test
     void tombstoneWithoutADelayOutlastsAnUploadInProgress(@TempDir Path bucket) {
-        var tombstone =
-                new RemoteLogTombstone(
-                        ID,
-                        "orders",
-                        ResourceOwner.SYSTEM,
-                        RemoteLogTombstone.ALL_VERSIONS,
-                        wallMs.get());
-        var empty = ClusterImage.EMPTY;
-        var image =
-                new ClusterImage(
-                                1,
-                                empty.activation().branch(ID, 0),
-                                empty.features(),
-                                empty.topics(),
-                                empty.brokers(),
-                                empty.configs(),
-                                empty.security(),
-                                empty.nextProducerId())
-                        .with(
-                                List.of(
-                                        new ConfigSet(
-                                                new ConfigScope.Cluster(),
-                                                "remote.storage.url",
-                                                "file://" + bucket),
-                                        new ConfigSet(
-                                                new ConfigScope.Cluster(),
-                                                "remote.log.delete.delay.ms",
-                                                "0"),
-                                        tombstone));
+        var tombstone = tombstone(ID, wallMs.get());
+        var image = image(bucket, 0, tombstone);
         try (var storage = new RemoteStorage(true)) {
             storage.connect(() -> image);
             var node = node(image, storage);
@@ -91,10 +68,7 @@ class TombstonePurgerTest {
             assertThat(submitted).isNotDone();
             assertThat(store.requests(StoreOperation.LIST)).isOne();
 
-            store.put(
-                    new PartitionKeys(ID, new TopicIdPartition(ID, 0))
-                            .key(ObjectKind.DATA, new ObjectId(1, 0, 0)),
-                    new byte[1]);
+            store.put(key(ID), new byte[1]);
             wallMs.addAndGet(Duration.ofMinutes(10).toMillis());
 
             await("the tombstone's removal")
@@ -105,6 +79,77 @@ class TombstonePurgerTest {
                                     List.of(tombstone)));
             assertThat(store.list("", Optional.empty()).objects()).isEmpty();
         }
+    }
+
+    @Test
+    void keepsObjectsUntilTheirDelayHasPassed(@TempDir Path bucket) {
+        assertOnlyOtherTopicRemains(
+                image(
+                        bucket,
+                        DELAY_MS,
+                        tombstone(ID, wallMs.get()),
+                        tombstone(OTHER, wallMs.get() + 1)));
+    }
+
+    @Test
+    void keepsObjectsOfATopicThatTheMetadataLacks(@TempDir Path bucket) {
+        assertOnlyOtherTopicRemains(image(bucket, DELAY_MS, tombstone(ID, wallMs.get())));
+    }
+
+    /// Stores an object for each of two topics, and purges after [#DELAY_MS].
+    private void assertOnlyOtherTopicRemains(ClusterImage image) {
+        try (var storage = new RemoteStorage(true)) {
+            storage.connect(() -> image);
+            var node = node(image, storage);
+            var purger = new TombstonePurger(node, new HeartbeatPoller(node));
+            var store = storage.store();
+            store.put(key(ID), new byte[1]);
+            store.put(key(OTHER), new byte[1]);
+            wallMs.addAndGet(DELAY_MS);
+
+            await("a tombstone's removal")
+                    .until(() -> purger.check().isEmpty() && submitted.isDone());
+
+            assertThat(store.list("", Optional.empty()).objects())
+                    .extracting(StoredObject::key)
+                    .containsExactly(key(OTHER));
+        }
+    }
+
+    private static String key(UUID topicId) {
+        return new PartitionKeys(ID, new TopicIdPartition(topicId, 0))
+                .key(ObjectKind.DATA, new ObjectId(1, 0, 0));
+    }
+
+    private static RemoteLogTombstone tombstone(UUID topicId, long delayStartMs) {
+        return new RemoteLogTombstone(
+                topicId,
+                "orders",
+                ResourceOwner.SYSTEM,
+                RemoteLogTombstone.ALL_VERSIONS,
+                delayStartMs);
+    }
+
+    private static ClusterImage image(Path bucket, long delayMs, MetadataRecord... tombstones) {
+        var empty = ClusterImage.EMPTY;
+        var cluster = new ConfigScope.Cluster();
+        return new ClusterImage(
+                        1,
+                        empty.activation().branch(ID, 0),
+                        empty.features(),
+                        empty.topics(),
+                        empty.brokers(),
+                        empty.configs(),
+                        empty.security(),
+                        empty.nextProducerId())
+                .with(
+                        List.of(
+                                new ConfigSet(cluster, "remote.storage.url", "file://" + bucket),
+                                new ConfigSet(
+                                        cluster,
+                                        "remote.log.delete.delay.ms",
+                                        Long.toString(delayMs))))
+                .with(List.of(tombstones));
     }
 
     private UploadDependencies node(ClusterImage image, RemoteStorage storage) {

@@ -4,6 +4,7 @@ package dev.weir.broker.operations.diagnostics.explain.core;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.broker.foundation.security.core.Visibility;
+import dev.weir.common.RemoteLogState;
 import dev.weir.common.config.ConfigScope;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.MetadataHistoryEntry;
@@ -13,6 +14,7 @@ import dev.weir.metadata.record.MetadataChangeAuthor;
 import dev.weir.metadata.record.MetadataRecord;
 import dev.weir.metadata.record.PartitionChanged;
 import dev.weir.metadata.record.PartitionCreated;
+import dev.weir.metadata.record.RemoteLogChanged;
 import dev.weir.metadata.record.TopicCreated;
 import dev.weir.metadata.record.TopicDeleted;
 
@@ -48,6 +50,17 @@ class ChangeDescriptionTest {
         assertThat(description.text()).isEqualTo("admin deleted topic t");
         assertThat(description.detail()).isEqualTo("It had 1 partition, 3 replicas.");
         assertThat(description.topics()).containsExactly("t");
+    }
+
+    @Test
+    void omitsCommitsOfRemoteLogs() {
+        List<MetadataRecord> records =
+                List.of(new RemoteLogChanged(PartitionScenario.TOPIC, 0, RemoteLogState.empty(1)));
+        var entry =
+                new MetadataHistoryEntry(
+                        8, 1_000, new MetadataBatch(1, 1, records), before, before.with(records));
+
+        assertThat(ChangeDescription.of(entry)).isEmpty();
     }
 
     @Test
