@@ -8,6 +8,8 @@ import dev.weir.common.limits.ResourceOwner;
 import dev.weir.replica.RemoteReader;
 import dev.weir.time.Clock;
 
+import io.netty.buffer.ByteBuf;
+
 import org.jspecify.annotations.Nullable;
 
 import java.util.HashMap;
@@ -54,8 +56,15 @@ final class ChunkCache {
         /// Null until the download has succeeded.
         @Nullable DownloadResult content;
 
-        /// The read-ahead window in which the part was requested, or 0 if it was not read ahead.
+        /// The buffer of an evicted chunk, for the download to fill. It does not change while the
+        /// download runs.
+        @Nullable ByteBuf reusedBuffer;
+
+        /// The latest read-ahead window that included the part, or 0 if there was none.
         long windowBytes;
+
+        /// Whether a reader has needed the part before it arrived.
+        boolean isLate;
 
         long lastUsedMs;
         private long chargedBytes;
@@ -151,11 +160,13 @@ final class ChunkCache {
             var candidate = candidates.next();
             if (mayEvict(entry, candidate)) {
                 candidates.remove();
+                reuseBuffer(candidate, entry);
                 remove(candidate);
                 hasSpace = budget.hasSpace(bytes);
             }
         }
         if (!(isRequired ? budget.tryAcquire(bytes) : budget.tryAcquireWithinShare(bytes))) {
+            releaseReusedBuffer(entry);
             return false;
         }
         setCharge(entry, bytes);
@@ -164,6 +175,25 @@ final class ChunkCache {
             pinnedBytes.add(entry.owner, bytes);
         }
         return true;
+    }
+
+    /// Netty returns much of the freed memory to the system, and a new buffer then costs a page
+    /// fault for every 4 KiB. A buffer that only the cache references is safe to overwrite, because
+    /// a reader takes its first reference under the lock.
+    private static void reuseBuffer(Entry evicted, Entry added) {
+        if (added.reusedBuffer == null
+                && evicted.content instanceof DownloadResult.Records(_, var memory)
+                && memory.refCnt() == 1
+                && memory.capacity() == added.part.downloadBytes()) {
+            added.reusedBuffer = memory.retain();
+        }
+    }
+
+    private static void releaseReusedBuffer(Entry entry) {
+        if (entry.reusedBuffer != null) {
+            entry.reusedBuffer.release();
+            entry.reusedBuffer = null;
+        }
     }
 
     private boolean mayEvict(Entry added, Entry candidate) {
@@ -192,6 +222,7 @@ final class ChunkCache {
 
     /// Stores the result of a successful download.
     void fill(Entry entry, DownloadResult content) {
+        releaseReusedBuffer(entry);
         entry.content = content;
         entry.lastUsedMs = clock.monotonicMs();
         if (content instanceof DownloadResult.Ranges(_, long heapBytes)) {
@@ -245,6 +276,7 @@ final class ChunkCache {
     void remove(Entry entry) {
         unlist(entry);
         unpin(entry);
+        releaseReusedBuffer(entry);
         evictable(entry.part).remove(entry);
         if (entry.content instanceof DownloadResult.Records records) {
             records.memory().release();

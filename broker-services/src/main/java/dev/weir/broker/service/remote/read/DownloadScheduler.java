@@ -193,7 +193,7 @@ final class DownloadScheduler {
 
     /// Starts one request for parts that no reader needs yet, as far as there is spare capacity.
     ///
-    /// @param parts as for [PartDownloader#download]
+    /// @param parts one part, or consecutive chunks of one object
     /// @return whether all of them are being downloaded
     boolean tryStartOptional(
             RemoteReader.Request request, List<RemotePart> parts, long windowBytes) {
@@ -328,11 +328,11 @@ final class DownloadScheduler {
     }
 
     private void submit(List<Download> downloads) {
-        var parts = downloads.stream().map(download -> download.entry.part).toList();
+        var entries = downloads.stream().map(download -> download.entry).toList();
         try {
             environment.execute(
                     () -> {
-                        complete(downloads, new PartDownloader(environment).download(parts));
+                        complete(downloads, new PartDownloader(environment).download(entries));
                         // The resumed readers come first, because a new download could evict an
                         // index that they need.
                         runLocked(this::startQueued);
@@ -341,7 +341,7 @@ final class DownloadScheduler {
             complete(
                     downloads,
                     Collections.nCopies(
-                            parts.size(),
+                            entries.size(),
                             new DownloadResult.Failure(false, "no download thread is available")));
         }
     }

@@ -36,18 +36,18 @@ record PartDownloader(RemoteReadEnvironment environment) {
 
     /// Makes one request, and returns a result for each part. Never throws.
     ///
-    /// @param parts one part, or consecutive chunks of one object
-    List<DownloadResult> download(List<RemotePart> parts) {
+    /// @param entries one part, or consecutive chunks of one object
+    List<DownloadResult> download(List<ChunkCache.Entry> entries) {
         try {
-            return request(parts);
+            return request(entries);
         } catch (RuntimeException | Error e) {
-            return Collections.nCopies(parts.size(), toFailure(e));
+            return Collections.nCopies(entries.size(), toFailure(e));
         }
     }
 
-    private List<DownloadResult> request(List<RemotePart> parts) {
+    private List<DownloadResult> request(List<ChunkCache.Entry> entries) {
         var store = environment.store();
-        var first = parts.getFirst();
+        var first = entries.getFirst().part;
         var keys = environment.keys(first.partition());
         var id = first.id();
         return switch (first.range()) {
@@ -75,14 +75,7 @@ record PartDownloader(RemoteReadEnvironment environment) {
                                         data.indexBytes()));
                 yield List.of(checkCoverage(first, index.chunks(), index.heapBytes()));
             }
-            case ChunkEntry _ ->
-                    requestChunks(
-                            store,
-                            keys.key(ObjectKind.DATA, id),
-                            parts.stream()
-                                    .map(RemotePart::range)
-                                    .map(ChunkEntry.class::cast)
-                                    .toList());
+            case ChunkEntry _ -> requestChunks(store, keys.key(ObjectKind.DATA, id), entries);
         };
     }
 
@@ -100,13 +93,15 @@ record PartDownloader(RemoteReadEnvironment environment) {
     }
 
     private static List<DownloadResult> requestChunks(
-            ObjectStore store, String key, List<ChunkEntry> chunks) {
+            ObjectStore store, String key, List<ChunkCache.Entry> entries) {
+        var chunks =
+                entries.stream()
+                        .map(entry -> entry.part.range())
+                        .map(ChunkEntry.class::cast)
+                        .toList();
         var buffers = new ArrayList<ByteBuf>();
         try {
-            for (var chunk : chunks) {
-                int bytes = chunk.lengthBytes();
-                buffers.add(ByteBufAllocator.DEFAULT.directBuffer(bytes, bytes).writerIndex(bytes));
-            }
+            entries.forEach(entry -> buffers.add(bufferFor(entry)));
             store.getRange(
                     key,
                     chunks.getFirst().position(),
@@ -117,6 +112,15 @@ record PartDownloader(RemoteReadEnvironment environment) {
         } finally {
             buffers.forEach(ByteBuf::release);
         }
+    }
+
+    private static ByteBuf bufferFor(ChunkCache.Entry entry) {
+        int capacityBytes = Math.toIntExact(entry.part.downloadBytes());
+        var buffer =
+                entry.reusedBuffer != null
+                        ? entry.reusedBuffer.retain()
+                        : ByteBufAllocator.DEFAULT.directBuffer(capacityBytes, capacityBytes);
+        return buffer.writerIndex((int) entry.part.recordBytes());
     }
 
     private static DownloadResult decode(String key, ChunkEntry entry, ByteBuf buffer) {

@@ -21,16 +21,23 @@ record PartLocator(ChunkCache cache) {
     /// Returns where the search for a request's batch continues, or null if no batch from
     /// `fromOffset` can match.
     @Nullable Location locate(RemoteReader.Request request, long fromOffset) {
+        return locate(request, fromOffset, RemotePart.Kind.CHUNK);
+    }
+
+    /// Like [#locate(RemoteReader.Request, long)], but descends only to the level `lowest`.
+    @Nullable Location locate(
+            RemoteReader.Request request, long fromOffset, RemotePart.Kind lowest) {
         var log = request.remoteLog();
         long offset = fromOffset;
         while (offset >= log.startOffset()
                 && offset < Math.min(log.endOffset(), request.endOffset())
                 && log.maxTimestampMs() >= request.minTimestampMs()) {
-            var entry = lowestEntry(request, offset);
+            var entry = lowestEntry(request, offset, lowest);
             if (entry == null) {
                 return new Location(offset, RemotePart.manifest(request.partition(), log), null);
             }
-            if (!(entry.content instanceof DownloadResult.Ranges listed)) {
+            if (entry.part.kind() == lowest
+                    || !(entry.content instanceof DownloadResult.Ranges listed)) {
                 return new Location(offset, entry.part, entry);
             }
             RemoteRange next =
@@ -44,9 +51,10 @@ record PartLocator(ChunkCache cache) {
         return null;
     }
 
-    private ChunkCache.@Nullable Entry lowestEntry(RemoteReader.Request request, long offset) {
+    private ChunkCache.@Nullable Entry lowestEntry(
+            RemoteReader.Request request, long offset, RemotePart.Kind lowest) {
         for (var kind : RemotePart.Kind.values()) {
-            var entry = cache.find(request, kind, offset);
+            var entry = kind.compareTo(lowest) < 0 ? null : cache.find(request, kind, offset);
             if (entry != null) {
                 return entry;
             }

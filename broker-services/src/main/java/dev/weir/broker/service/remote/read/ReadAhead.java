@@ -8,17 +8,25 @@ import java.util.List;
 
 /// Downloads the chunks that follow one that was read to its end, also from the next objects.
 ///
-/// It keeps no state per reader. Instead, a chunk remembers the window in which it was requested,
-/// and reading it multiplies that window. A single read thus costs one extra chunk, while a replay
-/// soon has several large requests in flight.
+/// It keeps no state per reader. Instead, each chunk passes its window on to the following ones. A
+/// single read costs one extra chunk, and a sequential reader soon has the *base window*. The
+/// window exceeds that only while chunks arrive late. A slow reader thus causes small requests,
+/// which occupy the CPU and the network only briefly, and a fast one has several large requests in
+/// flight.
 ///
 /// Not thread-safe: used under the lock of the [DownloadScheduler].
 record ReadAhead(DownloadScheduler downloads, PartLocator locator) {
 
     private static final int GROWTH_FACTOR = 4;
 
+    /// The base window is this fraction of the largest one.
+    private static final int BASE_WINDOW_DIVISOR = 4;
+
+    /// A chunk that arrives in time shrinks the window by this fraction of its size.
+    private static final int SHRINK_DIVISOR = 16;
+
     /// A request covers about this fraction of the window.
-    private static final int REQUESTS_PER_WINDOW = 6;
+    private static final int REQUESTS_PER_WINDOW = 4;
 
     /// Bounds the work and the requests for a log of small objects.
     private static final int MAX_PARTS = 64;
@@ -28,7 +36,47 @@ record ReadAhead(DownloadScheduler downloads, PartLocator locator) {
         long windowBytes =
                 Math.min(
                         maxWindowBytes,
-                        Math.max(chunk.part.recordBytes(), chunk.windowBytes * GROWTH_FACTOR));
+                        Math.max(
+                                chunk.part.recordBytes(),
+                                nextWindowBytes(chunk, maxWindowBytes / BASE_WINDOW_DIVISOR)));
+        requestChunks(chunk, request, windowBytes);
+        if (chunk.windowBytes > 0) {
+            requestIndexes(chunk, request, 2 * windowBytes);
+        }
+    }
+
+    private static long nextWindowBytes(ChunkCache.Entry chunk, long baseBytes) {
+        if (chunk.windowBytes < baseBytes) {
+            return Math.min(baseBytes, chunk.windowBytes * GROWTH_FACTOR);
+        }
+        return chunk.isLate
+                ? 2 * chunk.windowBytes
+                : Math.max(
+                        baseBytes, chunk.windowBytes - chunk.part.recordBytes() / SHRINK_DIVISOR);
+    }
+
+    /// Downloads the indexes of the objects that start within `distanceBytes` after the chunk's
+    /// object. Otherwise, the window would stop at each object for the time of a request.
+    private void requestIndexes(
+            ChunkCache.Entry chunk, RemoteReader.Request request, long distanceBytes) {
+        long offset = chunk.part.startOffset();
+        long aheadBytes = 0;
+        for (int i = 0; i < MAX_PARTS && aheadBytes < distanceBytes; i++) {
+            var next = locator.locate(request, offset, RemotePart.Kind.INDEX);
+            if (next == null || offset >= request.localStartOffset()) {
+                return;
+            }
+            if (next.entry() == null
+                    && !downloads.tryStartOptional(request, List.of(next.part()), 0)) {
+                return;
+            }
+            aheadBytes += i == 0 ? 0 : next.part().recordBytes();
+            offset = next.part().endOffset();
+        }
+    }
+
+    private void requestChunks(
+            ChunkCache.Entry chunk, RemoteReader.Request request, long windowBytes) {
         long offset = chunk.part.endOffset();
         long aheadBytes = 0;
         for (int i = 0; i < MAX_PARTS && aheadBytes < windowBytes; i++) {
@@ -39,8 +87,7 @@ record ReadAhead(DownloadScheduler downloads, PartLocator locator) {
             var parts = List.of(next.part());
             var entry = next.entry();
             if (entry != null) {
-                // The window also grows if the reader has caught up with the downloads.
-                entry.windowBytes = Math.max(entry.windowBytes, windowBytes);
+                entry.windowBytes = windowBytes;
             } else {
                 if (next.part().isChunk()) {
                     parts = missingChunks(request, next.part(), windowBytes / REQUESTS_PER_WINDOW);
@@ -61,7 +108,8 @@ record ReadAhead(DownloadScheduler downloads, PartLocator locator) {
     private List<RemotePart> missingChunks(
             RemoteReader.Request request, RemotePart first, long targetBytes) {
         var chunks = new ArrayList<>(List.of(first));
-        while (chunks.size() < MAX_PARTS && sizeBytes(chunks) < targetBytes) {
+        while (chunks.size() < MAX_PARTS
+                && sizeBytes(chunks) + first.recordBytes() / 2 < targetBytes) {
             var next = locator.locate(request, chunks.getLast().endOffset());
             if (next == null
                     || next.offset() >= request.localStartOffset()

@@ -80,6 +80,7 @@ final class RemoteLogReader implements RemoteReader, AutoCloseable {
             return new Step.Return(errorFor(part));
         }
         if (entry != null) {
+            entry.isLate = true;
             downloads.share(entry, request.owner());
         }
         var needed = entry != null ? entry : downloads.enqueue(request, part);

@@ -83,8 +83,14 @@ record RemotePart(
             case null -> 2L * ManifestPage.MAX_BYTES;
             case PageSummary _ -> 2L * ManifestPage.MAX_BYTES;
             case DataEntry data -> 4L * data.indexBytes();
-            case ChunkEntry chunk -> chunk.lengthBytes();
+            case ChunkEntry chunk -> bufferBytes(chunk.lengthBytes());
         };
+    }
+
+    /// Rounds a length up by at most an eighth, so that similar chunks can use the same buffer.
+    private static long bufferBytes(long lengthBytes) {
+        long stepBytes = Math.clamp(Long.highestOneBit(lengthBytes) / 8, 1, 64 << 10);
+        return Math.ceilDiv(lengthBytes, stepBytes) * stepBytes;
     }
 
     String describeOffsets() {

@@ -130,6 +130,51 @@ class RemoteLogReaderTest {
         assertThat(node.gets()).isLessThan(320 / 2);
     }
 
+    /// The reader takes three quarters of the largest window during each round trip.
+    @Test
+    void fastReplayDoesNotWaitAtEachObject() {
+        log.upload(40, 19);
+        var _ = replay(0, 190, 14);
+        assertThat(replay(190, 760, 14)).isLessThan(10);
+    }
+
+    @Test
+    void windowShrinksWhenTheReaderSlowsDown() {
+        log.upload(8, 50);
+        var _ = replay(0, 100, Integer.MAX_VALUE);
+        assertThat(replay(100, 300, 1)).isLessThanOrEqualTo(1);
+        node.runDownloads();
+        assertThat(send(log.read(305).resultNow())).isEqualTo(305);
+        assertThat(node.reader.read(log.request(310, Long.MIN_VALUE, 1)))
+                .isInstanceOf(RemoteReader.Loading.class);
+    }
+
+    /// Reads at a limited speed, and returns the number of round trips that it has waited for.
+    private int replay(long startOffset, long endOffset, int chunksPerRound) {
+        int waits = 0;
+        int chunks = 0;
+        for (long offset = startOffset; offset < endOffset; offset++) {
+            var read = log.read(offset, Long.MIN_VALUE, 1 << 20);
+            for (; !read.isDone() && !node.running.isEmpty(); waits++) {
+                node.runRound();
+                chunks = 0;
+            }
+            assertThat(send(read.resultNow())).isEqualTo(offset);
+            if (++chunks % chunksPerRound == 0) {
+                node.runRound();
+            }
+        }
+        return waits;
+    }
+
+    @Test
+    void evictedChunkIsNotOverwrittenWhileItIsBeingSent() {
+        send(node.finish(log.upload(1, 200).read(0)));
+        var unsent = log.read(0).resultNow();
+        var _ = replay(1, 200, 1);
+        assertThat(send(unsent)).isZero();
+    }
+
     @Test
     void replayReadsAheadIfEachObjectHasOneChunk() {
         log.upload(200, 1);
