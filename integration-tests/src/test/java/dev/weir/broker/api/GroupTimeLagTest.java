@@ -4,7 +4,6 @@ package dev.weir.broker.api;
 import static dev.weir.testkit.Await.await;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.weir.api.v1.ClusterStatusServiceGrpc;
 import dev.weir.api.v1.CommitOffsetsRequest;
@@ -32,6 +31,7 @@ import org.junit.jupiter.api.io.TempDir;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
+import java.util.stream.IntStream;
 
 /// Tests a group's time lag and findings when aborted records follow its committed offset, and its
 /// status while its coordinator changes or is down.
@@ -39,6 +39,7 @@ import java.util.Map;
 class GroupTimeLagTest {
 
     private static final long AGE_MS = Duration.ofMinutes(20).toMillis();
+    private static final int NO_NODE = -1;
 
     private static TestCluster cluster;
 
@@ -146,6 +147,14 @@ class GroupTimeLagTest {
     @Test
     void groupWithoutCoordinatorIsUnknownAndKeepsItsHistory() {
         createTopicAndGroup("kept");
+        assertThat(IntStream.range(0, 5).anyMatch(_ -> checkOutageOfCoordinator()))
+                .as("an attempt left the group without a coordinator")
+                .isTrue();
+    }
+
+    /// Stops the coordinator and a second node. Returns false if the quorum lasted long enough to
+    /// make the remaining node the coordinator.
+    private static boolean checkOutageOfCoordinator() {
         int coordinator = explain("kept").getGroup().getCoordinator();
         int survivor = coordinator % 3 + 1;
         int third = survivor % 3 + 1;
@@ -154,16 +163,36 @@ class GroupTimeLagTest {
         var all = SearchGroupsRequest.getDefaultInstance();
 
         cluster.stopWithoutTransfers(third, coordinator);
-        await("the group is not reported")
-                .untilAsserted(
-                        () ->
-                                assertThatThrownBy(() -> progress(survivor, "kept"))
-                                        .hasMessageContaining("its coordinator has not reported"));
-        assertThat(status.searchGroups(all).getMeasuredMatches().hasExact()).isFalse();
+        int reporter =
+                await("the stopped coordinator's report is gone")
+                        .ignoreExceptionsInstanceOf(StatusRuntimeException.class)
+                        .until(
+                                () -> reportedCoordinator(survivor),
+                                node -> node == NO_NODE || node == survivor);
+        if (reporter == NO_NODE) {
+            assertThat(status.searchGroups(all).getMeasuredMatches().hasExact()).isFalse();
+        }
         cluster.start(third, coordinator);
 
         assertThat(awaitLag(survivor, "kept", 0).getSamples(0)).isEqualTo(first);
         await("the list is complete")
                 .until(() -> status.searchGroups(all).getMeasuredMatches().hasExact());
+        return reporter == NO_NODE;
+    }
+
+    private static int reportedCoordinator(int node) {
+        try {
+            progress(node, "kept");
+            return ExplainServiceGrpc.newBlockingStub(cluster.channel(node))
+                    .withDeadlineAfter(Duration.ofSeconds(2))
+                    .explainGroup(ExplainGroupRequest.newBuilder().setGroup("kept").build())
+                    .getGroup()
+                    .getCoordinator();
+        } catch (StatusRuntimeException e) {
+            if (e.getMessage().contains("its coordinator has not reported")) {
+                return NO_NODE;
+            }
+            throw e;
+        }
     }
 }
