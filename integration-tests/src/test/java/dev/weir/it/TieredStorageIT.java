@@ -69,7 +69,8 @@ class TieredStorageIT {
     private static final long TOTAL_BYTES = Long.getLong("tiered.megabytes", 2_000) * MB;
     private static final long DISK_BYTES = 1_000 * MB;
 
-    /// What is written during one fault. It makes an upload due, but fits on the disks without one.
+    /// The bytes written during one fault. They make an upload due, but fit on the disks without
+    /// one.
     private static final long FAULT_BYTES = Math.clamp(TOTAL_BYTES / 20, 110 * MB, 300 * MB);
 
     /// The readers stay this far behind, which is more than the local retention.

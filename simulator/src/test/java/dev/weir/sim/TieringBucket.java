@@ -31,7 +31,7 @@ final class TieringBucket {
     /// @param isAborted whether its chunk lists it as aborted
     record Stored(long offset, String value, boolean isAborted) {}
 
-    /// What a manifest refers to.
+    /// The objects that a manifest refers to.
     ///
     /// @param keys the manifest, its pages and its data objects
     /// @param records by offset, from the committed start offset on

@@ -14,7 +14,7 @@ final class TieringLedger {
     /// Nodes apply a longer retention shortly after the controller has committed it.
     private static final int APPLY_MS = 60;
 
-    /// What the cluster owes for a record, weakest first.
+    /// The guarantees for a record, weakest first.
     enum Guarantee {
         NONE,
         /// An operator can find it on a disk or in the bucket.

@@ -38,7 +38,7 @@ final class TieredTopicFinder implements AutoCloseable {
     private final ClusterRetrier retrier;
     private final BackupListener listener;
 
-    /// What [#check] found in the bucket, by topic ID.
+    /// The contents that [#check] found in the bucket, by topic ID.
     private final Map<String, Contents> contents = new ConcurrentHashMap<>();
 
     private @Nullable ObjectStore store;

@@ -40,7 +40,7 @@ public final class AdoptionRule {
         record Conflict(String reason, boolean hasNewerHistory) implements Verdict {}
     }
 
-    /// What the rule may read.
+    /// Read access to the store and the local log.
     public interface Evidence {
 
         /// Returns a manifest, or empty if it is missing or corrupt.

@@ -4,8 +4,8 @@ package dev.weir.remote.core;
 import dev.weir.common.RemoteLogState;
 import dev.weir.remote.format.ObjectId;
 
-/// What a leader knows about one of its tiered partitions at one moment. The facts may be outdated:
-/// the controller rejects a commit that is based on old ones.
+/// A leader's view of one of its tiered partitions at one moment. The facts may be outdated: the
+/// controller rejects a commit that is based on old ones.
 ///
 /// @param remote the committed state; at least as new as `local`
 /// @param isThrottled whether uploads must wait for the node's rate limit

@@ -34,7 +34,8 @@ public final class RemoteLogPlanner {
     public record Change(
             ObjectId id, ManifestTopic topic, long startOffset, List<DataEntry> added) {}
 
-    /// What retention needs to know of a manifest, which is too large to keep for every partition.
+    /// The part of a manifest that retention needs. A whole one is too large to keep for every
+    /// partition.
     ///
     /// @param first the oldest entry, or its page if that is unreadable
     /// @param hiddenEndOffset the deletion that the manifest already reflects

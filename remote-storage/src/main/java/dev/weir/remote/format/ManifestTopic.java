@@ -6,7 +6,7 @@ import java.util.Collections;
 import java.util.Map;
 import java.util.TreeMap;
 
-/// What a restore needs to create a topic that no backup contains.
+/// The settings with which a restore creates a topic that no backup contains.
 ///
 /// @param configs the topic's settings; iterated in the order of their keys
 public record ManifestTopic(String name, int partitionCount, Map<String, String> configs) {

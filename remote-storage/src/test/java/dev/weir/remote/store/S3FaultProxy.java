@@ -53,7 +53,7 @@ public final class S3FaultProxy implements AutoCloseable {
         }
     }
 
-    /// What the proxy does with a request.
+    /// The proxy's handling of a request.
     public sealed interface Action {
 
         Action FORWARD = new Forward(Long.MAX_VALUE);

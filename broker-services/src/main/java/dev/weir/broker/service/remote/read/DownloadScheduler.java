@@ -85,7 +85,7 @@ final class DownloadScheduler {
         /// When the download started or failed.
         long sinceMs;
 
-        /// What the waiters get when it ends.
+        /// The result for the waiters.
         Optional<RemoteReader.Unavailable> outcome = Optional.empty();
 
         Download(ChunkCache.Entry entry) {

@@ -23,7 +23,7 @@ final class RemoteLogReader implements RemoteReader, AutoCloseable {
     private final ReadAhead readAhead;
     private final long maxWindowBytes;
 
-    /// What a read has found under the lock.
+    /// The result of the part of a read that holds the lock.
     private sealed interface Step {
 
         /// A chunk, whose memory has been retained.

@@ -5,7 +5,7 @@ import dev.weir.common.TopicIdPartition;
 import dev.weir.remote.format.PartitionKeys;
 import dev.weir.remote.store.ObjectStore;
 
-/// What a [RemoteLogReader] needs of its node. Thread-safe.
+/// The services of a node that a [RemoteLogReader] uses. Thread-safe.
 interface RemoteReadEnvironment {
 
     /// Returns the object store, and opens it if necessary. May block.
