@@ -2,6 +2,7 @@
 package dev.weir.it.tiered;
 
 import dev.weir.remote.format.DataEntry;
+import dev.weir.remote.format.HeartbeatObject;
 import dev.weir.remote.format.Manifest;
 import dev.weir.remote.format.ManifestPage;
 import dev.weir.remote.format.ObjectId;
@@ -18,6 +19,7 @@ import java.util.TreeSet;
 
 /// The keys of an object store and the newest manifest of each partition, read without a node.
 ///
+/// @param keys without the clusters' heartbeat objects, which belong to no partition
 /// @param manifests by the prefix of the partition's keys
 public record BucketContent(ObjectStore store, Set<String> keys, Map<String, Manifest> manifests) {
 
@@ -25,6 +27,7 @@ public record BucketContent(ObjectStore store, Set<String> keys, Map<String, Man
     public static BucketContent read(ObjectStore store) {
         var keys = new TreeSet<String>();
         store.forEach("", object -> keys.add(object.key()));
+        keys.removeIf(key -> key.startsWith(HeartbeatObject.PREFIX));
         var manifests = new TreeMap<String, Manifest>();
         for (var key : keys.reversed()) {
             var parts = key.split("manifest/", 2);
