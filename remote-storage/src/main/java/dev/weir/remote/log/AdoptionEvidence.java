@@ -36,29 +36,37 @@ record AdoptionEvidence(PartitionObjects objects, LocalLog log, LocalLogView vie
                             + " cannot be compared with the store until it is committed");
         }
         var entries = objects.entries(manifest.ranges().getLast());
-        return !entries.isEmpty()
-                && (entries.getLast().isLost()
-                        || objects.lastChunk(entries.getLast())
-                                .filter(chunk -> endsWithLocalBatch(chunk.batches(), lastOffset))
-                                .isPresent());
-    }
-
-    private boolean endsWithLocalBatch(ByteBuffer remote, long offset) {
         try {
-            return switch (log.read(offset, 1)) {
-                case LocalLog.Read.Batches(var local, _) ->
-                        local.hasRemaining()
-                                && local.remaining() <= remote.limit()
-                                && local.equals(
-                                        remote.slice(
-                                                remote.limit() - local.remaining(),
-                                                local.remaining()));
-                // The store has the only intact copy, and the epochs match.
-                case LocalLog.Read.Corrupt _ -> true;
-                case LocalLog.Read.Unavailable(var reason) -> throw new JobException(reason);
-            };
+            return !entries.isEmpty()
+                    && (entries.getLast().isLost()
+                            || objects.lastChunk(entries.getLast(), this::allocateChunk)
+                                    .filter(
+                                            chunk ->
+                                                    endsWithLocalBatch(chunk.batches(), lastOffset))
+                                    .isPresent());
         } finally {
             log.release();
         }
+    }
+
+    /// A chunk can be as large as a batch, and after an election all threads may compare one. They
+    /// therefore wait for the memory, including that of the local batch.
+    private ByteBuffer allocateChunk(int bytes) {
+        log.reserve(2L * bytes);
+        return log.allocate(bytes);
+    }
+
+    private boolean endsWithLocalBatch(ByteBuffer remote, long offset) {
+        return switch (log.read(offset, 1)) {
+            case LocalLog.Read.Batches(var local, _) ->
+                    local.hasRemaining()
+                            && local.remaining() <= remote.limit()
+                            && local.equals(
+                                    remote.slice(
+                                            remote.limit() - local.remaining(), local.remaining()));
+            // The store has the only intact copy, and the epochs match.
+            case LocalLog.Read.Corrupt _ -> true;
+            case LocalLog.Read.Unavailable(var reason) -> throw new JobException(reason);
+        };
     }
 }

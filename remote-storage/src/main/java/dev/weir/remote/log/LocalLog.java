@@ -39,6 +39,11 @@ public interface LocalLog {
     /// Waits for the memory to hold this many bytes of batches.
     default void reserve(long bytes) {}
 
+    /// Returns a buffer from the reserved memory, which is valid until [#release].
+    default ByteBuffer allocate(int bytes) {
+        return ByteBuffer.allocate(bytes);
+    }
+
     /// Counts heap that the job may hold until it ends. Does not wait.
     default void chargeHeap(long bytes) {}
 

@@ -21,6 +21,7 @@ import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.function.IntFunction;
 import java.util.function.LongConsumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -95,7 +96,9 @@ final class PartitionObjects {
     }
 
     /// Returns the last chunk of a data object, or empty if it is missing or corrupt.
-    Optional<Chunk> lastChunk(DataEntry entry) {
+    ///
+    /// @param allocator returns a buffer of the given size for the chunk
+    Optional<Chunk> lastChunk(DataEntry entry, IntFunction<ByteBuffer> allocator) {
         var key = keys.key(ObjectKind.DATA, entry.id());
         return ifIntact(
                 () -> {
@@ -106,11 +109,9 @@ final class PartitionObjects {
                                                     key, entry.indexPosition(), entry.indexBytes()))
                                     .chunks()
                                     .getLast();
-                    chargeHeap(last.lengthBytes());
-                    return Chunk.decode(
-                            last,
-                            ByteBuffer.wrap(
-                                    store.getRange(key, last.position(), last.lengthBytes())));
+                    var buffer = allocator.apply(last.lengthBytes());
+                    store.getRange(key, last.position(), List.of(buffer));
+                    return Chunk.decode(last, buffer);
                 });
     }
 

@@ -18,6 +18,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
+import java.util.ArrayList;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -69,6 +70,26 @@ class AdoptionTest {
             partition.localStart = end;
             assertAdopts(end);
         }
+    }
+
+    @Test
+    void reservesMemoryForAComparedChunkAndReleasesItAfterAFailure() {
+        loseCommits(2);
+        var reserved = new ArrayList<Long>();
+        partition.store.beforeRequest(
+                (operation, key) -> {
+                    if (operation == StoreOperation.GET && partition.reservedBytes > 0) {
+                        reserved.add(partition.reservedBytes);
+                        if (reserved.size() == 1) {
+                            throw new ObjectStoreException.Unavailable(operation, key, "timeout");
+                        }
+                    }
+                });
+
+        assertAdopts(10);
+
+        assertThat(reserved).hasSize(2).allMatch(bytes -> bytes > 2L * TieredPartition.BATCH_BYTES);
+        assertThat(partition.reservedBytes).isZero();
     }
 
     /// Only the first, second or third read fails, so no later check may rely on an earlier one.

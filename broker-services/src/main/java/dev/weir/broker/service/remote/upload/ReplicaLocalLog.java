@@ -135,7 +135,12 @@ final class ReplicaLocalLog implements LocalLog, AutoCloseable {
 
     private ByteBuffer copy(ByteBuffer batches) {
         rate.charge(batches.remaining());
-        usedBytes += batches.remaining();
+        return allocate(batches.remaining()).put(batches).flip();
+    }
+
+    @Override
+    public ByteBuffer allocate(int bytes) {
+        usedBytes += bytes;
         if (usedBytes > chargedBytes) {
             // The last batch of an object can exceed the reservation, or even the whole budget.
             memory.charge(usedBytes - chargedBytes);
@@ -144,7 +149,7 @@ final class ReplicaLocalLog implements LocalLog, AutoCloseable {
         if (arena == null) {
             arena = Arena.ofShared();
         }
-        return arena.allocate(batches.remaining()).asByteBuffer().put(batches).flip();
+        return arena.allocate(bytes).asByteBuffer();
     }
 
     @Override

@@ -35,6 +35,17 @@ class ReplicaLocalLogTest {
         }
     }
 
+    @Test
+    void allocatesOffHeapFromAReservationThatExceedsTheBudget() {
+        try (var log = newLog()) {
+            log.reserve(4 << 20);
+            assertThat(log.allocate(2 << 20).isDirect()).isTrue();
+            assertThat(memory.usedBytes()).isEqualTo(4 << 20);
+            log.release();
+            assertThat(memory.usedBytes()).isZero();
+        }
+    }
+
     private ReplicaLocalLog newLog() {
         return new ReplicaLocalLog(
                 null,
