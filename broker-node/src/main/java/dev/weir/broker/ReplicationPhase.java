@@ -37,6 +37,7 @@ record ReplicationPhase(ReplicationTransport transport, EventLoop loop, PeerChan
                         storage.data(),
                         links,
                         new ReplicationTransportFactory.Network(channels, loop, source::image),
+                        node.budgets().heap(),
                         node.metrics());
         node.shutdown().add(Component.REPLICATION, transport::close);
         var peers = peerChannels(channels, transport);

@@ -6,19 +6,17 @@ import dev.weir.broker.cluster.replication.LocalReplicaInbox;
 import dev.weir.broker.cluster.replication.NodeIdentity;
 import dev.weir.broker.cluster.replication.ReplicationTransport;
 import dev.weir.broker.foundation.config.BrokerConfig;
-import dev.weir.broker.foundation.limits.memory.MemoryBudget;
+import dev.weir.broker.foundation.limits.memory.ParentMemoryBudget;
 import dev.weir.broker.foundation.metrics.NodeMetrics;
 import dev.weir.broker.foundation.net.NodeChannels;
 import dev.weir.broker.memory.MemoryLimits;
 import dev.weir.metadata.image.BrokerState;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.timing.PauseDetector;
-import dev.weir.replica.core.ReplicationLane;
 import dev.weir.replica.storage.DataDirectories;
 
 import io.netty.channel.EventLoop;
 
-import java.util.EnumMap;
 import java.util.function.Supplier;
 
 /// Creates a node's [ReplicationTransport] with its memory budgets, and connects it to the local
@@ -44,12 +42,9 @@ final class ReplicationTransportFactory {
             DataDirectories data,
             DeferredReplicaLinks links,
             Network network,
+            ParentMemoryBudget heap,
             NodeMetrics metrics) {
-        var budgets = new EnumMap<ReplicationLane, MemoryBudget>(ReplicationLane.class);
-        long laneBytes = MemoryLimits.of(config).laneBytes();
-        for (var lane : ReplicationLane.values()) {
-            budgets.put(lane, new MemoryBudget(laneBytes));
-        }
+        var budgets = MemoryLimits.of(config).createLaneBudgets(heap);
         NodeGauges.registerLaneBudgets(metrics, budgets.values());
         var transport =
                 new ReplicationTransport(

@@ -197,9 +197,25 @@ public record MemoryLimits(long heapBytes, long unitBytes) {
         return Math.clamp(heapBytes / HEAP_BYTES_PER_CONNECTION, MIN_CONNECTIONS, MAX_CONNECTIONS);
     }
 
-    /// Returns the limit for batches from leaders, per replication lane.
-    public long laneBytes() {
-        return unitBytes / ReplicationLane.values().length;
+    /// Creates the budgets for batches from leaders. Call it once for each node.
+    ///
+    /// Replicas and stored schemas can together need more than `heap` can reserve, and the node can
+    /// refuse neither. These budgets then shrink by the shortfall, down to a quarter. Theirs is the
+    /// only fixed share that can shrink without refusing a client, because leaders wait for it.
+    public Map<ReplicationLane, MemoryBudget> createLaneBudgets(ParentMemoryBudget heap) {
+        var budgets = new EnumMap<ReplicationLane, MemoryBudget>(ReplicationLane.class);
+        for (var lane : ReplicationLane.values()) {
+            budgets.put(lane, new MemoryBudget(laneBytes(0)));
+        }
+        heap.setShortfallListener(
+                bytes -> budgets.values().forEach(budget -> budget.setLimit(laneBytes(bytes))));
+        return budgets;
+    }
+
+    /// A budget and its queue each give up half of the shortfall.
+    private long laneBytes(long shortfallBytes) {
+        return Math.max(unitBytes / 4, unitBytes - Math.ceilDiv(shortfallBytes, 2))
+                / ReplicationLane.values().length;
     }
 
     /// Returns the most that each use may take of the heap, in bytes.

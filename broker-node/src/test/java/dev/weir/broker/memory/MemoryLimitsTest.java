@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.broker.foundation.limits.ResourceUsageRegistry;
 import dev.weir.broker.foundation.limits.connection.ConnectionAdmission;
+import dev.weir.broker.foundation.limits.memory.HeapReservation;
 import dev.weir.broker.foundation.limits.memory.MemoryBudget;
 import dev.weir.broker.foundation.limits.memory.MemoryBudget.Admission;
 import dev.weir.broker.foundation.limits.memory.TopicMemory;
@@ -20,6 +21,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
 
 /// Tests that the shares and budgets of [MemoryLimits] fit the heap and the direct memory.
@@ -108,6 +110,49 @@ class MemoryLimitsTest {
                                         .tryAcquireWithinShare(16 << 10));
     }
 
+    @ParameterizedTest
+    @CsvSource({"56, 30", "56, 50", "227, 10", "455, 30", "455, 50"})
+    void fullRegistryBesideTheMostReplicasTakesItsShortfallFromReplication(
+            long heapMib, int percent) {
+        var limits = MemoryLimits.of(heapMib << 20, percent);
+        var node = limits.createBudgets(MESSAGE_BYTES, new ResourceUsageRegistry());
+        var lanes = limits.createLaneBudgets(node.heap()).values();
+        // The largest state and the smallest cache.
+        long schemaBytes = limits.heapBytes() / 16 + limits.heapBytes() / 128;
+
+        new HeapReservation(node.heap()).resize(schemaBytes);
+        node.onReplicaCount().accept(limits.maxReplicas());
+
+        long usedBytes =
+                schemaBytes
+                        + limits.replicaBytes(limits.maxReplicas())
+                        + node.heap().unreservedBytes()
+                        + lanes.stream().mapToLong(MemoryLimitsTest::fill).sum();
+        var shares = limits.heapShares();
+        assertThat(shares.get(Share.PARENT) + shares.get(Share.REPLICATION) - usedBytes)
+                .isBetween(0L, 5L * REQUEST_BYTES);
+    }
+
+    @Test
+    void replicationContinuesDuringAnyShortfallAndRegainsItsMemory() {
+        var limits = MemoryLimits.of(256 << 20, 30);
+        var heap = limits.createBudgets(MESSAGE_BYTES, new ResourceUsageRegistry()).heap();
+        var lane = limits.createLaneBudgets(heap).get(ReplicationLane.IN_SYNC);
+        long fullBytes = lane.limitBytes();
+        var isAdmitted = new AtomicBoolean();
+        assertThat(lane.tryAcquire(fullBytes)).isTrue();
+        assertThat(lane.acquire(fullBytes, () -> isAdmitted.set(true))).isEqualTo(Admission.QUEUED);
+
+        var reservation = new HeapReservation(heap);
+        reservation.resize(limits.heapBytes());
+        lane.release(fullBytes);
+
+        assertThat(lane.limitBytes()).isEqualTo(fullBytes / 4);
+        assertThat(isAdmitted).isTrue();
+        reservation.resize(0);
+        assertThat(lane.limitBytes()).isEqualTo(fullBytes);
+    }
+
     @Test
     void shareOfGroupsHoldsAllPartitionsWhenTheyAreFull() {
         long limitBytes = MemoryLimits.forGroups().forPartition(0).limitBytes();
@@ -156,9 +201,7 @@ class MemoryLimitsTest {
         var node = shares.createBudgets(MESSAGE_BYTES, new ResourceUsageRegistry());
         budgets.add(node.clients().produce());
         budgets.add(node.nodes().produce());
-        for (var _ : ReplicationLane.values()) {
-            budgets.add(new MemoryBudget(shares.laneBytes()));
-        }
+        budgets.addAll(shares.createLaneBudgets(node.heap()).values());
         return budgets;
     }
 

@@ -38,7 +38,7 @@ public final class FairShare {
     /// The amount that one owner holds.
     public record Holding(ResourceOwner owner, long amount) {}
 
-    private final long limit;
+    private long limit;
 
     /// The amounts by user or address.
     private final Map<ResourceOwner, Long> byOwner = new HashMap<>();
@@ -50,6 +50,11 @@ public final class FairShare {
 
     /// @param limit the amount that all owners together may hold; at least 1
     public FairShare(long limit) {
+        setLimit(limit);
+    }
+
+    /// Changes the limit, which must be at least 1. The owners keep what they hold.
+    public void setLimit(long limit) {
         if (limit <= 0) {
             throw new IllegalArgumentException("the limit must be positive, not " + limit);
         }

@@ -242,6 +242,14 @@ public final class MemoryBudget {
         return pool.limitBytes();
     }
 
+    /// Changes the limit for all owners. Held and waiting bytes are kept, and waiting requests are
+    /// admitted by the next release.
+    ///
+    /// @param limitBytes above 0
+    public void setLimit(long limitBytes) {
+        pool.setLimit(limitBytes);
+    }
+
     /// Returns who holds the memory, under the name `resource`.
     public ResourceUsage usage(String resource) {
         return ResourceUsage.of(resource, totals());

@@ -28,6 +28,10 @@ final class MemoryLedger {
         this.shares = new FairShare(limitBytes);
     }
 
+    void setLimit(long limitBytes) {
+        shares.setLimit(limitBytes);
+    }
+
     /// Returns whether the owner's share has space for the bytes.
     boolean admits(ResourceOwner owner, long bytes) {
         return shares.admits(owner, bytes);

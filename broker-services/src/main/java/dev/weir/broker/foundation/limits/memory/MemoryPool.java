@@ -54,7 +54,7 @@ final class MemoryPool {
     private static final Comparator<Claim> ORDER =
             Comparator.comparingLong(Claim::rank).thenComparingLong(Claim::sequence);
 
-    private final long limitBytes;
+    private volatile long limitBytes;
     private final @Nullable ParentMemoryBudget parent;
     private final boolean isLowPriority;
 
@@ -140,6 +140,12 @@ final class MemoryPool {
 
     long limitBytes() {
         return limitBytes;
+    }
+
+    synchronized void setLimit(long bytes) {
+        limitBytes = bytes;
+        held.setLimit(bytes);
+        resident.setLimit(bytes);
     }
 
     synchronized boolean tryAcquire(Demand demand) {

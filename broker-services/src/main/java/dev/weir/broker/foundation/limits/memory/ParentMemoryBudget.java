@@ -7,6 +7,8 @@ import dev.weir.common.limits.FairShare;
 import dev.weir.common.limits.ResourceOwner;
 import dev.weir.common.limits.ResourceUsage;
 
+import java.util.function.LongConsumer;
+
 /// Limits the total memory of several child [MemoryBudget]s, so that their individual limits can
 /// safely add up to more than the heap.
 ///
@@ -28,7 +30,7 @@ import dev.weir.common.limits.ResourceUsage;
 /// Memory used on behalf of other nodes and super users counts towards the total, but is limited
 /// only by the child budgets.
 ///
-/// Thread-safe. It calls no other component while it holds its lock.
+/// Thread-safe. While it holds its lock, it calls only the listener for the shortfall.
 public final class ParentMemoryBudget {
 
     /// The fractions of its own size that memory of low and of normal priority leaves unused.
@@ -68,17 +70,36 @@ public final class ParentMemoryBudget {
     @GuardedBy("this")
     private boolean isOverdraftAwaited;
 
+    @GuardedBy("this")
+    private LongConsumer shortfallListener = _ -> {};
+
     /// @param limitBytes the number of bytes that all children may hold at once; above 0
     public ParentMemoryBudget(long limitBytes) {
         this.limitBytes = limitBytes;
         this.ledger = new MemoryLedger(limitBytes);
     }
 
+    /// Sets the one listener for the *shortfall*: the bytes by which the reservations exceed their
+    /// limit, or 0. It is called now and after each change, and must not use a child budget.
+    public synchronized void setShortfallListener(LongConsumer listener) {
+        shortfallListener = listener;
+        listener.accept(shortfallBytes());
+    }
+
+    @GuardedBy("this")
+    private long shortfallBytes() {
+        return Math.max(0, -reservableBytes());
+    }
+
     /// Changes the part of the limit that is withheld for [HeapReservation]s.
     synchronized void reserve(long changeBytes) {
+        long previousBytes = shortfallBytes();
         requestedBytes += changeBytes;
-        wantedBytes = requestedBytes + Math.min(0, reservableBytes());
+        wantedBytes = requestedBytes - shortfallBytes();
         adjustReservation();
+        if (shortfallBytes() != previousBytes) {
+            shortfallListener.accept(shortfallBytes());
+        }
     }
 
     synchronized boolean tryReserve(long changeBytes) {
