@@ -83,7 +83,7 @@ final class AuthenticationInterceptor implements ServerInterceptor {
                                         CallerInterceptor.PROTOCOL,
                                         connection.get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR),
                                         connection.get(Grpc.TRANSPORT_ATTR_SSL_SESSION),
-                                        slot::isOpen);
+                                        () -> slot.isOpen() || slot.isDisplaced());
                         return connection.toBuilder()
                                 .set(CONNECTION, authentication.connect(client))
                                 .build();
@@ -122,6 +122,7 @@ final class AuthenticationInterceptor implements ServerInterceptor {
         var _ =
                 result.thenAcceptAsync(
                         done -> {
+                            ConnectionSlot.of(channel(call)).onLoginChecked(done);
                             if (PartialRequestLimiter.endLoginWait()) {
                                 deferred.start(() -> start(done, call, headers, next));
                             }

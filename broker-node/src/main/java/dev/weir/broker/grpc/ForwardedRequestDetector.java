@@ -4,15 +4,17 @@ package dev.weir.broker.grpc;
 import dev.weir.broker.foundation.limits.connection.ConnectionSlot;
 import dev.weir.broker.foundation.security.ClientAddress;
 
+import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandlerContext;
+import io.netty.handler.codec.http2.Http2ConnectionAdapter;
 import io.netty.handler.codec.http2.Http2ConnectionHandler;
 import io.netty.handler.codec.http2.Http2Exception;
 import io.netty.handler.codec.http2.Http2FrameListenerDecorator;
 import io.netty.handler.codec.http2.Http2Headers;
 import io.netty.util.AsciiString;
 
-/// Tells the slot of a pending HTTP/2 connection that its requests have `X-Forwarded-For`. It
-/// inspects frames, because an invalid request reaches no handler.
+/// Tells the slot of a pending HTTP/2 connection that its requests have `X-Forwarded-For`, and when
+/// it has been sent a GOAWAY. It inspects frames, because an invalid request reaches no handler.
 ///
 /// Not thread-safe: confined to the connection's event loop.
 final class ForwardedRequestDetector extends Http2FrameListenerDecorator {
@@ -30,6 +32,15 @@ final class ForwardedRequestDetector extends Http2FrameListenerDecorator {
     /// Starts watching a connection. Call it after adding the frame listeners that serve requests.
     static void install(Http2ConnectionHandler http2, ConnectionSlot slot) {
         http2.decoder().frameListener(new ForwardedRequestDetector(http2, slot));
+        http2.connection()
+                .addListener(
+                        new Http2ConnectionAdapter() {
+                            @Override
+                            public void onGoAwaySent(
+                                    int lastStreamId, long code, ByteBuf debugData) {
+                                slot.markDraining();
+                            }
+                        });
     }
 
     /// Netty's decoder calls only this overload.

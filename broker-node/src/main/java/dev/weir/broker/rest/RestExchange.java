@@ -121,21 +121,25 @@ final class RestExchange {
         if (notReady.isPresent()) {
             throw new ApiException(notReady.get());
         }
+        var slot = ConnectionSlot.of(channel);
         var authenticator = channel.attr(AUTHENTICATOR).get();
         if (authenticator == null) {
+            var isOpen = transport.isOpen();
             var client =
                     ClientInfo.of(
                             PROTOCOL,
                             ClientAddress.of(channel),
                             transport.session(),
-                            transport.isOpen());
+                            () -> isOpen.getAsBoolean() || slot.isDisplaced());
             authenticator = node.authentication().connect(client);
             channel.attr(AUTHENTICATOR).set(authenticator);
         }
-        return transport.awaitLogin(
+        var login =
                 authenticator.authenticate(
                         headers.get(HttpHeaderNames.AUTHORIZATION),
-                        () -> HttpProtocol.forwardedClient(request)));
+                        () -> HttpProtocol.forwardedClient(request));
+        var _ = login.thenAccept(slot::onLoginChecked);
+        return transport.awaitLogin(login);
     }
 
     private RequestContext admit(LoginResult result) {

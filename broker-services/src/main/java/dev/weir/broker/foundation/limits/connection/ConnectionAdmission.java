@@ -108,6 +108,7 @@ public final class ConnectionAdmission {
         this.exemptions =
                 new ProxyExemptions<>(
                         Math.max(MIN_EXEMPTIONS, maxPending / PENDING_PER_EXEMPTION),
+                        ConnectionSlot::isDraining,
                         ConnectionSlot::evict);
         this.admitted = new FairShare(maxConnections);
     }

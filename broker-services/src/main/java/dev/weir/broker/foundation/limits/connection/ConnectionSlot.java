@@ -7,6 +7,7 @@ import dev.weir.broker.foundation.metrics.RefusalCause;
 import dev.weir.broker.foundation.security.ClientAddress;
 import dev.weir.broker.foundation.security.Principal;
 import dev.weir.broker.foundation.security.RequestContext;
+import dev.weir.broker.foundation.security.authn.LoginResult;
 import dev.weir.common.limits.ResourceOwner;
 
 import io.netty.channel.Channel;
@@ -64,6 +65,8 @@ public final class ConnectionSlot {
     private volatile boolean isShared;
     private volatile boolean isForwarded;
     private volatile boolean isExempt;
+    private volatile boolean isDraining;
+    private volatile boolean isDisplaced;
     private volatile Runnable onDeadline = () -> {};
 
     @GuardedBy("this")
@@ -131,6 +134,28 @@ public final class ConnectionSlot {
     /// Records that the peer claims to be an HTTP proxy, by sending `X-Forwarded-For`.
     public void markForwarded() {
         isForwarded = true;
+    }
+
+    /// Records that the peer has been sent a GOAWAY.
+    public void markDraining() {
+        isDraining = true;
+    }
+
+    boolean isDraining() {
+        return isDraining;
+    }
+
+    /// Returns whether the connection was closed for a newer one while it was exempt. Credentials
+    /// that it has delivered must still be checked, and reported to [#onLoginChecked].
+    public boolean isDisplaced() {
+        return isDisplaced;
+    }
+
+    /// Makes a proxy [known][ProxyExemptions] after a valid login, even if the request has ended.
+    public void onLoginChecked(LoginResult result) {
+        if (isForwarded && !isAdmitted() && result instanceof LoginResult.Login) {
+            admission.exemptions().onForwardedLogin(network);
+        }
     }
 
     /// Returns whether a pending connection may exceed the limits on its traffic; see
@@ -259,6 +284,9 @@ public final class ConnectionSlot {
                             if (state == State.PENDING) {
                                 admission.recordRefusal(
                                         RefusalCause.UNAUTHENTICATED_LIMIT, channel);
+                            }
+                            if (isExempt) {
+                                isDisplaced = true;
                             }
                             closeUnlessAdmitted();
                         });

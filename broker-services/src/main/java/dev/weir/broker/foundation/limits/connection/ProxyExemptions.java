@@ -7,11 +7,14 @@ import dev.weir.common.limits.FairShare;
 import dev.weir.common.limits.ResourceOwner;
 
 import java.net.InetAddress;
+import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.SequencedMap;
 import java.util.SequencedSet;
+import java.util.function.BiPredicate;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 
 /// Exempts a few pending HTTP/2 connections of proxies from the limits on their traffic.
 ///
@@ -22,6 +25,12 @@ import java.util.function.Consumer;
 /// be a proxy, so an unknown address gets one exemption, which suffices for its first login. Only a
 /// few unknown addresses are exempt at once, and a further one displaces the oldest. One address
 /// can therefore neither keep a proxy from an exemption nor, while there is space, displace it.
+/// Many addresses can, so a login on a displaced connection still makes its proxy known.
+///
+/// A *draining* connection has been sent a GOAWAY, and gets no further logins. One client can cause
+/// that with resets, and keep the connection open with a call. An address at its limit therefore
+/// displaces its own oldest draining connection. Any user can make an address known, so a known
+/// proxy otherwise displaces a connection of an address that has at least two more.
 ///
 /// Thread-safe.
 ///
@@ -41,14 +50,20 @@ final class ProxyExemptions<C> {
     @GuardedBy("this")
     private final SequencedMap<InetAddress, C> unknown = new LinkedHashMap<>();
 
+    /// All exempt connections that have not been displaced, the oldest first.
+    @GuardedBy("this")
+    private final SequencedMap<C, InetAddress> holders = new LinkedHashMap<>();
+
     private final int maxUnknown;
+    private final Predicate<C> isDraining;
     private final Consumer<C> evict;
 
     /// @param evict starts to close a displaced connection, which counts until its [#release]; must
     ///   not block
-    ProxyExemptions(int maxConnections, Consumer<C> evict) {
+    ProxyExemptions(int maxConnections, Predicate<C> isDraining, Consumer<C> evict) {
         this.exempt = new FairShare(maxConnections);
         this.maxUnknown = Math.max(2, maxConnections / 4);
+        this.isDraining = isDraining;
         this.evict = evict;
     }
 
@@ -62,30 +77,68 @@ final class ProxyExemptions<C> {
     synchronized boolean tryAcquire(InetAddress network, C connection) {
         boolean fits = exempt.admits(ownerOf(network), 1);
         boolean isGranted =
-                proxies.contains(network) ? fits : tryAddUnknown(network, connection, fits);
+                proxies.contains(network)
+                        ? fits || tryDisplaceDraining(network) || tryDisplaceLarger(network)
+                        : tryAddUnknown(network, connection, fits);
         if (isGranted) {
             exempt.add(ownerOf(network), 1);
+            holders.put(connection, network);
         }
         return isGranted;
     }
 
     @GuardedBy("this")
     private boolean tryAddUnknown(InetAddress network, C connection, boolean fits) {
-        if (exempt.usedBy(ownerOf(network)) > 0) {
+        if (exempt.usedBy(ownerOf(network)) > 0 && !tryDisplaceDraining(network)) {
             return false;
         }
         if (!fits || unknown.size() == maxUnknown) {
-            var oldest = unknown.pollFirstEntry();
-            if (oldest == null) {
+            // Without one to displace, it takes the exemption that FairShare leaves free.
+            var oldest = unknown.firstEntry();
+            if (oldest != null) {
+                displace(oldest.getKey(), oldest.getValue());
+            } else if (holders.size() >= exempt.limit()) {
                 return false;
             }
-            evict.accept(oldest.getValue());
         }
         unknown.put(network, connection);
         return true;
     }
 
+    @GuardedBy("this")
+    private boolean tryDisplaceDraining(InetAddress network) {
+        return tryDisplaceOldest(
+                (address, holder) -> address.equals(network) && isDraining.test(holder));
+    }
+
+    @GuardedBy("this")
+    private boolean tryDisplaceLarger(InetAddress network) {
+        var addresses = holders.values();
+        int own = Collections.frequency(addresses, network);
+        return tryDisplaceOldest(
+                (address, _) -> Collections.frequency(addresses, address) > own + 1);
+    }
+
+    @GuardedBy("this")
+    private boolean tryDisplaceOldest(BiPredicate<InetAddress, C> isEligible) {
+        for (var holder : holders.entrySet()) {
+            if (isEligible.test(holder.getValue(), holder.getKey())) {
+                displace(holder.getValue(), holder.getKey());
+                return true;
+            }
+        }
+        return false;
+    }
+
+    @GuardedBy("this")
+    private void displace(InetAddress network, C connection) {
+        holders.remove(connection);
+        unknown.remove(network, connection);
+        evict.accept(connection);
+    }
+
     synchronized void release(InetAddress network, C connection) {
+        holders.remove(connection);
         unknown.remove(network, connection);
         exempt.add(ownerOf(network), -1);
     }

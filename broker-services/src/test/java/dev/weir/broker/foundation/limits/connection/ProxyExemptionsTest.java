@@ -17,7 +17,8 @@ class ProxyExemptionsTest {
     private static final InetAddress OTHER_FORGER = InetAddress.ofLiteral("10.0.0.67");
 
     private final List<String> evicted = new ArrayList<>();
-    private final ProxyExemptions<String> exemptions = new ProxyExemptions<>(4, evicted::add);
+    private final ProxyExemptions<String> exemptions =
+            new ProxyExemptions<>(4, name -> name.startsWith("draining"), evicted::add);
 
     @Test
     void oneAddressNeitherBlocksNorDisplacesAnUnknownProxy() {
@@ -49,6 +50,45 @@ class ProxyExemptionsTest {
         exemptions.release(PROXY, "first");
         assertThat(exemptions.tryAcquire(PROXY, "second")).isTrue();
         assertThat(evicted).isEmpty();
+    }
+
+    @Test
+    void addressAtItsLimitDisplacesOnlyItsOwnDrainingConnection() {
+        assertThat(exemptions.tryAcquire(FORGER, "draining elsewhere")).isTrue();
+        assertThat(exemptions.tryAcquire(PROXY, "draining")).isTrue();
+
+        assertThat(exemptions.tryAcquire(PROXY, "second")).isTrue();
+        assertThat(exemptions.tryAcquire(PROXY, "third")).isFalse();
+        assertThat(evicted).containsExactly("draining");
+    }
+
+    @Test
+    void forgerWithALoginCannotHoldAllExemptions() {
+        exemptions.onForwardedLogin(FORGER);
+        for (var connection : List.of("first", "second", "third")) {
+            assertThat(exemptions.tryAcquire(FORGER, connection)).isTrue();
+        }
+        assertThat(exemptions.tryAcquire(PROXY, "unknown")).isTrue();
+        exemptions.release(PROXY, "unknown");
+
+        exemptions.onForwardedLogin(PROXY);
+        assertThat(exemptions.tryAcquire(PROXY, "known")).isTrue();
+        exemptions.release(FORGER, "first");
+        assertThat(exemptions.tryAcquire(FORGER, "fourth")).isFalse();
+        assertThat(evicted).containsExactly("first");
+    }
+
+    @Test
+    void replacedConnectionsDoNotRaiseTheLimit() {
+        for (int i = 1; i <= 4; i++) {
+            var address = InetAddress.ofLiteral("10.0.1." + i);
+            assertThat(exemptions.tryAcquire(address, "draining " + i)).isTrue();
+            exemptions.onForwardedLogin(address);
+            assertThat(exemptions.tryAcquire(address, "new " + i)).isTrue();
+            exemptions.release(address, "draining " + i);
+        }
+
+        assertThat(exemptions.tryAcquire(FORGER, "fifth")).isFalse();
     }
 
     private void exemptForgers() {
