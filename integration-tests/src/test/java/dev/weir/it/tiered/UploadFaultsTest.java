@@ -254,19 +254,9 @@ class UploadFaultsTest {
             node.restart(() -> copy(metadata, directory.resolve("snapshot")));
             upload(tiered, "a");
             upload(tiered, "b");
-            var file =
-                    Files.write(
-                            directory.resolve("weir.properties"),
-                            List.of("node.id=1", "data.dir=" + node.config().dataDir()));
             node.restart(
                     () -> {
-                        assertThat(metadata.toFile().renameTo(directory.resolve("lost").toFile()))
-                                .isTrue();
-                        copy(directory.resolve("snapshot"), metadata);
-                        CliRunResult.of(
-                                        "recover-quorum --after-rollback --execute --config "
-                                                + file)
-                                .succeeded();
+                        recoverFromSnapshot(metadata, node.config().dataDir());
                         assertThat(bucket.renameTo(hidden)).isTrue();
                     });
 
@@ -277,6 +267,37 @@ class UploadFaultsTest {
                 assertThat(TieredCluster.poll(consumer, 3)).containsExactly("a", "b", "c");
             }
             tiered.awaitOnlyRemote(TOPIC, 0, 3);
+        }
+    }
+
+    @Test
+    void consumersWaitWhileAQuorumRecoveryHasLostTheTopicsTiering() throws Exception {
+        try (var tiered = TieredCluster.onDirectory(directory, 1)) {
+            var node = tiered.cluster.member(1);
+            var metadata = node.config().metadataDir();
+            var topic = new ConfigResource.Topic(TOPIC);
+            tiered.cluster.createTopic(TOPIC, 1, Map.of());
+            node.restart(() -> copy(metadata, directory.resolve("snapshot")));
+            tiered.client.admin().alterConfigs(topic, TieredCluster.TIERED, List.of());
+            upload(tiered, "a");
+            upload(tiered, "b");
+            node.restart(() -> recoverFromSnapshot(metadata, node.config().dataDir()));
+
+            tiered.produce(TOPIC, List.of("c"));
+            var partitions = List.of(new TopicPartition(TOPIC, 0));
+            try (var atZero = tiered.consumer(partitions, Map.of());
+                    var atEarliest = tiered.consumer(partitions, Map.of())) {
+                atEarliest.seekToBeginning(partitions);
+                assertThat(atZero.poll(Duration.ofSeconds(1))).isEmpty();
+                assertThat(awaitProblem(tiered, HealthCode.REMOTE_LOG_CONFLICT))
+                        .contains("is not tiered");
+                assertThat(atZero.poll(Duration.ofSeconds(1))).isEmpty();
+                assertThat(atEarliest.poll(Duration.ofSeconds(1))).isEmpty();
+
+                tiered.client.admin().alterConfigs(topic, TieredCluster.TIERED, List.of());
+                assertThat(TieredCluster.poll(atZero, 3)).containsExactly("a", "b", "c");
+                assertThat(TieredCluster.poll(atEarliest, 3)).containsExactly("a", "b", "c");
+            }
         }
     }
 
@@ -373,6 +394,19 @@ class UploadFaultsTest {
         tiered.client
                 .admin()
                 .alterConfigs(new ConfigResource.Topic(TOPIC), TieredCluster.TIERED, List.of());
+    }
+
+    /// Rolls back the metadata of a stopped node, and recovers the quorum.
+    private void recoverFromSnapshot(Path metadata, Path data) {
+        var file = directory.resolve("weir.properties");
+        try {
+            Files.write(file, List.of("node.id=1", "data.dir=" + data));
+            Files.move(metadata, directory.resolve("lost"));
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+        copy(directory.resolve("snapshot"), metadata);
+        CliRunResult.of("recover-quorum --after-rollback --execute --config " + file).succeeded();
     }
 
     private static void upload(TieredCluster tiered, String value) throws Exception {

@@ -442,8 +442,9 @@ final class PartitionReader {
     }
 
     private String describeDoubt() {
-        return "the leader has not yet checked whether the object store has offsets below "
-                + log.logStartOffset();
+        return "the leader cannot yet rule out that the object store has offsets below "
+                + log.logStartOffset()
+                + "; if this persists, run 'weir cluster health'";
     }
 
     /// Returns the start offset for a successful result. Share groups drop the records below it.

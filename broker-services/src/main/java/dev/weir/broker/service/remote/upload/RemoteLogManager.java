@@ -30,6 +30,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -121,6 +122,11 @@ final class RemoteLogManager implements ImageListener {
         return entry != null
                 && entry.partition().leaderEpoch() == leaderEpoch
                 && entry.partition().isStartOffsetKnown();
+    }
+
+    /// See [LostTieringCheck#isRuledOut].
+    boolean isLostTieringRuledOut(ClusterImage image, UUID topicId) {
+        return lostTiering.isRuledOut(image, topicId);
     }
 
     List<NodeProblem> problems() {

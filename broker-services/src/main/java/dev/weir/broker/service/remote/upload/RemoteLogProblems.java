@@ -93,7 +93,7 @@ final class RemoteLogProblems {
         return new NodeProblem(
                 HealthCode.REMOTE_LOG_CONFLICT,
                 Severity.BROKEN,
-                "topic %s%s has uploaded records, but is not tiered since a quorum recovery, so they appear to have expired"
+                "topic %s%s has uploaded records, but is not tiered since a quorum recovery, so their consumers wait"
                         .formatted(topic, otherTopics > 0 ? " (and " + otherTopics + " more)" : ""),
                 "Set the topic's former retention, and run 'weir topic alter %s --config remote.storage.enable=true'. To give up those records instead, delete the objects below %s."
                         .formatted(topic, prefix));
@@ -105,7 +105,9 @@ final class RemoteLogProblems {
                 HealthCode.REMOTE_CLEANUP_STUCK,
                 Severity.DEGRADED,
                 "cannot look for uploads that a quorum recovery has lost: " + reason,
-                "Check the object store, and that the node may list objects.");
+                "Check the object store, and that the node may list objects. Until then, or until"
+                    + " the recovery is acknowledged, reads below the local logs and lookups of the"
+                    + " earliest offset wait.");
     }
 
     private static Optional<String> describe(

@@ -84,8 +84,12 @@ public final class RemoteLogService implements ImageListener, AutoCloseable {
             return true;
         }
         var current = manager;
-        return (current != null && current.isStartOffsetKnown(id, leaderEpoch))
-                || !TopicTieringConfig.isEnabled(node.metadata().image().configs(), id.topicId());
+        var image = node.metadata().image();
+        if (TopicTieringConfig.isEnabled(image.configs(), id.topicId())) {
+            return current != null && current.isStartOffsetKnown(id, leaderEpoch);
+        }
+        return !LostTieringCheck.appliesTo(image, id.topicId())
+                || (current != null && current.isLostTieringRuledOut(image, id.topicId()));
     }
 
     /// Returns the totals of the tiered partitions that this node leads.

@@ -15,6 +15,7 @@ import dev.weir.common.config.ConfigScope;
 import dev.weir.metadata.controller.core.CommandOutcome;
 import dev.weir.metadata.controller.core.ControllerCommand;
 import dev.weir.metadata.image.ClusterImage;
+import dev.weir.metadata.image.RecoveryAcknowledgement;
 import dev.weir.metadata.image.RecoveryEpoch;
 import dev.weir.metadata.record.ConfigSet;
 import dev.weir.metadata.record.PartitionCreated;
@@ -45,6 +46,7 @@ import java.util.concurrent.atomic.AtomicLong;
 class LostTieringCheckTest {
 
     private static final UUID ID = new UUID(1, 1);
+    private static final UUID OTHER = new UUID(1, 2);
 
     private final RemoteStorage storage = new RemoteStorage(true);
     private volatile ClusterImage current = ClusterImage.EMPTY;
@@ -63,6 +65,9 @@ class LostTieringCheckTest {
                 await("the finding").until(() -> check.check(0), Optional::isPresent).orElseThrow();
         assertThat(problem.toString())
                 .contains("weir topic alter orders --config remote.storage.enable=true");
+        current = current.with(List.of(RecoveryAcknowledgement.toRecord(1)));
+        assertThat(check.isRuledOut(current, ID)).isFalse();
+        assertThat(check.isRuledOut(current, OTHER)).isTrue();
 
         current =
                 current.with(
@@ -80,7 +85,9 @@ class LostTieringCheckTest {
         var check = start(RecoveryEpoch.nextFirstOffset(0));
         current = current.with(List.of(new RemoteLogChanged(ID, 0, RemoteLogState.empty(3))));
 
+        assertThat(check.isRuledOut(current, ID)).isFalse();
         await("the search").until(() -> check.check(0).isEmpty() && !check.isPending());
+        assertThat(check.isRuledOut(current, ID)).isTrue();
     }
 
     @Test
@@ -93,6 +100,24 @@ class LostTieringCheckTest {
                 await("the finding")
                         .until(() -> check.check(nowMs.addAndGet(600_000)), Optional::isPresent);
         assertThat(problem.toString()).contains("cannot look for uploads");
+        assertThat(check.isRuledOut(current, ID)).isFalse();
+
+        current = current.with(List.of(RecoveryAcknowledgement.toRecord(1)));
+        assertThat(check.isRuledOut(current, ID)).isTrue();
+    }
+
+    @Test
+    void doesNotApplyToInternalTopics() {
+        start(RecoveryEpoch.nextFirstOffset(0));
+        var state = PartitionState.builder(List.of(1), List.of(ID)).isr(List.of(1)).build();
+        current =
+                current.with(
+                        List.of(
+                                new TopicCreated(OTHER, "__consumer_offsets"),
+                                new PartitionCreated(OTHER, 0, state)));
+
+        assertThat(LostTieringCheck.appliesTo(current, ID)).isTrue();
+        assertThat(LostTieringCheck.appliesTo(current, OTHER)).isFalse();
     }
 
     @Test
@@ -101,6 +126,7 @@ class LostTieringCheckTest {
 
         assertThat(check.check(0)).isEmpty();
         assertThat(check.isPending()).isFalse();
+        assertThat(LostTieringCheck.appliesTo(current, ID)).isFalse();
     }
 
     private LostTieringCheck start(long offset) {
