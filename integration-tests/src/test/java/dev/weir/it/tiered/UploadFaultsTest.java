@@ -323,7 +323,38 @@ class UploadFaultsTest {
             tiered.cluster.deleteTopic(TOPIC);
             assertThat(awaitProblem(tiered, HealthCode.REMOTE_CLEANUP_STUCK))
                     .contains("heartbeat/");
-            assertThat(keys(store, "")).isEqualTo(before);
+            assertThat(keys(store, ""))
+                    .filteredOn(key -> !key.equals(HeartbeatObject.conflictKey(formationId)))
+                    .isEqualTo(before);
+        }
+    }
+
+    @Test
+    void conflictMarkerStopsDeletionsButNotUploads() throws Exception {
+        try (var tiered = TieredCluster.onDirectory(directory, 1)) {
+            tiered.createTopic(TOPIC, 1);
+            upload(tiered, "a");
+            var store = new StoreLocation.Directory(directory.resolve("bucket")).open();
+            var formationId = UUID.fromString(store.listDirectories("").getFirst());
+            var marker = HeartbeatObject.conflictKey(formationId);
+            store.put(
+                    marker,
+                    new HeartbeatObject(new TimelinePosition(formationId, UUID.randomUUID(), 1), 0)
+                            .encode());
+            var before = keys(store, "");
+            tiered.cluster.member(1).restart();
+
+            upload(tiered, "b");
+            assertThat(awaitProblem(tiered, HealthCode.REMOTE_CLEANUP_STUCK))
+                    .contains("orders-0", marker);
+            tiered.configure(Map.of("remote.log.delete.delay.ms", "0"));
+            tiered.cluster.deleteTopic(TOPIC);
+            await("a refused purge")
+                    .until(
+                            () ->
+                                    awaitProblem(tiered, HealthCode.REMOTE_CLEANUP_STUCK)
+                                            .contains("formerly tiered"));
+            assertThat(keys(store, "")).containsAll(before);
         }
     }
 

@@ -6,7 +6,7 @@ import dev.weir.common.timeline.TimelinePosition;
 import java.nio.ByteBuffer;
 import java.util.UUID;
 
-/// Shows that a cluster is running. It is the only object that is ever replaced.
+/// Shows that a cluster is running. No other kind of object is ever replaced.
 ///
 /// @param position the end of the writer's metadata
 /// @param writtenMs the writer's wall-clock time
@@ -22,6 +22,12 @@ public record HeartbeatObject(TimelinePosition position, long writtenMs) {
 
     public static String key(UUID formationId) {
         return PREFIX + formationId;
+    }
+
+    /// Returns the key of the conflict marker, which is the heartbeat of a cluster that has found
+    /// another cluster's at [#key].
+    public static String conflictKey(UUID formationId) {
+        return key(formationId) + ".conflict";
     }
 
     public byte[] encode() {

@@ -22,6 +22,10 @@ import java.util.function.Supplier;
 /// cluster's metadata lacks its position, or if it keeps changing on a timeline that has ended
 /// here.
 ///
+/// A copy that starts while the original is stopped takes over the heartbeat, and nothing shows
+/// which of them is the original. The cluster without the heartbeat therefore writes a conflict
+/// marker, which keeps the other one from deleting objects until an operator removes it.
+///
 /// Thread-safe; blocks on the store, and throws its exceptions.
 public final class ClusterHeartbeat {
 
@@ -63,8 +67,11 @@ public final class ClusterHeartbeat {
     /// @param changedMs the monotonic time from which it expires
     private record Seen(HeartbeatObject heartbeat, int changes, long changedMs) {}
 
+    private record MarkerRead(Optional<HeartbeatObject> marker, long readMs) {}
+
     private final ObjectStore store;
     private final Supplier<NodeView> views;
+    private volatile MarkerRead lastMarker = new MarkerRead(Optional.empty(), Long.MIN_VALUE);
 
     @GuardedBy("this")
     private @Nullable Seen seen;
@@ -80,12 +87,17 @@ public final class ClusterHeartbeat {
         this.views = views;
     }
 
-    /// Reads the heartbeat. The controller's node then replaces it, unless it is another cluster's.
+    /// Reads the heartbeat. The controller's node then replaces it, or writes the conflict marker
+    /// if it is another cluster's.
     public void poll(boolean isController) {
         var node = views.get();
         read(node);
-        if (countPoll(isController) > POLLS_BEFORE_WRITING && judge(views.get()).isEmpty()) {
-            store.put(key(node), new HeartbeatObject(node.position(), node.wallMs()).encode());
+        int polls = countPoll(isController);
+        var own = new HeartbeatObject(node.position(), node.wallMs());
+        if (isController && judge(views.get()).isPresent()) {
+            store.put(HeartbeatObject.conflictKey(node.position().formationId()), own.encode());
+        } else if (polls > POLLS_BEFORE_WRITING) {
+            store.put(key(node), own.encode());
         }
     }
 
@@ -99,6 +111,30 @@ public final class ClusterHeartbeat {
         return judge(views.get());
     }
 
+    /// Returns why this node must not delete any object, or empty if it may. Reads the conflict
+    /// marker at most once per [#INTERVAL_MS].
+    public Optional<String> findConflictMarker() {
+        var node = views.get();
+        var key = HeartbeatObject.conflictKey(node.position().formationId());
+        var last = lastMarker;
+        if (last.readMs() <= node.nowMs() - INTERVAL_MS) {
+            last = new MarkerRead(get(node, key), node.nowMs());
+            lastMarker = last;
+        }
+        return last.marker()
+                .filter(marker -> isForeign(marker, node))
+                .map(_ -> "another cluster has written " + key + ", and may need the objects");
+    }
+
+    /// A cluster writes a marker after its own rollback too. One from an ancestor of this metadata
+    /// therefore counts only while its writer may still be running on a timeline that has ended.
+    private static boolean isForeign(HeartbeatObject marker, NodeView node) {
+        var relation = node.timelines().relationTo(marker.position(), node.offset());
+        return relation == TimelineRelation.DIVERGED
+                || relation == TimelineRelation.BEHIND
+                || (!node.isOnTimelineOf(marker) && node.wallMs() - marker.writtenMs() < EXPIRY_MS);
+    }
+
     private synchronized int countPoll(boolean isController) {
         controllerPolls = isController ? controllerPolls + 1 : 0;
         return controllerPolls;
@@ -109,15 +145,15 @@ public final class ClusterHeartbeat {
     }
 
     private void read(NodeView node) {
+        onRead(node, get(node, key(node)).orElse(null));
+    }
+
+    private Optional<HeartbeatObject> get(NodeView node, String key) {
         UUID formationId = node.position().formationId();
-        onRead(
-                node,
-                PartitionObjects.ifIntact(
-                                () ->
-                                        HeartbeatObject.decode(
-                                                formationId,
-                                                store.get(key(node), HeartbeatObject.MAX_BYTES)))
-                        .orElse(null));
+        return PartitionObjects.ifIntact(
+                () ->
+                        HeartbeatObject.decode(
+                                formationId, store.get(key, HeartbeatObject.MAX_BYTES)));
     }
 
     private synchronized void onRead(NodeView node, @Nullable HeartbeatObject heartbeat) {

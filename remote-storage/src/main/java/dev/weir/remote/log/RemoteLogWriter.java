@@ -105,18 +105,20 @@ public final class RemoteLogWriter {
     ///
     /// @return the error, if the store or the local log failed. Other exceptions are thrown.
     public Optional<String> runNextJob(RemoteLogFacts facts, ObjectStore store, LocalLog log) {
-        return runNextJob(facts, store, log, Optional::empty);
+        return runNextJob(facts, store, log, Optional::empty, Optional::empty);
     }
 
     /// Like [#runNextJob(RemoteLogFacts, ObjectStore, LocalLog)], but has a conflict in place of
     /// the job while another cluster uses the objects.
     ///
     /// @param otherCluster see [ClusterHeartbeat#findOtherCluster]
+    /// @param conflictMarker fails the jobs that delete; see [ClusterHeartbeat#findConflictMarker]
     public Optional<String> runNextJob(
             RemoteLogFacts facts,
             ObjectStore store,
             LocalLog log,
-            Supplier<Optional<String>> otherCluster) {
+            Supplier<Optional<String>> otherCluster,
+            Supplier<Optional<String>> conflictMarker) {
         var job = query(state -> state.nextJob(facts)).orElse(null);
         if (job == null) {
             return Optional.empty();
@@ -128,6 +130,10 @@ public final class RemoteLogWriter {
             if (conflict.isPresent()) {
                 report(state -> state.onVerdict(conflict.get()));
             } else {
+                var marker = job.isCleanup() ? conflictMarker.get() : Optional.<String>empty();
+                if (marker.isPresent()) {
+                    throw new JobException(marker.get());
+                }
                 switch (job) {
                     case VERIFY -> verify(facts, objects, log, committed(facts, objects));
                     case UPDATE -> update(facts, objects, log);

@@ -4,6 +4,7 @@ package dev.weir.remote.log;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.common.timeline.TimelineHistory;
+import dev.weir.remote.format.HeartbeatObject;
 import dev.weir.remote.store.InMemoryObjectStore;
 
 import org.junit.jupiter.api.Test;
@@ -27,6 +28,11 @@ class ClusterHeartbeatTest {
             new ClusterHeartbeat(
                     store, () -> new ClusterHeartbeat.NodeView(SECOND, 20, nowMs, nowMs));
 
+    private ClusterHeartbeat onTimeline(TimelineHistory timelines) {
+        return new ClusterHeartbeat(
+                store, () -> new ClusterHeartbeat.NodeView(timelines, 30, nowMs, nowMs));
+    }
+
     private void run(int minutes, ClusterHeartbeat... controllers) {
         for (int i = 0; i < minutes; i++) {
             nowMs += ClusterHeartbeat.INTERVAL_MS;
@@ -37,7 +43,7 @@ class ClusterHeartbeatTest {
     }
 
     @Test
-    void copyStopsAtOnceAndNeverStopsTheOriginal() {
+    void copyStopsAtOnceAndNeverStopsTheOriginalsUploads() {
         originalOffset = 11;
         run(10, original);
         assertThat(branch.findOtherCluster()).isPresent();
@@ -57,6 +63,43 @@ class ClusterHeartbeatTest {
         assertThat(branch.findOtherCluster()).isPresent();
         run(10, original, branch);
         assertThat(original.findOtherCluster()).isEmpty();
+    }
+
+    @Test
+    void restartedOriginalStopsTheDeletionsOfACopyUntilTheMarkerIsRemoved() {
+        run(10, original);
+        run(60, branch);
+        assertThat(branch.findConflictMarker()).isEmpty();
+
+        var restarted = onTimeline(FIRST.branch(new UUID(3, 3), 10));
+        run(1, restarted, branch);
+        assertThat(restarted.findOtherCluster()).isPresent();
+        assertThat(branch.findConflictMarker()).isPresent();
+        run(48 * 60, branch);
+        assertThat(branch.findConflictMarker()).isPresent();
+
+        store.delete(HeartbeatObject.conflictKey(FIRST.formationId().orElseThrow()));
+        run(1, branch);
+        assertThat(branch.findConflictMarker()).isEmpty();
+    }
+
+    @Test
+    void resumedOriginalWithUnchangedMetadataStopsTheDeletionsOfACopy() {
+        run(10, original);
+        run(60, branch);
+        run(30, original, branch);
+        assertThat(branch.findConflictMarker()).isPresent();
+    }
+
+    @Test
+    void rolledBackClusterIgnoresItsOwnMarker() {
+        originalOffset = 11;
+        run(10, original);
+        run(10, branch);
+        assertThat(store.objects()).hasSize(2);
+        assertThat(branch.findConflictMarker()).isEmpty();
+        run(10, branch);
+        assertThat(onTimeline(SECOND.branch(new UUID(3, 3), 20)).findConflictMarker()).isEmpty();
     }
 
     @Test

@@ -18,6 +18,7 @@ import org.junit.jupiter.api.Test;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -102,6 +103,22 @@ class RemoteLogWriterTest {
         assertThat(partition.store.objects()).containsKey(replaced);
         partition.advance(1);
         assertThat(partition.store.objects()).doesNotContainKey(replaced);
+    }
+
+    @Test
+    void uploadsButDeletesNothingWhileThereIsAConflictMarker() {
+        partition.upload(10);
+        var before = List.copyOf(partition.store.objects().keySet());
+        partition.conflictMarker = Optional.of("another cluster");
+        partition.deletedEnd = 5;
+        partition.upload(5);
+        partition.advance(INTERVAL_MS);
+        assertThat(partition.store.objects().keySet()).containsAll(before);
+        assertThat(partition.writer.status().cleanupFailure()).isPresent();
+
+        partition.conflictMarker = Optional.empty();
+        partition.advance(MINUTE_MS);
+        partition.assertStoresExactly(5, 15);
     }
 
     @Test

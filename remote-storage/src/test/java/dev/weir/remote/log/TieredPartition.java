@@ -71,6 +71,7 @@ final class TieredPartition {
     int epoch;
     int uncleanEpoch;
     Optional<String> otherCluster = Optional.empty();
+    Optional<String> conflictMarker = Optional.empty();
     long reservedBytes;
     boolean isTurnOver;
     boolean isThrottled;
@@ -200,7 +201,9 @@ final class TieredPartition {
     void runJobs() {
         for (int jobs = 0; writer.hasJob(facts()); jobs++) {
             assertThat(jobs).as("jobs without a pause").isLessThan(100);
-            var _ = writer.runNextJob(facts(), store, log, () -> otherCluster);
+            var _ =
+                    writer.runNextJob(
+                            facts(), store, log, () -> otherCluster, () -> conflictMarker);
         }
     }
 

@@ -42,6 +42,11 @@ final class HeartbeatPoller {
         return heartbeat.findOtherCluster();
     }
 
+    /// See [ClusterHeartbeat#findConflictMarker].
+    Optional<String> findConflictMarker() {
+        return heartbeat.findConflictMarker();
+    }
+
     /// Starts a poll if one is due, and returns the monotonic time of the next.
     long check(long nowMs) {
         if (nowMs >= nextPollMs) {

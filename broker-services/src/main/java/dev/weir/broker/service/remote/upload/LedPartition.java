@@ -299,7 +299,11 @@ final class LedPartition {
                         rate,
                         () -> isClosed || node.clock().monotonicMs() - startMs >= TURN_MS)) {
             return current.runNextJob(
-                    seen.facts(), node.storage().store(), log, heartbeat::findOtherCluster);
+                    seen.facts(),
+                    node.storage().store(),
+                    log,
+                    heartbeat::findOtherCluster,
+                    heartbeat::findConflictMarker);
         }
     }
 }

@@ -151,7 +151,7 @@ final class TombstonePurger {
                             tombstone.topicId(),
                             tombstone.maxVersion(),
                             tombstone.delayStartMs());
-            var otherCluster = heartbeat.findOtherCluster();
+            var otherCluster = heartbeat.findOtherCluster().or(heartbeat::findConflictMarker);
             if (otherCluster.isPresent()) {
                 onFailure(tombstone, otherCluster.get());
                 return;
@@ -163,6 +163,7 @@ final class TombstonePurger {
                     () -> {
                         long nowMs = node.clock().monotonicMs();
                         return isDue(tombstone)
+                                && heartbeat.findConflictMarker().isEmpty()
                                 && nowMs < endMs.accumulateAndGet(nowMs + TURN_MS, Math::min);
                     })) {
                 case TopicPurge.Outcome.Done _ when !isFinal -> {
