@@ -13,8 +13,9 @@ import io.netty.handler.codec.http2.Http2FrameListenerDecorator;
 import io.netty.handler.codec.http2.Http2Headers;
 import io.netty.util.AsciiString;
 
-/// Tells the slot of a pending HTTP/2 connection that its requests have `X-Forwarded-For`, and when
-/// it has been sent a GOAWAY. It inspects frames, because an invalid request reaches no handler.
+/// Marks the slot of a pending HTTP/2 connection as forwarded when a request has `X-Forwarded-For`,
+/// and as draining after a GOAWAY. It inspects frames, because an invalid request reaches no
+/// handler.
 ///
 /// Not thread-safe: confined to the connection's event loop.
 final class ForwardedRequestDetector extends Http2FrameListenerDecorator {

@@ -8,10 +8,12 @@ import dev.weir.common.limits.ResourceOwner;
 
 import java.net.InetAddress;
 import java.util.Collections;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.SequencedMap;
 import java.util.SequencedSet;
+import java.util.Set;
 import java.util.function.BiPredicate;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
@@ -25,12 +27,14 @@ import java.util.function.Predicate;
 /// be a proxy, so an unknown address gets one exemption, which suffices for its first login. Only a
 /// few unknown addresses are exempt at once, and a further one displaces the oldest. One address
 /// can therefore neither keep a proxy from an exemption nor, while there is space, displace it.
-/// Many addresses can, so a login on a displaced connection still makes its proxy known.
+/// Many addresses together can displace it, so a login on a displaced connection still counts.
 ///
 /// A *draining* connection has been sent a GOAWAY, and gets no further logins. One client can cause
 /// that with resets, and keep the connection open with a call. An address at its limit therefore
-/// displaces its own oldest draining connection. Any user can make an address known, so a known
-/// proxy otherwise displaces a connection of an address that has at least two more.
+/// displaces its own oldest draining connection.
+///
+/// Any user can make an address known. If all exemptions are in use, an address therefore displaces
+/// a connection of one that has at least two more. An address without an exemption always gets one.
 ///
 /// Thread-safe.
 ///
@@ -46,9 +50,9 @@ final class ProxyExemptions<C> {
     @GuardedBy("this")
     private final FairShare exempt;
 
-    /// The exempt connections of unknown proxies, the oldest first.
+    /// The unknown addresses in [#holders]. Each has one connection there.
     @GuardedBy("this")
-    private final SequencedMap<InetAddress, C> unknown = new LinkedHashMap<>();
+    private final Set<InetAddress> unknown = new HashSet<>();
 
     /// All exempt connections that have not been displaced, the oldest first.
     @GuardedBy("this")
@@ -69,6 +73,7 @@ final class ProxyExemptions<C> {
 
     synchronized void onForwardedLogin(InetAddress network) {
         proxies.addLast(network);
+        unknown.remove(network);
         if (proxies.size() > MAX_PROXIES) {
             proxies.removeFirst();
         }
@@ -78,8 +83,8 @@ final class ProxyExemptions<C> {
         boolean fits = exempt.admits(ownerOf(network), 1);
         boolean isGranted =
                 proxies.contains(network)
-                        ? fits || tryDisplaceDraining(network) || tryDisplaceLarger(network)
-                        : tryAddUnknown(network, connection, fits);
+                        ? fits || tryDisplaceDraining(network) || tryDisplaceOther(network)
+                        : tryAddUnknown(network, fits);
         if (isGranted) {
             exempt.add(ownerOf(network), 1);
             holders.put(connection, network);
@@ -88,21 +93,22 @@ final class ProxyExemptions<C> {
     }
 
     @GuardedBy("this")
-    private boolean tryAddUnknown(InetAddress network, C connection, boolean fits) {
-        if (exempt.usedBy(ownerOf(network)) > 0 && !tryDisplaceDraining(network)) {
-            return false;
+    private boolean tryAddUnknown(InetAddress network, boolean fits) {
+        boolean isGranted;
+        if (exempt.usedBy(ownerOf(network)) > 0) {
+            isGranted = tryDisplaceDraining(network);
+        } else {
+            // FairShare leaves the last exemption free, for an address that has none.
+            isGranted =
+                    (fits && unknown.size() < maxUnknown)
+                            || tryDisplaceOldest((address, _) -> unknown.contains(address))
+                            || holders.size() < exempt.limit()
+                            || tryDisplaceOther(network);
         }
-        if (!fits || unknown.size() == maxUnknown) {
-            // Without one to displace, it takes the exemption that FairShare leaves free.
-            var oldest = unknown.firstEntry();
-            if (oldest != null) {
-                displace(oldest.getKey(), oldest.getValue());
-            } else if (holders.size() >= exempt.limit()) {
-                return false;
-            }
+        if (isGranted) {
+            unknown.add(network);
         }
-        unknown.put(network, connection);
-        return true;
+        return isGranted;
     }
 
     @GuardedBy("this")
@@ -112,11 +118,12 @@ final class ProxyExemptions<C> {
     }
 
     @GuardedBy("this")
-    private boolean tryDisplaceLarger(InetAddress network) {
+    private boolean tryDisplaceOther(InetAddress network) {
         var addresses = holders.values();
         int own = Collections.frequency(addresses, network);
         return tryDisplaceOldest(
-                (address, _) -> Collections.frequency(addresses, address) > own + 1);
+                        (address, _) -> Collections.frequency(addresses, address) > own + 1)
+                || (exempt.usedBy(ownerOf(network)) == 0 && tryDisplaceOldest((_, _) -> true));
     }
 
     @GuardedBy("this")
@@ -133,13 +140,14 @@ final class ProxyExemptions<C> {
     @GuardedBy("this")
     private void displace(InetAddress network, C connection) {
         holders.remove(connection);
-        unknown.remove(network, connection);
+        unknown.remove(network);
         evict.accept(connection);
     }
 
     synchronized void release(InetAddress network, C connection) {
-        holders.remove(connection);
-        unknown.remove(network, connection);
+        if (holders.remove(connection) != null) {
+            unknown.remove(network);
+        }
         exempt.add(ownerOf(network), -1);
     }
 

@@ -79,7 +79,7 @@ class ProxyExemptionsTest {
     }
 
     @Test
-    void replacedConnectionsDoNotRaiseTheLimit() {
+    void addressWithoutAnExemptionDisplacesTheOldestIfKnownProxiesHoldAll() {
         for (int i = 1; i <= 4; i++) {
             var address = InetAddress.ofLiteral("10.0.1." + i);
             assertThat(exemptions.tryAcquire(address, "draining " + i)).isTrue();
@@ -87,8 +87,31 @@ class ProxyExemptionsTest {
             assertThat(exemptions.tryAcquire(address, "new " + i)).isTrue();
             exemptions.release(address, "draining " + i);
         }
+        evicted.clear();
 
-        assertThat(exemptions.tryAcquire(FORGER, "fifth")).isFalse();
+        assertThat(exemptions.tryAcquire(PROXY, "fifth")).isTrue();
+        assertThat(evicted).containsExactly("new 1");
+    }
+
+    @Test
+    void proxyThatBecomesKnownIsNoLongerDisplacedByUnknownAddresses() {
+        assertThat(exemptions.tryAcquire(PROXY, "proxy")).isTrue();
+        exemptions.onForwardedLogin(PROXY);
+
+        exemptForgers();
+        assertThat(exemptions.tryAcquire(InetAddress.ofLiteral("10.0.0.68"), "third")).isTrue();
+        assertThat(evicted).containsExactly("oldest");
+    }
+
+    @Test
+    void replacingADrainingConnectionClosesNoOther() {
+        exemptions.onForwardedLogin(FORGER);
+        assertThat(exemptions.tryAcquire(FORGER, "known")).isTrue();
+        assertThat(exemptions.tryAcquire(PROXY, "proxy")).isTrue();
+        assertThat(exemptions.tryAcquire(OTHER_FORGER, "draining")).isTrue();
+
+        assertThat(exemptions.tryAcquire(OTHER_FORGER, "new")).isTrue();
+        assertThat(evicted).containsExactly("draining");
     }
 
     private void exemptForgers() {
