@@ -200,8 +200,9 @@ public record MemoryLimits(long heapBytes, long unitBytes) {
     /// Creates the budgets for batches from leaders. Call it once for each node.
     ///
     /// Replicas and stored schemas can together need more than `heap` can reserve, and the node can
-    /// refuse neither. These budgets then shrink by the shortfall, down to a quarter. Theirs is the
-    /// only fixed share that can shrink without refusing a client, because leaders wait for it.
+    /// refuse neither. These budgets then shrink by the shortfall, down to a quarter. Replication
+    /// has the only fixed share that can shrink without rejecting client requests: a leader waits,
+    /// or reconnects if the queue is full.
     public Map<ReplicationLane, MemoryBudget> createLaneBudgets(ParentMemoryBudget heap) {
         var budgets = new EnumMap<ReplicationLane, MemoryBudget>(ReplicationLane.class);
         for (var lane : ReplicationLane.values()) {
@@ -212,7 +213,7 @@ public record MemoryLimits(long heapBytes, long unitBytes) {
         return budgets;
     }
 
-    /// A budget and its queue each give up half of the shortfall.
+    /// Subtracts half the shortfall, because a limit applies to both held and queued bytes.
     private long laneBytes(long shortfallBytes) {
         return Math.max(unitBytes / 4, unitBytes - Math.ceilDiv(shortfallBytes, 2))
                 / ReplicationLane.values().length;
