@@ -59,11 +59,12 @@ public final class ClusterHeartbeat {
         }
 
         boolean isOnTimelineOf(HeartbeatObject heartbeat) {
-            return position().timelineId().equals(heartbeat.position().timelineId());
+            return position().timelineId().equals(timelineOf(heartbeat));
         }
     }
 
-    /// @param changes how often it has changed while the node was on another timeline
+    /// @param changes how often it has changed while the node was on another timeline. The count
+    ///   restarts with each of this cluster's former controllers, because each can write late
     /// @param changedMs the monotonic time from which it expires
     private record Seen(HeartbeatObject heartbeat, int changes, long changedMs) {}
 
@@ -88,16 +89,21 @@ public final class ClusterHeartbeat {
     }
 
     /// Reads the heartbeat. The controller's node then replaces it, or writes the conflict marker
-    /// if it is another cluster's.
+    /// if it is another cluster's. It removes its own cluster's marker when the conflict has ended.
     public void poll(boolean isController) {
         var node = views.get();
         read(node);
         int polls = countPoll(isController);
         var own = new HeartbeatObject(node.position(), node.wallMs());
         if (isController && judge(views.get()).isPresent()) {
-            store.put(HeartbeatObject.conflictKey(node.position().formationId()), own.encode());
+            store.put(markerKey(node), own.encode());
         } else if (polls > POLLS_BEFORE_WRITING) {
             store.put(key(node), own.encode());
+            // A marker from this cluster's own rollback would look foreign after the next one.
+            if (marker(node).filter(marker -> !isForeign(marker, node)).isPresent()) {
+                store.delete(markerKey(node));
+                lastMarker = new MarkerRead(Optional.empty(), node.nowMs());
+            }
         }
     }
 
@@ -115,15 +121,21 @@ public final class ClusterHeartbeat {
     /// marker at most once per [#INTERVAL_MS].
     public Optional<String> findConflictMarker() {
         var node = views.get();
-        var key = HeartbeatObject.conflictKey(node.position().formationId());
+        return marker(node)
+                .filter(marker -> isForeign(marker, node))
+                .map(
+                        _ ->
+                                "another cluster has written %s, and may need the objects"
+                                        .formatted(markerKey(node)));
+    }
+
+    private Optional<HeartbeatObject> marker(NodeView node) {
         var last = lastMarker;
         if (last.readMs() <= node.nowMs() - INTERVAL_MS) {
-            last = new MarkerRead(get(node, key), node.nowMs());
+            last = new MarkerRead(get(node, markerKey(node)), node.nowMs());
             lastMarker = last;
         }
-        return last.marker()
-                .filter(marker -> isForeign(marker, node))
-                .map(_ -> "another cluster has written " + key + ", and may need the objects");
+        return last.marker();
     }
 
     /// A cluster writes a marker after its own rollback too. One from an ancestor of this metadata
@@ -173,11 +185,11 @@ public final class ClusterHeartbeat {
                                     - Math.clamp(
                                             node.wallMs() - heartbeat.writtenMs(), 0, EXPIRY_MS));
         } else if (!heartbeat.equals(last.heartbeat())) {
-            seen =
-                    new Seen(
-                            heartbeat,
-                            node.isOnTimelineOf(heartbeat) ? 0 : last.changes() + 1,
-                            nowMs);
+            boolean isOwn =
+                    node.isOnTimelineOf(heartbeat)
+                            || (node.includes(heartbeat)
+                                    && !timelineOf(heartbeat).equals(timelineOf(last.heartbeat())));
+            seen = new Seen(heartbeat, isOwn ? 0 : last.changes() + 1, nowMs);
         } else if (isOutdated(node)) {
             // No cluster can write during an outage of the store, so that time does not count.
             seen = new Seen(heartbeat, last.changes(), last.changedMs() + nowMs - readMs);
@@ -200,6 +212,14 @@ public final class ClusterHeartbeat {
                         "a cluster with other metadata has written %s in the last %d minutes"
                                 .formatted(key(node), expiryMs / 60_000))
                 : Optional.empty();
+    }
+
+    private static UUID timelineOf(HeartbeatObject heartbeat) {
+        return heartbeat.position().timelineId();
+    }
+
+    private static String markerKey(NodeView node) {
+        return HeartbeatObject.conflictKey(node.position().formationId());
     }
 
     private static String key(NodeView node) {

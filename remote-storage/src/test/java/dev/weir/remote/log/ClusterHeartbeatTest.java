@@ -10,6 +10,7 @@ import dev.weir.remote.store.InMemoryObjectStore;
 import org.junit.jupiter.api.Test;
 
 import java.util.UUID;
+import java.util.concurrent.atomic.AtomicReference;
 
 /// The original cluster stays on the first timeline. Another one branches off at offset 10.
 class ClusterHeartbeatTest {
@@ -95,11 +96,43 @@ class ClusterHeartbeatTest {
     void rolledBackClusterIgnoresItsOwnMarker() {
         originalOffset = 11;
         run(10, original);
-        run(10, branch);
+        run(9, branch);
         assertThat(store.objects()).hasSize(2);
         assertThat(branch.findConflictMarker()).isEmpty();
         run(10, branch);
         assertThat(onTimeline(SECOND.branch(new UUID(3, 3), 20)).findConflictMarker()).isEmpty();
+    }
+
+    @Test
+    void secondRollbackFindsNoMarkerOfTheFirst() {
+        originalOffset = 11;
+        run(10, original);
+        run(12, branch);
+
+        var second = onTimeline(FIRST.branch(new UUID(3, 3), 10));
+        run(12, second);
+        assertThat(store.objects()).hasSize(1);
+        assertThat(branch.findConflictMarker()).isEmpty();
+    }
+
+    @Test
+    void lateWritesOfSuccessiveControllersAreNoConflict() {
+        var timelines = new AtomicReference<>(FIRST);
+        var node =
+                new ClusterHeartbeat(
+                        store,
+                        () -> new ClusterHeartbeat.NodeView(timelines.get(), 30, nowMs, nowMs));
+        run(10, original);
+        node.poll(false);
+
+        run(1, original);
+        timelines.set(SECOND);
+        node.poll(false);
+        run(5, branch);
+        timelines.set(SECOND.branch(new UUID(3, 3), 20));
+        node.poll(false);
+
+        assertThat(node.findOtherCluster()).isEmpty();
     }
 
     @Test
