@@ -268,6 +268,7 @@ public final class ServiceWiring implements AutoCloseable {
                         configs,
                         dependencies.partitions(),
                         maxWatches);
+        remoteLogs = UploadWiring.create(dependencies);
         adminServices =
                 AdminServices.of(
                         dependencies.metadata(),
@@ -276,7 +277,8 @@ public final class ServiceWiring implements AutoCloseable {
                         limits,
                         configs,
                         offsets,
-                        quotas);
+                        quotas,
+                        remoteLogs::checkRecoveryAcknowledgement);
 
         electionPreviews =
                 new ElectionPreviewService(
@@ -292,7 +294,6 @@ public final class ServiceWiring implements AutoCloseable {
         var produce = wireProduce(producerIds);
 
         var fetch = wireFetch();
-        remoteLogs = UploadWiring.create(dependencies);
         remoteReads = wireRemoteReads();
 
         var metadataPeers = new MetadataPeers(peers);

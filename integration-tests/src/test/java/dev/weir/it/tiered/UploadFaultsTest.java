@@ -4,9 +4,11 @@ package dev.weir.it.tiered;
 import static dev.weir.testkit.Await.await;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
+import dev.weir.api.v1.AcknowledgeLossRequest;
 import dev.weir.broker.foundation.problem.core.HealthCode;
 import dev.weir.cli.CliRunResult;
 import dev.weir.client.ConfigResource;
@@ -293,10 +295,15 @@ class UploadFaultsTest {
                         .contains("is not tiered");
                 assertThat(atZero.poll(Duration.ofSeconds(1))).isEmpty();
                 assertThat(atEarliest.poll(Duration.ofSeconds(1))).isEmpty();
+                var acknowledgement =
+                        AcknowledgeLossRequest.newBuilder().setRecoveryEpoch(1).build();
+                assertThatThrownBy(() -> tiered.client.admin().acknowledgeLoss(acknowledgement))
+                        .hasMessageContaining("is not tiered");
 
                 tiered.client.admin().alterConfigs(topic, TieredCluster.TIERED, List.of());
                 assertThat(TieredCluster.poll(atZero, 3)).containsExactly("a", "b", "c");
                 assertThat(TieredCluster.poll(atEarliest, 3)).containsExactly("a", "b", "c");
+                tiered.client.admin().acknowledgeLoss(acknowledgement);
             }
         }
     }

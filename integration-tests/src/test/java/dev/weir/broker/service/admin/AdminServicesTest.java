@@ -74,7 +74,8 @@ class AdminServicesTest {
                                         TestNodeSettings.ofSingleNode(
                                                 directory, UUID.randomUUID()))),
                         new OffsetLookupService(null, null, null),
-                        QuotaEnforcer.none());
+                        QuotaEnforcer.none(),
+                        Optional::empty);
     }
 
     @Test

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.service.remote.upload;
 
+import dev.weir.broker.foundation.error.ApiError;
+import dev.weir.broker.foundation.error.ErrorReason;
 import dev.weir.broker.foundation.problem.core.NodeProblem;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.common.limits.ResourceOwner;
@@ -16,21 +18,21 @@ import dev.weir.remote.format.PartitionKeys;
 
 import org.jspecify.annotations.Nullable;
 
-import java.util.ArrayList;
-import java.util.List;
+import java.util.LinkedHashMap;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.LongAccumulator;
-import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /// Finds topics whose `remote.storage.enable=true` was lost in a quorum recovery. No leader looks
 /// at their manifests, so their uploaded records would seem to have expired.
 ///
 /// A node of a recovered cluster lists the topics in the store once after it starts, and repeats
-/// that only after a failure or a finding. Never blocks. Only [#isRuledOut] is thread-safe.
+/// that only after a failure or a finding. Never blocks. [#isRuledOut] and [#checkAcknowledgement]
+/// are thread-safe.
 final class LostTieringCheck {
 
     private static final long RECHECK_MS = 10_000;
@@ -39,14 +41,14 @@ final class LostTieringCheck {
 
     private record StoredManifest(PartitionKeys keys, long version) {}
 
-    /// @param hasListed false if every search so far has failed
-    private record Result(Scope scope, boolean hasListed, Set<UUID> topicIds) {}
+    /// @param hasListed false if every search so far has failed, and health reports that
+    /// @param manifests one manifest of each affected topic, by topic id
+    private record Result(Scope scope, boolean hasListed, Map<UUID, StoredManifest> manifests) {}
 
     private final UploadDependencies node;
     private volatile @Nullable Result result;
     private Optional<Scope> scope = Optional.empty();
-    private @Nullable CompletableFuture<List<StoredManifest>> search;
-    private List<StoredManifest> found = List.of();
+    private @Nullable CompletableFuture<Map<UUID, StoredManifest>> search;
     private @Nullable JobFailure failure;
     private long nextSearchMs = Long.MAX_VALUE;
 
@@ -70,14 +72,46 @@ final class LostTieringCheck {
 
     /// Returns whether clients may skip the offsets below the local logs of an untiered topic.
     ///
-    /// Once the recovery is acknowledged, a failed search suffices. Untiered topics would otherwise
-    /// depend on the store after every later restart.
+    /// Once the recovery is acknowledged, only the topics that a search has found are held back.
+    /// Untiered topics would otherwise depend on the store after every later restart.
     boolean isRuledOut(ClusterImage image, UUID topicId) {
-        var last = result;
-        return last != null
-                && scopeOf(image).equals(Optional.of(last.scope()))
-                && !last.topicIds().contains(topicId)
-                && (last.hasListed() || RecoveryAcknowledgement.pendingEpoch(image).isEmpty());
+        var last = resultFor(image);
+        return last.filter(each -> each.manifests().containsKey(topicId)).isEmpty()
+                && (last.filter(Result::hasListed).isPresent() || isAcknowledged(image));
+    }
+
+    /// Returns why the recovery must not be acknowledged yet, or empty if it may be. A search must
+    /// have found no affected topic, or must have failed for so long that health reports it.
+    Optional<ApiError> checkAcknowledgement(ClusterImage image) {
+        if (scopeOf(image).isEmpty() || isAcknowledged(image)) {
+            return Optional.empty();
+        }
+        var last = resultFor(image).orElse(null);
+        if (last == null) {
+            return Optional.of(
+                    ApiError.of(
+                            ErrorReason.REMOTE_STORAGE_UNAVAILABLE,
+                            "cannot acknowledge the quorum recovery until the object store has been"
+                                    + " checked for topics that lost their tiering; try again"));
+        }
+        // The caller may not be allowed to see the topic's name.
+        return finding(last.manifests(), image)
+                .map(
+                        _ ->
+                                ApiError.of(
+                                        ErrorReason.INVALID_CONFIG,
+                                        "cannot acknowledge the quorum recovery while a topic with"
+                                                + " uploaded records is not tiered; follow the"
+                                                + " advice of 'weir cluster health' first"));
+    }
+
+    private Optional<Result> resultFor(ClusterImage image) {
+        return Optional.ofNullable(result)
+                .filter(last -> scopeOf(image).equals(Optional.of(last.scope())));
+    }
+
+    private static boolean isAcknowledged(ClusterImage image) {
+        return RecoveryAcknowledgement.pendingEpoch(image).isEmpty();
     }
 
     private static Optional<Scope> scopeOf(ClusterImage image) {
@@ -97,7 +131,6 @@ final class LostTieringCheck {
             result = null;
             search = null;
             failure = null;
-            found = List.of();
             nextSearchMs = current.isPresent() ? nowMs : Long.MAX_VALUE;
         }
         if (search == null && nowMs >= nextSearchMs) {
@@ -113,25 +146,28 @@ final class LostTieringCheck {
                                 node.limits(),
                                 nowMs);
                 nextSearchMs = failure.retryMs();
-                if (result == null) {
-                    result = new Result(scope.orElseThrow(), false, Set.of());
-                }
             } else {
                 failure = null;
-                found = search.resultNow();
-                var topicIds =
-                        found.stream()
-                                .map(each -> each.keys().partition().topicId())
-                                .collect(Collectors.toUnmodifiableSet());
-                result = new Result(scope.orElseThrow(), true, topicIds);
+                var found = search.resultNow();
+                result = new Result(scope.orElseThrow(), true, found);
                 nextSearchMs = found.isEmpty() ? Long.MAX_VALUE : nowMs + RECHECK_MS;
             }
             search = null;
         }
-        var lost = found.stream().filter(each -> isUnknown(each, image)).toList();
+        var lastingFailure = PartitionReport.lasting(Optional.ofNullable(failure), nowMs);
+        if (result == null && lastingFailure.isPresent()) {
+            result = new Result(scope.orElseThrow(), false, Map.of());
+        }
+        return resultFor(image)
+                .flatMap(last -> finding(last.manifests(), image))
+                .or(() -> lastingFailure.map(RemoteLogProblems::uncheckedTiering));
+    }
+
+    private static Optional<NodeProblem> finding(
+            Map<UUID, StoredManifest> found, ClusterImage image) {
+        var lost = found.values().stream().filter(each -> isUnknown(each, image)).toList();
         if (lost.isEmpty()) {
-            return PartitionReport.lasting(Optional.ofNullable(failure), nowMs)
-                    .map(RemoteLogProblems::uncheckedTiering);
+            return Optional.empty();
         }
         var keys = lost.getFirst().keys();
         var topic = image.topics().topic(keys.partition().topicId()).orElseThrow();
@@ -143,14 +179,14 @@ final class LostTieringCheck {
     }
 
     /// Returns one manifest of each affected topic.
-    private List<StoredManifest> find(ClusterImage image) {
+    private Map<UUID, StoredManifest> find(ClusterImage image) {
         var formationId = node.storage().formationId();
         var stored =
                 Set.copyOf(
                         node.storage()
                                 .store()
                                 .listDirectories(PartitionKeys.clusterPrefix(formationId)));
-        var manifests = new ArrayList<StoredManifest>();
+        var manifests = new LinkedHashMap<UUID, StoredManifest>();
         for (var topic : image.topics().all()) {
             var id = topic.topicId();
             if (stored.contains(id.toString())
@@ -160,7 +196,7 @@ final class LostTieringCheck {
                         .map(partition -> newest(new PartitionKeys(formationId, partition)))
                         .filter(each -> isUnknown(each, image))
                         .findFirst()
-                        .ifPresent(manifests::add);
+                        .ifPresent(manifest -> manifests.put(id, manifest));
             }
         }
         return manifests;

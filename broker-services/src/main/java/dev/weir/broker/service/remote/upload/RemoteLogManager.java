@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.service.remote.upload;
 
+import dev.weir.broker.foundation.error.ApiError;
 import dev.weir.broker.foundation.problem.core.HealthCode;
 import dev.weir.broker.foundation.problem.core.NodeProblem;
 import dev.weir.broker.foundation.problem.core.Severity;
@@ -127,6 +128,11 @@ final class RemoteLogManager implements ImageListener {
     /// See [LostTieringCheck#isRuledOut].
     boolean isLostTieringRuledOut(ClusterImage image, UUID topicId) {
         return lostTiering.isRuledOut(image, topicId);
+    }
+
+    /// See [LostTieringCheck#checkAcknowledgement].
+    Optional<ApiError> checkRecoveryAcknowledgement() {
+        return lostTiering.checkAcknowledgement(node.metadata().image());
     }
 
     List<NodeProblem> problems() {

@@ -95,8 +95,8 @@ final class RemoteLogProblems {
                 Severity.BROKEN,
                 "topic %s%s has uploaded records, but is not tiered since a quorum recovery, so their consumers wait"
                         .formatted(topic, otherTopics > 0 ? " (and " + otherTopics + " more)" : ""),
-                "Set the topic's former retention, and run 'weir topic alter %s --config remote.storage.enable=true'. To give up those records instead, delete the objects below %s."
-                        .formatted(topic, prefix));
+                "Set the topic's former retention, and run 'weir topic alter TOPIC --config remote.storage.enable=true'. To give up those records instead, delete the objects below %s."
+                        .formatted(prefix));
     }
 
     /// Returns the finding of a [LostTieringCheck] that keeps failing.

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.service.remote.upload;
 
+import dev.weir.broker.foundation.error.ApiError;
 import dev.weir.broker.foundation.problem.core.HealthCode;
 import dev.weir.broker.foundation.problem.core.NodeProblem;
 import dev.weir.common.TopicIdPartition;
@@ -90,6 +91,12 @@ public final class RemoteLogService implements ImageListener, AutoCloseable {
         }
         return !LostTieringCheck.appliesTo(image, id.topicId())
                 || (current != null && current.isLostTieringRuledOut(image, id.topicId()));
+    }
+
+    /// Returns why the latest quorum recovery must not be acknowledged yet, or empty if it may be.
+    /// The acknowledgement ends the protection of topics whose tiering the recovery has lost.
+    public Optional<ApiError> checkRecoveryAcknowledgement() {
+        return Optional.ofNullable(manager).flatMap(RemoteLogManager::checkRecoveryAcknowledgement);
     }
 
     /// Returns the totals of the tiered partitions that this node leads.

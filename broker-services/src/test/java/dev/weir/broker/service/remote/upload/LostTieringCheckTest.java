@@ -6,6 +6,8 @@ import static dev.weir.testkit.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.broker.EmptyPartitionRegistry;
+import dev.weir.broker.foundation.error.ApiError;
+import dev.weir.broker.foundation.error.ErrorReason;
 import dev.weir.broker.foundation.limits.memory.MemoryBudget;
 import dev.weir.broker.service.admin.StubMetadataSource;
 import dev.weir.broker.service.remote.RemoteStorage;
@@ -63,8 +65,12 @@ class LostTieringCheckTest {
 
         var problem =
                 await("the finding").until(() -> check.check(0), Optional::isPresent).orElseThrow();
-        assertThat(problem.toString())
-                .contains("weir topic alter orders --config remote.storage.enable=true");
+        assertThat(problem.message()).contains("topic orders");
+        assertThat(problem.remedy())
+                .contains("--config remote.storage.enable=true")
+                .doesNotContain("orders");
+        assertThat(check.checkAcknowledgement(current).map(ApiError::reason))
+                .contains(ErrorReason.INVALID_CONFIG);
         current = current.with(List.of(RecoveryAcknowledgement.toRecord(1)));
         assertThat(check.isRuledOut(current, ID)).isFalse();
         assertThat(check.isRuledOut(current, OTHER)).isTrue();
@@ -86,8 +92,19 @@ class LostTieringCheckTest {
         current = current.with(List.of(new RemoteLogChanged(ID, 0, RemoteLogState.empty(3))));
 
         assertThat(check.isRuledOut(current, ID)).isFalse();
+        assertThat(check.checkAcknowledgement(current).map(ApiError::reason))
+                .contains(ErrorReason.REMOTE_STORAGE_UNAVAILABLE);
         await("the search").until(() -> check.check(0).isEmpty() && !check.isPending());
         assertThat(check.isRuledOut(current, ID)).isTrue();
+        assertThat(check.checkAcknowledgement(current)).isEmpty();
+    }
+
+    @Test
+    void untieredTopicsDoNotWaitForTheStoreAfterTheAcknowledgement() {
+        var check = start(RecoveryEpoch.nextFirstOffset(0));
+        current = current.with(List.of(RecoveryAcknowledgement.toRecord(1)));
+
+        assertThat(check.isRuledOut(current, OTHER)).isTrue();
     }
 
     @Test
@@ -100,6 +117,7 @@ class LostTieringCheckTest {
                 await("the finding")
                         .until(() -> check.check(nowMs.addAndGet(600_000)), Optional::isPresent);
         assertThat(problem.toString()).contains("cannot look for uploads");
+        assertThat(check.checkAcknowledgement(current)).isEmpty();
         assertThat(check.isRuledOut(current, ID)).isFalse();
 
         current = current.with(List.of(RecoveryAcknowledgement.toRecord(1)));
