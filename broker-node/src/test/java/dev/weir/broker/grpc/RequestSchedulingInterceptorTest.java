@@ -126,6 +126,9 @@ class RequestSchedulingInterceptorTest {
                 TestGrpcListener.start(
                         service, new GrpcReceiveBudgets(buffers, ample, messages, ample));
         channel = listener.channel();
+        // A call on an unconnected channel starts on another thread, and any later call can
+        // overtake it.
+        awaitArrival();
     }
 
     @AfterEach
