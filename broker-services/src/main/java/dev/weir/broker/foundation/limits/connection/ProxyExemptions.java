@@ -101,7 +101,7 @@ final class ProxyExemptions<C> {
             // FairShare leaves the last exemption free, for an address that has none.
             isGranted =
                     (fits && unknown.size() < maxUnknown)
-                            || tryDisplaceOldest((address, _) -> unknown.contains(address))
+                            || tryDisplaceUnknown()
                             || holders.size() < exempt.limit()
                             || tryDisplaceOther(network);
         }
@@ -109,6 +109,12 @@ final class ProxyExemptions<C> {
             unknown.add(network);
         }
         return isGranted;
+    }
+
+    @GuardedBy("this")
+    private boolean tryDisplaceUnknown() {
+        var addresses = Set.copyOf(unknown);
+        return tryDisplaceOldest((address, _) -> addresses.contains(address));
     }
 
     @GuardedBy("this")
