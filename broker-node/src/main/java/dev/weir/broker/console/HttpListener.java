@@ -19,6 +19,8 @@ import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.ChannelInitializer;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
+import io.netty.channel.group.ChannelGroup;
+import io.netty.channel.group.DefaultChannelGroup;
 import io.netty.channel.nio.NioIoHandler;
 import io.netty.channel.socket.SocketChannel;
 import io.netty.channel.socket.nio.NioServerSocketChannel;
@@ -29,6 +31,7 @@ import org.jspecify.annotations.Nullable;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;
+import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Future;
@@ -59,6 +62,7 @@ public final class HttpListener implements AutoCloseable {
     private final ConnectionRefusals refusals;
     private final HttpHandler handler;
     private final EventLoopGroup loop;
+    private final ChannelGroup sockets;
     private final ConnectionAdmission admission;
     private final Set<Thread> servingThreads = ConcurrentHashMap.newKeySet();
 
@@ -88,6 +92,7 @@ public final class HttpListener implements AutoCloseable {
         var threads = new DefaultThreadFactory("weir-http", true);
         loop = new MultiThreadIoEventLoopGroup(1, threads, NioIoHandler.newFactory());
         EventLoops.preventIdleWakeUps(loop);
+        sockets = new DefaultChannelGroup(loop.next());
         var bound =
                 new ServerBootstrap()
                         .group(loop)
@@ -108,6 +113,7 @@ public final class HttpListener implements AutoCloseable {
                             ? cause
                             : new IOException("Unresolved address", bound.cause()));
         }
+        sockets.add(bound.channel());
     }
 
     /// Counts the connection of a request for the client that has authenticated with it. Until
@@ -130,6 +136,7 @@ public final class HttpListener implements AutoCloseable {
     }
 
     private void accept(SocketChannel connection) {
+        sockets.add(connection);
         connection.pipeline().addLast(new FirstRequest(connection));
         if (tls == null) {
             admission.register(connection);
@@ -162,7 +169,12 @@ public final class HttpListener implements AutoCloseable {
 
     /// Closes the port and its connections, and interrupts the requests in progress.
     @Override
-    public void close() {
+    public synchronized void close() {
+        if (loop.isShuttingDown()) {
+            return;
+        }
+        // Netty leaves a loop's sockets open if the shutdown begins while the loop runs a task.
+        loop.execute(() -> List.copyOf(sockets).forEach(HttpListener::closeSocket));
         loop.shutdownGracefully(0, CLOSE_TIMEOUT_MS, TimeUnit.MILLISECONDS)
                 .awaitUninterruptibly(CLOSE_TIMEOUT_MS);
         servingThreads.forEach(Thread::interrupt);
