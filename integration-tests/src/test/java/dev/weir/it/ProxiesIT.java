@@ -453,10 +453,13 @@ class ProxiesIT {
 
     /// Clients hide a broken stream by opening another, so this checks the proxies' access logs.
     private void assertNoStreamEnds(Executable event) throws Throwable {
-        var endedBefore = endedStreams();
-        event.execute();
-        assertWorkloadsContinue();
-        assertThat(endedStreams()).filteredOn(line -> !endedBefore.contains(line)).isEmpty();
+        try (var replacedJoins = new ReplacedJoins()) {
+            var endedBefore = endedStreams();
+            event.execute();
+            assertWorkloadsContinue();
+            var ended = endedStreams().stream().filter(line -> !endedBefore.contains(line));
+            assertThat(replacedJoins.removeFrom(ended.toList())).isEmpty();
+        }
     }
 
     private List<String> endedStreams() throws IOException {

@@ -296,6 +296,10 @@ final class MembershipManager {
     @GuardedBy("this")
     private void abandonStream() {
         if (call != null) {
+            LOG.info(
+                    "The consumer of group {} joins again, because {} did not respond in time",
+                    config.groupId(),
+                    call.node);
             nodes.rotateFrom(call.node);
             abandoned.add(call);
             call = null;
