@@ -42,7 +42,7 @@ public final class SelfLauncher {
                     "-XX:NewSize=8m",
                     "-XX:YoungGenerationSizeSupplement=0",
                     "-XX:YoungGenerationSizeIncrement=5",
-                    "-Dio.netty.allocator.numDirectArenas=2");
+                    "-Dio.netty.allocator.numDirectArenas=1");
 
     private SelfLauncher() {}
 

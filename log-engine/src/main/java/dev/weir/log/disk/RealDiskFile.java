@@ -15,7 +15,9 @@ import java.util.concurrent.atomic.AtomicBoolean;
 /// Implements [DiskFile] with a [FileChannel].
 final class RealDiskFile implements DiskFile {
 
-    private static final int ZEROS_BYTES = 1 << 20;
+    /// The buffer stays resident in every node.
+    private static final int ZEROS_BYTES = 256 << 10;
+
     private static final ByteBuffer ZEROS =
             ByteBuffer.allocateDirect(ZEROS_BYTES).asReadOnlyBuffer();
 
