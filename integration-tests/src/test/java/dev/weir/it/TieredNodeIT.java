@@ -9,6 +9,9 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.weir.api.v1.AttachRemoteLogRequest;
+import dev.weir.api.v1.FetchServiceGrpc;
+import dev.weir.api.v1.IsolationLevel;
+import dev.weir.api.v1.ReadRequest;
 import dev.weir.client.ConfigResource;
 import dev.weir.client.NewTopic;
 import dev.weir.client.WeirClient;
@@ -28,8 +31,14 @@ import dev.weir.remote.format.ObjectName;
 import dev.weir.remote.store.S3FaultProxy;
 import dev.weir.remote.store.S3FaultProxy.Action;
 import dev.weir.remote.store.S3Server;
+import dev.weir.remote.store.StoreOperation;
 import dev.weir.testkit.Latency;
 
+import io.grpc.ManagedChannelBuilder;
+
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.OffsetSpec;
+import org.apache.kafka.clients.admin.RecordsToDelete;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
@@ -50,12 +59,14 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 
-/// Tests the start-up and the credentials of the packaged binary with tiered storage.
+/// Tests the packaged binary with tiered storage: its credentials, and its start-up and reads with
+/// many objects.
 ///
 /// `-Dtiered.restarts=N` sets the number of timed restarts with and without tiering.
 @Tag("tiered-storage")
 class TieredNodeIT {
     private static final String TOPIC = "events";
+    private static final int PARTITIONS = 3;
     private static final int OBJECTS = 100_000;
 
     /// A part of every token and credential, which is as long as a real secret key.
@@ -78,7 +89,7 @@ class TieredNodeIT {
                 var client = tiered.connect()) {
             createTieredTopic(client);
             awaitUploaded(client, 1, produce(tiered, 1, "first"));
-            attachObjects(client);
+            attachObjects(client, 0, OBJECTS, 1);
 
             proxy.setRule(_ -> Action.HOLD);
             compareRestarts(tiered);
@@ -96,6 +107,47 @@ class TieredNodeIT {
             assertThat(bucket.referencedKeys())
                     .hasSizeGreaterThan(OBJECTS)
                     .allMatch(bucket.keys()::contains);
+        }
+    }
+
+    /// KAFKA-16780. A log without transactions is the worst case, because a search for aborted ones
+    /// would reach its end. Each isolation level reads its own partition, so nothing is cached.
+    @Test
+    void readCommittedDownloadsTheSameAsReadUncommittedAtTheFirstOfManyObjects() throws Exception {
+        try (var cluster = startNode("node", S3Server.ENVIRONMENT);
+                var client = cluster.connect()) {
+            createTieredTopic(client);
+            awaitUploaded(client, 1, produce(cluster, 1, "first"));
+            attachObjects(client, 0, 1_000, 1);
+            attachObjects(client, 2, 1_000, 1);
+
+            readFirstRecord(cluster, 0, IsolationLevel.ISOLATION_LEVEL_READ_COMMITTED);
+            readFirstRecord(cluster, 2, IsolationLevel.ISOLATION_LEVEL_READ_UNCOMMITTED);
+
+            assertThat(dataDownloads(2)).as("the index and the chunk").hasSize(2);
+            assertThat(dataDownloads(0)).isEqualTo(dataDownloads(2));
+        }
+    }
+
+    /// Redpanda 18097 and 27952.
+    @Test
+    void findsTheDeletionOffsetInsideARemoteBatchAfterAPageIsFilled() throws Exception {
+        var partition = new TopicPartition(TOPIC, 0);
+        try (var cluster = startNode("node", S3Server.ENVIRONMENT);
+                var client = cluster.connect();
+                var kafka = Admin.create(Map.of("bootstrap.servers", cluster.bootstrap()))) {
+            createTieredTopic(client);
+            awaitUploaded(client, 1, produce(cluster, 1, "first"));
+            attachObjects(client, 0, ManifestPage.MAX_ENTRIES - 1, 3);
+
+            kafka.deleteRecords(Map.of(partition, RecordsToDelete.beforeOffset(1))).all().get();
+            awaitUploaded(client, 0, produce(cluster, 0, "fills the page"));
+            var manifest = BucketContent.read(aws.objects).manifests().get(prefixOf(0));
+            assertThat(manifest.pages()).hasSize(1);
+            assertThat(manifest.entries()).isEmpty();
+
+            var found = kafka.listOffsets(Map.of(partition, OffsetSpec.forTimestamp(0)));
+            assertThat(found.partitionResult(partition).get().offset()).isEqualTo(1);
         }
     }
 
@@ -205,23 +257,31 @@ class TieredNodeIT {
                                 client.admin()
                                         .alterConfigs(
                                                 new ConfigResource.Cluster(), settings, List.of()));
-        client.admin().createTopic(new NewTopic(TOPIC, 2, 1, TieredCluster.TIERED));
+        client.admin().createTopic(new NewTopic(TOPIC, PARTITIONS, 1, TieredCluster.TIERED));
     }
 
-    /// Gives partition 0 one object for each record, as a restore does. A record's value is its
-    /// offset.
-    private void attachObjects(WeirClient client) {
+    /// Returns the prefix of a partition's keys. Any partition of the topic must have an upload.
+    private String prefixOf(int partition) {
         var sibling = BucketContent.read(aws.objects).manifests().keySet().iterator().next();
-        var prefix = sibling.replaceFirst("/1/$", "/0/");
+        return sibling.replaceFirst("/\\d+/$", "/" + partition + "/");
+    }
+
+    /// Gives an empty partition objects of one batch each, as a restore does. A record's value is
+    /// its offset.
+    private void attachObjects(WeirClient client, int partition, int objects, int batchRecords) {
+        var prefix = prefixOf(partition);
+        int endOffset = objects * batchRecords;
         var id = new ObjectId(1L << 32, 0, 0);
         var entries = new ArrayList<DataEntry>();
-        for (int offset = 0; offset < OBJECTS; offset++) {
+        for (int offset = 0; offset < endOffset; offset += batchRecords) {
             var records = new RecordBatchBuilder(Compression.NONE, 200);
-            records.tryAppend(
-                    System.currentTimeMillis(),
-                    null,
-                    Integer.toString(offset).getBytes(UTF_8),
-                    List.of());
+            for (int i = 0; i < batchRecords; i++) {
+                records.tryAppend(
+                        System.currentTimeMillis(),
+                        null,
+                        Integer.toString(offset + i).getBytes(UTF_8),
+                        List.of());
+            }
             var batch = records.build();
             RecordBatch.stamp(batch, 0, offset, 0);
             var builder = new DataObjectBuilder(offset, DataObjectBuilder.CHUNK_BYTES);
@@ -231,7 +291,7 @@ class TieredNodeIT {
             entries.add(object.entry());
         }
         var paginated =
-                Manifest.empty(id, new ManifestTopic(TOPIC, 2, TieredCluster.TIERED), 0)
+                Manifest.empty(id, new ManifestTopic(TOPIC, PARTITIONS, TieredCluster.TIERED), 0)
                         .append(entries)
                         .paginate(ManifestPage.MAX_ENTRIES);
         for (var page : paginated.newPages()) {
@@ -240,16 +300,46 @@ class TieredNodeIT {
         aws.objects.put(
                 prefix + new ObjectName(ObjectKind.MANIFEST, id), paginated.manifest().encode());
         var request = AttachRemoteLogRequest.newBuilder().setManifest(id.toString());
-        request.getPartitionBuilder().getTopicBuilder().setName(TOPIC);
+        request.getPartitionBuilder().setPartition(partition).getTopicBuilder().setName(TOPIC);
         assertThat(client.admin().attachRemoteLog(request.build()).getEndOffset())
-                .isEqualTo(OBJECTS);
+                .isEqualTo(endOffset);
+    }
+
+    /// Reads with a limit of one byte, which causes no read-ahead.
+    private static void readFirstRecord(
+            ProcessCluster cluster, int partition, IsolationLevel isolation) {
+        var request =
+                ReadRequest.newBuilder()
+                        .setPartition(partition)
+                        .setIsolationLevel(isolation)
+                        .setMaxBytes(1);
+        request.getTopicBuilder().setName(TOPIC);
+        request.getStartBuilder().setOffset(0);
+        var channel = ManagedChannelBuilder.forTarget(cluster.bootstrap()).usePlaintext().build();
+        try {
+            var response = FetchServiceGrpc.newBlockingStub(channel).read(request.build());
+            assertThat(response.getRecords(0).getValue().toStringUtf8()).isEqualTo("0");
+        } finally {
+            channel.shutdownNow();
+        }
+    }
+
+    /// Returns the object and the range of each GET for a partition's data objects. Manifests are
+    /// omitted, because the leader also reads them in the background.
+    private List<String> dataDownloads(int partition) {
+        var prefix = prefixOf(partition) + "data/";
+        return proxy.requests().stream()
+                .filter(each -> each.operation() == StoreOperation.GET)
+                .filter(each -> each.target().contains(prefix))
+                .map(each -> each.target().replace(prefix, "") + " " + each.headers().get("range"))
+                .toList();
     }
 
     /// Starts the node and an untiered one in turns, so that only one of them runs at a time.
     private void compareRestarts(ProcessCluster tiered) throws Exception {
         try (var plain = startNode("plain", Map.of())) {
             try (var client = plain.connect()) {
-                client.admin().createTopic(new NewTopic(TOPIC, 2, 1, Map.of()));
+                client.admin().createTopic(new NewTopic(TOPIC, PARTITIONS, 1, Map.of()));
             }
             produce(plain, 1, "first");
             plain.terminateAll();

@@ -12,6 +12,8 @@ import dev.weir.remote.core.LostOffsets;
 import dev.weir.remote.core.RetentionLimit;
 import dev.weir.remote.format.ObjectId;
 import dev.weir.remote.format.ObjectKind;
+import dev.weir.remote.store.S3FaultProxy;
+import dev.weir.remote.store.S3Server;
 import dev.weir.remote.store.StoreOperation;
 
 import org.junit.jupiter.api.Test;
@@ -258,6 +260,32 @@ class RemoteLogWriterTest {
         assertThat(partition.state.isEmpty()).isTrue();
         partition.advance(MINUTE_MS);
         assertThat(partition.store.objects()).isEmpty();
+    }
+
+    @Test
+    void uploadsAndExpiresOnAStoreWithoutCrcTrailersAndBulkDeletion() {
+        var server = S3Server.shared();
+        S3Server.setCredentials();
+        try (var proxy = new S3FaultProxy(server);
+                var limited = proxy.route(server.newLocation()).open()) {
+            proxy.rejectCrcTrailersAndBulkDeletion();
+            partition.activeStore = limited;
+            partition.retention = new RetentionLimit(10 * MINUTE_MS, -1);
+            partition.upload(20);
+            partition.advance(5 * MINUTE_MS);
+            partition.upload(5);
+            partition.localStart = 25;
+            assertThat(partition.remoteOffsets()).hasSize(25);
+
+            partition.advance(7 * MINUTE_MS);
+            assertThat(partition.remoteOffsets()).containsExactly(20L, 21L, 22L, 23L, 24L);
+            assertThat(limited.list("", Optional.empty()).objects())
+                    .as("the manifest and one data object")
+                    .hasSize(2);
+
+            partition.advance(5 * MINUTE_MS);
+            assertThat(limited.list("", Optional.empty()).objects()).isEmpty();
+        }
     }
 
     @Test

@@ -23,6 +23,7 @@ import dev.weir.remote.format.ManifestTopic;
 import dev.weir.remote.format.ObjectKind;
 import dev.weir.remote.format.PartitionKeys;
 import dev.weir.remote.store.InMemoryObjectStore;
+import dev.weir.remote.store.ObjectStore;
 import dev.weir.remote.store.ObjectStoreException;
 import dev.weir.remote.store.StoreOperation;
 
@@ -57,6 +58,9 @@ final class TieredPartition {
     final InMemoryObjectStore store = new InMemoryObjectStore();
     final NavigableMap<Long, RecordBatch> batches = new TreeMap<>();
     final Set<Long> corruptOffsets = new HashSet<>();
+
+    /// The store that jobs and reads use. [#fail] and [#assertStoresExactly] need the default.
+    ObjectStore activeStore = store;
 
     RemoteLogState state = RemoteLogState.NONE;
     RetentionLimit retention = RetentionLimit.NONE;
@@ -203,7 +207,7 @@ final class TieredPartition {
             assertThat(jobs).as("jobs without a pause").isLessThan(100);
             var _ =
                     writer.runNextJob(
-                            facts(), store, log, () -> otherCluster, () -> conflictMarker);
+                            facts(), activeStore, log, () -> otherCluster, () -> conflictMarker);
         }
     }
 
@@ -242,11 +246,11 @@ final class TieredPartition {
     }
 
     Manifest manifest() {
-        return new PartitionObjects(store, KEYS).manifest(facts().manifestId()).orElseThrow();
+        return new PartitionObjects(activeStore, KEYS).manifest(facts().manifestId()).orElseThrow();
     }
 
     List<DataEntry> entries() {
-        var objects = new PartitionObjects(store, KEYS);
+        var objects = new PartitionObjects(activeStore, KEYS);
         return manifest().ranges().stream()
                 .flatMap(range -> objects.entries(range).stream())
                 .toList();
@@ -257,13 +261,11 @@ final class TieredPartition {
         var offsets = new ArrayList<Long>();
         for (var entry : entries().stream().filter(each -> !each.isLost()).toList()) {
             var key = KEYS.key(ObjectKind.DATA, entry.id());
-            for (var chunk :
-                    ChunkIndex.decode(
-                                    entry,
-                                    store.getRange(key, entry.indexPosition(), entry.indexBytes()))
-                            .chunks()) {
+            var index = activeStore.getRange(key, entry.indexPosition(), entry.indexBytes());
+            for (var chunk : ChunkIndex.decode(entry, index).chunks()) {
                 var bytes =
-                        ByteBuffer.wrap(store.getRange(key, chunk.position(), chunk.lengthBytes()));
+                        ByteBuffer.wrap(
+                                activeStore.getRange(key, chunk.position(), chunk.lengthBytes()));
                 RecordBatches.in(Chunk.decode(chunk, bytes).batches())
                         .forEach(batch -> offsets.add(batch.baseOffset()));
             }

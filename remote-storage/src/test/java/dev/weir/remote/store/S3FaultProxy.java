@@ -28,6 +28,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
+import java.util.regex.Pattern;
 
 /// An HTTP proxy on the loopback address that records S3 requests, and delays or fails them. It
 /// forwards bytes unchanged, so signatures stay valid. Thread-safe.
@@ -92,6 +93,8 @@ public final class S3FaultProxy implements AutoCloseable {
     private record Rule(Function<Request, Action> actions, CountDownLatch replaced) {}
 
     private static final int BUFFER_BYTES = 64 << 10;
+    private static final Pattern CRC_HEADERS =
+            Pattern.compile("x-amz-trailer|checksum|aws-chunked|STREAMING-");
 
     private final int serverPort;
     private final ServerSocket listener;
@@ -145,6 +148,16 @@ public final class S3FaultProxy implements AutoCloseable {
     /// Applies an action to one operation, and forwards all others.
     public void setRule(StoreOperation operation, Action action) {
         setRule(request -> request.operation() == operation ? action : Action.FORWARD);
+    }
+
+    /// Sets the rule of a store that has no CRC trailers, checksum headers or bulk deletion.
+    public void rejectCrcTrailersAndBulkDeletion() {
+        setRule(
+                request ->
+                        request.method().equals("POST")
+                                        || CRC_HEADERS.matcher(request.headers().toString()).find()
+                                ? Action.error(501, "NotImplemented", "Not implemented")
+                                : Action.FORWARD);
     }
 
     /// Removes the latency and the rule.

@@ -4,12 +4,9 @@ package dev.weir.remote.store;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.weir.remote.store.S3FaultProxy.Action;
-
 import org.junit.jupiter.api.Test;
 
 import java.util.Optional;
-import java.util.regex.Pattern;
 
 /// The behavior of [S3ObjectStore] with each real server.
 abstract class S3ServerContractTest extends ObjectStoreContractTest {
@@ -50,15 +47,7 @@ abstract class S3ServerContractTest extends ObjectStoreContractTest {
     void worksWithoutCrcTrailersAndBulkDeletion() {
         try (var proxy = new S3FaultProxy(server());
                 var limited = proxy.route(server().newLocation()).open()) {
-            var newerFeatures = Pattern.compile("x-amz-trailer|checksum|aws-chunked|STREAMING-");
-            proxy.setRule(
-                    request ->
-                            request.method().equals("POST")
-                                            || newerFeatures
-                                                    .matcher(request.headers().toString())
-                                                    .find()
-                                    ? Action.error(501, "NotImplemented", "Not implemented")
-                                    : Action.FORWARD);
+            proxy.rejectCrcTrailersAndBulkDeletion();
             limited.put("a", bytes(1_100_000));
             assertThat(proxy.requests().getFirst().headers()).containsKey("content-md5");
             limited.copy(limited, "a", "b");

@@ -8,6 +8,7 @@ import dev.weir.diskspace.DiskSpace;
 import org.junit.jupiter.api.Test;
 
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
 
 class DiskFillEstimatorTest {
@@ -25,5 +26,32 @@ class DiskFillEstimatorTest {
         assertThat(estimator.update(0)).contains("not known");
         assertThat(estimator.update(1_000)).contains("not known");
         assertThat(estimator.update(2_000)).endsWith("full within 60 s");
+    }
+
+    @Test
+    void findingOfStuckUploadsStatesTheTimeUntilTheDiskIsFull() {
+        var freeBytes = new AtomicLong(9_200);
+        var estimator =
+                new DiskFillEstimator(
+                        () -> List.of(new DiskSpace(10_000, freeBytes.addAndGet(-100), 0, 0)),
+                        Runnable::run);
+        estimator.update(0);
+        estimator.update(1_000);
+        var report =
+                new PartitionReport(
+                        "orders-0",
+                        Optional.of("the store is down"),
+                        Optional.empty(),
+                        Optional.empty(),
+                        Optional.empty());
+
+        var problems =
+                RemoteLogProblems.of(
+                        List.of(report), 200, estimator.update(2_000), Optional.empty());
+
+        assertThat(problems).hasSize(1);
+        assertThat(problems.getFirst().message())
+                .startsWith("uploads are stuck for orders-0")
+                .endsWith("at the current rate, the disk is full within 90 s");
     }
 }

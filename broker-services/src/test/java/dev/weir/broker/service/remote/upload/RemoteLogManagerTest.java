@@ -27,9 +27,11 @@ import dev.weir.replica.Partition;
 import dev.weir.replica.TierStatus;
 import dev.weir.replica.storage.PartitionRegistry;
 import dev.weir.replica.storage.ReplicaAssignmentChange;
+import dev.weir.testkit.Await;
 import dev.weir.time.Clock;
 
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -52,7 +54,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 
-/// Tests the order in which partitions get the upload threads. There is no store, so jobs fail.
+/// Tests the order in which partitions get the upload threads, and the finding of stuck uploads.
+/// There is no store, so jobs fail.
 class RemoteLogManagerTest {
 
     private static final UUID ID = new UUID(1, 1);
@@ -116,12 +119,28 @@ class RemoteLogManagerTest {
         assertThat(checked).containsExactly(waiting, served);
     }
 
+    /// The disk is real, so other processes decide whether it is filling up.
+    @Test
+    void findingOfStuckUploadsStatesTheMeasuredTrendOfTheDisk() {
+        start(-1, 100);
+
+        Await.repeatUntil(
+                "a finding with the trend of the disk",
+                Await.TIMEOUT,
+                () -> hasFinding("uploads are stuck .*(full within \\d.*|is not filling up)"),
+                this::tick);
+    }
+
+    private boolean hasFinding(String regex) {
+        return manager.problems().stream().anyMatch(problem -> problem.message().matches(regex));
+    }
+
     private void tick() {
         nowNs.addAndGet(Duration.ofSeconds(1).toNanos());
         timers.remove().run();
     }
 
-    /// Leads two partitions, of which only one has an open log and can therefore run a job.
+    /// Leads two partitions, of which at most one has an open log and can therefore run a job.
     private void start(int openPartition, long backlogBytes) {
         managerThread = Thread.currentThread();
         var image = image();
@@ -155,9 +174,10 @@ class RemoteLogManagerTest {
                                 replica(1, status.filter(_ -> openPartition == 1))));
         var memory = new MemoryBudget(1 << 20);
         var clock = new Clocks(Clock.of(nowNs::get, () -> 0));
+        var disks = List.of(Path.of("."));
         var node =
                 new UploadDependencies(
-                        1, Map.of(), metadata, replicas, List.of(), storage, memory, memory, clock);
+                        1, Map.of(), metadata, replicas, disks, storage, memory, memory, clock);
         manager =
                 new RemoteLogManager(
                         node,
