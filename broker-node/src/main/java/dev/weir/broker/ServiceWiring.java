@@ -268,7 +268,6 @@ public final class ServiceWiring implements AutoCloseable {
                         configs,
                         dependencies.partitions(),
                         maxWatches);
-        remoteLogs = UploadWiring.create(dependencies);
         adminServices =
                 AdminServices.of(
                         dependencies.metadata(),
@@ -277,8 +276,7 @@ public final class ServiceWiring implements AutoCloseable {
                         limits,
                         configs,
                         offsets,
-                        quotas,
-                        remoteLogs::checkRecoveryAcknowledgement);
+                        quotas);
 
         electionPreviews =
                 new ElectionPreviewService(
@@ -294,6 +292,7 @@ public final class ServiceWiring implements AutoCloseable {
         var produce = wireProduce(producerIds);
 
         var fetch = wireFetch();
+        remoteLogs = UploadWiring.create(dependencies);
         remoteReads = wireRemoteReads();
 
         var metadataPeers = new MetadataPeers(peers);

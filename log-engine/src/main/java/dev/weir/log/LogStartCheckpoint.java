@@ -17,6 +17,7 @@ public final class LogStartCheckpoint implements Runnable {
     private final LogMetadataFileWriter files;
     private final long generation;
     private final LogMetadataFileWriter.ProducerSnapshot start;
+    private final long remoteVersion;
     private volatile boolean isWritten;
     private volatile @Nullable LogException failure;
 
@@ -24,16 +25,18 @@ public final class LogStartCheckpoint implements Runnable {
     LogStartCheckpoint(
             LogMetadataFileWriter files,
             long generation,
-            LogMetadataFileWriter.ProducerSnapshot start) {
+            LogMetadataFileWriter.ProducerSnapshot start,
+            long remoteVersion) {
         this.files = files;
         this.generation = generation;
         this.start = start;
+        this.remoteVersion = remoteVersion;
     }
 
     @Override
     public void run() {
         try {
-            isWritten = files.writeLogStart(generation, start);
+            isWritten = files.writeLogStart(generation, start, remoteVersion);
         } catch (LogException e) {
             failure = e;
         }

@@ -17,7 +17,7 @@ import java.util.concurrent.atomic.AtomicReference;
 /// files below it that are never read and that the next recovery deletes. The only other change is
 /// a reset, for which [SegmentedLog] writes the checkpoint itself.
 ///
-/// Not thread-safe: used only by the log's writer, except for [#offset] and [#retainProducers]. A
+/// Not thread-safe: used only by the log's writer, except where a method says otherwise. A
 /// [LogStartCheckpoint] runs on another thread.
 final class LogStartState {
 
@@ -28,13 +28,22 @@ final class LogStartState {
     private volatile long offset;
     private volatile long checkpointedOffset;
 
+    /// Written before the offset, so that a reader of the offset does not get an older version.
+    private volatile long remoteVersion;
+
     /// The producer state at the start offset, which is replaced but never modified. It is that of
     /// an empty log unless a reset supplied it or the start offset has advanced.
     private final AtomicReference<ProducerStates> startProducers;
 
     /// @param offset the start offset that recovery found
+    /// @param remoteVersion the [#remoteVersion] of that offset
     /// @param producers the producer state at that offset
-    LogStartState(LogWritabilityState lifecycle, long offset, ProducerStates producers) {
+    LogStartState(
+            LogWritabilityState lifecycle,
+            long offset,
+            long remoteVersion,
+            ProducerStates producers) {
+        this.remoteVersion = remoteVersion;
         this.lifecycle = lifecycle;
         this.offset = offset;
         this.checkpointedOffset = offset;
@@ -44,6 +53,11 @@ final class LogStartState {
     /// Returns the first offset that readers may see. Thread-safe.
     long offset() {
         return offset;
+    }
+
+    /// See [PartitionLog#remoteVersion]. Thread-safe.
+    long remoteVersion() {
+        return remoteVersion;
     }
 
     /// Returns the start offset that is durable on disk, which is at most [#offset]. Files below it
@@ -75,7 +89,8 @@ final class LogStartState {
     ///
     /// @param endOffset the log end offset, which `newOffset` must not exceed
     /// @param producers the producer state at the log end
-    void advanceTo(long newOffset, long endOffset, ProducerStates producers) {
+    void advanceTo(
+            long newOffset, long newRemoteVersion, long endOffset, ProducerStates producers) {
         if (newOffset > endOffset) {
             throw new IllegalArgumentException(
                     "the new log start offset "
@@ -84,6 +99,7 @@ final class LogStartState {
                             + endOffset);
         }
         if (newOffset > offset) {
+            remoteVersion = newRemoteVersion;
             offset = newOffset;
             startProducers.set(producers.snapshotAt(newOffset));
         }
@@ -101,7 +117,8 @@ final class LogStartState {
                                 stateFiles,
                                 generation,
                                 new LogMetadataFileWriter.ProducerSnapshot(
-                                        offset, producerSnapshot())))
+                                        offset, producerSnapshot()),
+                                remoteVersion))
                 : Optional.empty();
     }
 
@@ -126,7 +143,8 @@ final class LogStartState {
     }
 
     /// Publishes the start offset that a reset has made durable.
-    void completeReset(long newOffset) {
+    void completeReset(long newOffset, long newRemoteVersion) {
+        remoteVersion = newRemoteVersion;
         offset = newOffset;
         checkpointedOffset = newOffset;
     }

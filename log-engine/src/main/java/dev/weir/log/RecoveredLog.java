@@ -18,6 +18,7 @@ import java.util.OptionalLong;
 /// @param outcome the recovered segments, offsets and epochs
 /// @param producers the producer state at the log end offset
 /// @param startProducers the producer state at the log start offset
+/// @param remoteVersion see [PartitionLog#remoteVersion]
 /// @param nowMs the wall-clock time at which the log was opened
 /// @param report the summary for [PartitionLog#recoveryReport]
 record RecoveredLog(
@@ -25,6 +26,7 @@ record RecoveredLog(
         LogRecovery.Result outcome,
         ProducerStateReplay.Result producers,
         ProducerStates startProducers,
+        long remoteVersion,
         long nowMs,
         RecoveryReport report) {
 
@@ -69,7 +71,13 @@ record RecoveredLog(
                         outcome.scannedBytes(),
                         outcome.findings());
         return new RecoveredLog(
-                files, outcome, producers, producerStatesAt(files, start), nowMs, report);
+                files,
+                outcome,
+                producers,
+                producerStatesAt(files, start),
+                start > 0 ? files.readRemoteVersion() : 0,
+                nowMs,
+                report);
     }
 
     /// Reads the producer snapshot that a reset or a checkpoint wrote at the log start offset.

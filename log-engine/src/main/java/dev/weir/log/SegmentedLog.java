@@ -750,6 +750,7 @@ final class SegmentedLog {
     /// disk I/O. Like [#truncateTo], it may be repeated after a retriable error.
     void resetTo(
             long startOffset,
+            long remoteVersion,
             LeaderEpochHistory newEpochs,
             ProducerStates newProducers,
             long purgeOffset) {
@@ -763,7 +764,7 @@ final class SegmentedLog {
                             + " offset");
         }
         try {
-            reset(startOffset, newEpochs, newProducers);
+            reset(startOffset, remoteVersion, newEpochs, newProducers);
             // Last, because the old segments need the old value for as long as they exist.
             compactionFile.resetOffsets(purgeOffset);
             lifecycle.finishOperation();
@@ -773,7 +774,10 @@ final class SegmentedLog {
     }
 
     private void reset(
-            long startOffset, LeaderEpochHistory newEpochs, ProducerStates newProducers) {
+            long startOffset,
+            long remoteVersion,
+            LeaderEpochHistory newEpochs,
+            ProducerStates newProducers) {
         lifecycle.beginOperation(PendingOperation.RESET);
         beginGeneration(0);
         while (!segments.all().isEmpty()) {
@@ -791,9 +795,9 @@ final class SegmentedLog {
                 generation,
                 newEpochs,
                 List.of(new LogMetadataFileWriter.ProducerSnapshot(startOffset, encoded)));
-        files.writeLogStart(startOffset);
+        files.writeLogStart(startOffset, remoteVersion);
         files.syncEntries(true);
-        start.completeReset(startOffset);
+        start.completeReset(startOffset, remoteVersion);
         endOffset = startOffset;
         durableEndOffset = startOffset;
     }
@@ -969,7 +973,7 @@ final class SegmentedLog {
             files.writeEpochs(epochs);
             directory.raiseRecoveryPoint(partition, durableEndOffset);
             files.writeProducerSnapshot(start.offset(), start.producerSnapshot());
-            files.writeLogStart(start.offset());
+            files.writeLogStart(start.offset(), start.remoteVersion());
             files.syncEntries(true);
             for (var segment : lost) {
                 try {

@@ -93,6 +93,25 @@ class LogStartOffsetTest {
     }
 
     @Test
+    void remoteVersionIsAsDurableAsTheLogStart() {
+        fill();
+        log.advanceLogStart(10, 7);
+        log.advanceLogStart(10, 0);
+        assertThat(remoteVersionAfterCrash()).isZero();
+        checkpointLogStart();
+        assertThat(remoteVersionAfterCrash()).isEqualTo(7);
+
+        log.resetTo(50, LeaderEpochHistory.empty(), new ProducerStates(10, 50), 0, 3);
+
+        assertThat(log.remoteVersion()).isEqualTo(3);
+        assertThat(remoteVersionAfterCrash()).isEqualTo(3);
+    }
+
+    private long remoteVersionAfterCrash() {
+        return LogFixture.log(fixture.on(disk.crashed(CrashPolicy.none())).open()).remoteVersion();
+    }
+
+    @Test
     void fullyDeletedLogResumesAtEndOffset() {
         fill();
         log.advanceLogStart(BATCHES);

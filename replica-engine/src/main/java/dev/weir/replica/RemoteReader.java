@@ -85,8 +85,8 @@ public interface RemoteReader {
     Result read(Request request);
 
     /// Returns whether an empty remote log proves that the offsets below the local log have
-    /// expired. In a tiered topic or after a quorum recovery, it does only once the leader has
-    /// ruled out uploads that the metadata has lost.
+    /// expired. In a tiered topic, it does only once the leader has checked the store for uploads
+    /// that the metadata has lost.
     default boolean isStartOffsetKnown(TopicIdPartition partition, int leaderEpoch) {
         return true;
     }

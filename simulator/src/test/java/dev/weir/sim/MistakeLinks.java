@@ -91,6 +91,7 @@ final class MistakeLinks implements ReplicaLinks {
                 batches,
                 push.highWatermark(),
                 push.logStart(),
+                push.remoteVersion(),
                 push.isThrottled());
     }
 

@@ -4,7 +4,6 @@ package dev.weir.it.tiered;
 import static dev.weir.testkit.Await.await;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
@@ -273,38 +272,75 @@ class UploadFaultsTest {
     }
 
     @Test
-    void consumersWaitWhileAQuorumRecoveryHasLostTheTopicsTiering() throws Exception {
+    void consumersWaitWhileAQuorumRecoveryHasLostTheStoreAndTheTopicsTiering() throws Exception {
         try (var tiered = TieredCluster.onDirectory(directory, 1)) {
             var node = tiered.cluster.member(1);
             var metadata = node.config().metadataDir();
             var topic = new ConfigResource.Topic(TOPIC);
+            var location = Map.of("remote.storage.url", "file://" + directory.resolve("bucket"));
             tiered.cluster.createTopic(TOPIC, 1, Map.of());
+            tiered.configure(Map.of("remote.storage.url", ""));
             node.restart(() -> copy(metadata, directory.resolve("snapshot")));
+            tiered.configure(location);
             tiered.client.admin().alterConfigs(topic, TieredCluster.TIERED, List.of());
             upload(tiered, "a");
             upload(tiered, "b");
             node.restart(() -> recoverFromSnapshot(metadata, node.config().dataDir()));
+            assertThat(awaitProblem(tiered, HealthCode.REMOTE_LOG_CONFLICT))
+                    .contains("orders-0", "the metadata has lost");
+            tiered.client
+                    .admin()
+                    .acknowledgeLoss(
+                            AcknowledgeLossRequest.newBuilder().setRecoveryEpoch(1).build());
+            node.restart();
 
             tiered.produce(TOPIC, List.of("c"));
             var partitions = List.of(new TopicPartition(TOPIC, 0));
             try (var atZero = tiered.consumer(partitions, Map.of());
                     var atEarliest = tiered.consumer(partitions, Map.of())) {
                 atEarliest.seekToBeginning(partitions);
-                assertThat(atZero.poll(Duration.ofSeconds(1))).isEmpty();
-                assertThat(awaitProblem(tiered, HealthCode.REMOTE_LOG_CONFLICT))
-                        .contains("is not tiered");
-                assertThat(atZero.poll(Duration.ofSeconds(1))).isEmpty();
-                assertThat(atEarliest.poll(Duration.ofSeconds(1))).isEmpty();
-                var acknowledgement =
-                        AcknowledgeLossRequest.newBuilder().setRecoveryEpoch(1).build();
-                assertThatThrownBy(() -> tiered.client.admin().acknowledgeLoss(acknowledgement))
-                        .hasMessageContaining("is not tiered");
+                assertThat(atZero.poll(Duration.ofSeconds(2))).isEmpty();
+                assertThat(atEarliest.poll(Duration.ofSeconds(2))).isEmpty();
 
+                tiered.configure(location);
                 tiered.client.admin().alterConfigs(topic, TieredCluster.TIERED, List.of());
                 assertThat(TieredCluster.poll(atZero, 3)).containsExactly("a", "b", "c");
                 assertThat(TieredCluster.poll(atEarliest, 3)).containsExactly("a", "b", "c");
-                tiered.client.admin().acknowledgeLoss(acknowledgement);
             }
+        }
+    }
+
+    @Test
+    void storeWithoutTheLostUploadsGetsNoNewOnesUntilTheyAreGivenUp() throws Exception {
+        try (var tiered = TieredCluster.onDirectory(directory, 1)) {
+            var node = tiered.cluster.member(1);
+            var metadata = node.config().metadataDir();
+            var store = new StoreLocation.Directory(directory.resolve("bucket")).open();
+            tiered.createTopic(TOPIC, 1);
+            node.restart(() -> copy(metadata, directory.resolve("snapshot")));
+            upload(tiered, "a");
+            node.restart(
+                    () -> {
+                        recoverFromSnapshot(metadata, node.config().dataDir());
+                        keys(store, "").forEach(store::delete);
+                    });
+
+            tiered.produce(TOPIC, List.of("b"));
+            try (var consumer = tiered.consumer(List.of(new TopicPartition(TOPIC, 0)), Map.of())) {
+                assertThat(consumer.poll(Duration.ofSeconds(7))).isEmpty();
+            }
+            assertThat(awaitProblem(tiered, HealthCode.REMOTE_LOG_CONFLICT))
+                    .contains("orders-0", "the metadata has lost");
+            assertThat(keys(store, "/data/")).isEmpty();
+
+            tiered.client
+                    .admin()
+                    .deleteRecords(
+                            Map.of(
+                                    new dev.weir.client.TopicPartition(TOPIC, 0),
+                                    StartPosition.at(1)));
+            tiered.awaitOnlyRemote(TOPIC, 0, 2);
+            assertThat(tiered.readGrpc(TOPIC, 1)).containsExactly("b");
         }
     }
 

@@ -166,7 +166,8 @@ public final class LogMetadataFileWriter {
     /// return.
     ///
     /// @return `false`, without writing anything, if the generation has ended
-    public boolean writeLogStart(long expectedGeneration, ProducerSnapshot start) {
+    public boolean writeLogStart(
+            long expectedGeneration, ProducerSnapshot start, long remoteVersion) {
         lock.lock();
         try {
             if (expectedGeneration != generation) {
@@ -175,7 +176,7 @@ public final class LogMetadataFileWriter {
             // Recovery does not read the epochs of segments below the log start offset.
             storeJournaledEpochs();
             files.writeProducerSnapshot(start.offset, start.bytes);
-            files.writeLogStart(start.offset);
+            files.writeLogStart(start.offset, remoteVersion);
             return true;
         } finally {
             lock.unlock();

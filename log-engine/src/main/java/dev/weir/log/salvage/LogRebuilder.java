@@ -98,7 +98,12 @@ public final class LogRebuilder {
     public void stage() {
         staging.create();
         try {
-            staging.writeLogStart(plan.startOffset());
+            staging.writeLogStart(
+                    plan.startOffset(),
+                    local.values().stream()
+                            .mapToLong(SalvageableLog::remoteVersion)
+                            .max()
+                            .orElse(0));
             new CompactionCheckpoint(staging, plan.endOffset()).resetOffsets(plan.endOffset() + 1);
             if (!plan.lostRanges().isEmpty() || plan.skippedOffsets() > 0) {
                 findOutcomes();

@@ -82,6 +82,10 @@ public final class SalvageableLog {
         return summary;
     }
 
+    long remoteVersion() {
+        return files.readRemoteVersion();
+    }
+
     PartitionFiles files() {
         return files;
     }

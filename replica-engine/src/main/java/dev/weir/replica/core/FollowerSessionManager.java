@@ -312,6 +312,7 @@ final class FollowerSessionManager {
                         session,
                         leaderEpoch,
                         point.logStart(),
+                        point.remoteVersion(),
                         point.epochHistory(),
                         point.producerStates(),
                         context.log().purgeOffset(),

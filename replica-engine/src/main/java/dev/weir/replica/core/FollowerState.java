@@ -450,7 +450,7 @@ final class FollowerState implements EpochState {
         leaderHighWatermark = Math.max(leaderHighWatermark, push.highWatermark());
         context.highWatermark().raiseTo(Math.min(push.highWatermark(), end));
         if (push.logStart() > context.log().logStartOffset() && push.logStart() <= end) {
-            context.emit(new ReplicaEffect.AdvanceLogStart(push.logStart()));
+            context.emit(new ReplicaEffect.AdvanceLogStart(push.logStart(), push.remoteVersion()));
         }
     }
 

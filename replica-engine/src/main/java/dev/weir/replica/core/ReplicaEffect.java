@@ -142,7 +142,9 @@ public sealed interface ReplicaEffect {
 
     /// Deletes the records below an offset, which the leader no longer retains. No completion event
     /// is required.
-    record AdvanceLogStart(long offset) implements ReplicaEffect {}
+    ///
+    /// @param remoteVersion see [dev.weir.log.PartitionLog#remoteVersion]
+    record AdvanceLogStart(long offset, long remoteVersion) implements ReplicaEffect {}
 
     /// Proposes an ISR to the controller. The caller must deliver `IsrResponse`, with the outcome
     /// `Unknown` if there is no response.

@@ -114,7 +114,7 @@ public final class RecordDisposer {
                 quarantineUnless(evidence, log, log.logStartOffset(), nowMs);
             }
         }
-        log.resetTo(reset.logStart(), history, states, reset.purgeOffset());
+        log.resetTo(reset.logStart(), history, states, reset.purgeOffset(), reset.remoteVersion());
     }
 
     /// Empties the log of an elected replica, and restarts it at the end of the remote log. The
@@ -128,7 +128,9 @@ public final class RecordDisposer {
                 endOffset,
                 LeaderEpochHistory.empty()
                         .assign(Math.max(0, remote.lastLeaderEpoch()), endOffset - 1),
-                new ProducerStates(ProducerStates.DEFAULT_MAX_PRODUCERS, endOffset));
+                new ProducerStates(ProducerStates.DEFAULT_MAX_PRODUCERS, endOffset),
+                0,
+                remote.version());
     }
 
     /// Returns whether the log is an unfinished copy of offsets that are still kept. Copies that

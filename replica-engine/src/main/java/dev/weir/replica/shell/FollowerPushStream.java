@@ -351,6 +351,7 @@ final class FollowerPushStream {
                         batches,
                         view.highWatermark(),
                         log.logStartOffset(),
+                        log.remoteVersion(),
                         isThrottled);
         nextOffset = endOffset;
         pushDue = false;

@@ -480,7 +480,7 @@ final class PartitionEventProcessor implements MailboxHandler<PartitionMailboxMe
                         reportCommittedTruncation(report);
                 case ReplicaEffect.ReportAbortAfterUncleanElection report -> reportAbort(report);
                 case ReplicaEffect.ReportIncompleteLeader report -> reportIncompleteLeader(report);
-                case ReplicaEffect.AdvanceLogStart(long offset) -> adoptLogStart(offset);
+                case ReplicaEffect.AdvanceLogStart start -> adoptLogStart(start);
             }
         }
         if (pushed != null) {
@@ -514,6 +514,7 @@ final class PartitionEventProcessor implements MailboxHandler<PartitionMailboxMe
         var allInSync = state.isr().containsAll(state.replicas());
         if (cleanup.maybeStart(
                 RetentionEnforcer.scopeOf(state),
+                LostUploads.nextRemoteVersion(log, state),
                 replica.removableEnd(),
                 !replica.isBlockedByFullFollowers(),
                 committedEnd,
@@ -531,8 +532,8 @@ final class PartitionEventProcessor implements MailboxHandler<PartitionMailboxMe
 
     /// A tiered log can receive more records between two periodic checks than its disk holds, so a
     /// follower deletes its segments when the leader does.
-    private void adoptLogStart(long offset) {
-        log.advanceLogStart(offset);
+    private void adoptLogStart(ReplicaEffect.AdvanceLogStart start) {
+        log.advanceLogStart(start.offset(), start.remoteVersion());
         if (!view.remote().isEmpty()) {
             mailbox().post(new PartitionMailboxMessage.Clean());
         }

@@ -103,6 +103,7 @@ record PartitionLogView(PartitionLog log, KeyHashMemory keyHashMemory) implement
         var start = log.logStartOffset();
         return new LogResetPoint(
                 start,
+                log.remoteVersion(),
                 ByteBuffer.wrap(log.epochs().truncateFromEnd(start).encode()),
                 ByteBuffer.wrap(log.producersAtStart()));
     }

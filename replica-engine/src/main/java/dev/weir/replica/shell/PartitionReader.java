@@ -438,7 +438,8 @@ final class PartitionReader {
         return state.remote().isEmpty()
                 && log.logStartOffset() > state.deletedEndOffset()
                 && !(state.role() instanceof ReplicaRole.Follower)
-                && !remote.isStartOffsetKnown(log.partition(), state.role().leaderEpoch());
+                && (LostUploads.existIn(log, state)
+                        || !remote.isStartOffsetKnown(log.partition(), state.role().leaderEpoch()));
     }
 
     private String describeDoubt() {

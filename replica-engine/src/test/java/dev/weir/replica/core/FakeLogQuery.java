@@ -108,6 +108,7 @@ final class FakeLogQuery implements ReplicaLogView {
     public LogResetPoint resetPoint() {
         return new LogResetPoint(
                 startOffset,
+                0,
                 ByteBuffer.wrap(epochs.truncateFromEnd(startOffset).encode()),
                 ByteBuffer.wrap(new byte[] {1}));
     }

@@ -417,7 +417,7 @@ class FollowerStateTest {
         follower.receive(OTHER, new ReplicaMessage.Push(session, 5, 9, PushedBatches.NONE, 9, 20));
 
         assertThat(follower.take(ReplicaEffect.AdvanceLogStart.class))
-                .containsExactly(new ReplicaEffect.AdvanceLogStart(4));
+                .containsExactly(new ReplicaEffect.AdvanceLogStart(4, 0));
     }
 
     // ---- lanes
@@ -724,7 +724,7 @@ class FollowerStateTest {
         follower.step(new ReplicaEvent.AppendRejected("no room"));
 
         assertThat(follower.take(ReplicaEffect.AdvanceLogStart.class))
-                .containsExactly(new ReplicaEffect.AdvanceLogStart(4));
+                .containsExactly(new ReplicaEffect.AdvanceLogStart(4, 0));
     }
 
     @Test

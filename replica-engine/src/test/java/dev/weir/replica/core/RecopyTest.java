@@ -121,6 +121,7 @@ class RecopyTest {
                         open.session(),
                         5,
                         0,
+                        0,
                         ByteBuffer.allocate(4),
                         ByteBuffer.allocate(1),
                         30,

@@ -345,7 +345,7 @@ final class ReplicaGroupSimulation {
                 case ReplicaEffect.ResetTo(var reset) -> reset(node, reset);
                 case ReplicaEffect.ResetToRemoteEnd _ ->
                         throw new AssertionError("the partition has no remote log");
-                case ReplicaEffect.AdvanceLogStart(long offset) -> node.advanceLogStart(offset);
+                case ReplicaEffect.AdvanceLogStart(long offset, _) -> node.advanceLogStart(offset);
                 case ReplicaEffect.ProposeIsr proposal -> propose(node, proposal);
                 case ReplicaEffect.ConfirmFsync report -> {
                     var incarnation = node.incarnation;

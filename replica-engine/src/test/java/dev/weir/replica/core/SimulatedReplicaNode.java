@@ -166,6 +166,7 @@ final class SimulatedReplicaNode implements ReplicaLogView {
     public LogResetPoint resetPoint() {
         return new LogResetPoint(
                 start,
+                0,
                 ByteBuffer.wrap(epochs.truncateFromEnd(start).encode()),
                 ByteBuffer.wrap(new byte[0]));
     }

@@ -321,6 +321,7 @@ public final class InMemoryReplicaCluster {
                             new CopiedBatches(copy),
                             push.highWatermark(),
                             push.logStart(),
+                            push.remoteVersion(),
                             push.isThrottled());
         }
         var to = nodes.get(inFlight.to());

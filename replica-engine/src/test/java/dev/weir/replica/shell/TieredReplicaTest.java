@@ -121,6 +121,52 @@ class TieredReplicaTest {
         assertThat(lookUp(new OffsetQuery.EndOfEpoch(1))).isEqualTo(1);
     }
 
+    /// Node 2 has adopted the leader's log start offset, and node 3 has copied it.
+    @ParameterizedTest
+    @ValueSource(ints = {1, 2, 3})
+    void everyReplicaDetectsThatTheMetadataHasLostItsUploads(int nextLeader) {
+        removeUploadedRecord();
+        cluster.start(3, new SimulatedDisk());
+        cluster.elect(1, 1, 2);
+        cluster.advanceTime(1_000);
+
+        cluster.remote = RemoteLogState.NONE;
+        cluster.elect(nextLeader, 1, 2, 3);
+        cluster.advanceTime(1_000);
+
+        assertLocalRecords("b");
+        assertThat(cluster.leader().partition.hasLostUploads()).isTrue();
+        assertThat(lookUpEarliest()).isInstanceOf(ListOffsetsOutcome.RemoteUnavailable.class);
+    }
+
+    @Test
+    void disablingTieringLosesNoUploads() {
+        removeUploadedRecord();
+
+        cluster.remote = RemoteLogState.empty(2);
+        cluster.publish();
+        cluster.settle();
+
+        assertThat(cluster.leader().partition.hasLostUploads()).isFalse();
+        assertThat(lookUp(new OffsetQuery.Earliest())).isEqualTo(1);
+    }
+
+    @Test
+    void lostUploadsOutlastRetentionUntilTheyAreDeleted() {
+        removeUploadedRecord();
+        write("c", "d", "e");
+        cluster.remote = RemoteLogState.NONE;
+        retainOnly(3);
+        assertLocalRecords("c", "d", "e");
+        assertThat(cluster.leader().partition.hasLostUploads()).isTrue();
+
+        cluster.deletion = new DeletionBoundary(2, cluster.leaderEpoch);
+        retainOnly(1);
+
+        assertLocalRecords("e");
+        assertThat(cluster.leader().partition.hasLostUploads()).isFalse();
+    }
+
     @Test
     void followerRedirectsFetchOfRemoteOffset() {
         write("a", "b");
@@ -271,6 +317,37 @@ class TieredReplicaTest {
         write("a", "b", "c");
         commit(0, 2, 2);
         expire();
+    }
+
+    /// Leaves a only in remote storage, and b only on the disks.
+    private void removeUploadedRecord() {
+        write("a", "b");
+        commit(0, 1, 1);
+        expire();
+    }
+
+    /// Sets the total retention to the size of so many records, and applies it.
+    private void retainOnly(int records) {
+        long recordBytes = cluster.leader().log.segments().getFirst().sizeBytes();
+        cluster.logConfig =
+                new LogConfig(
+                        100,
+                        1_000_000_000L,
+                        4_096,
+                        true,
+                        new RetentionPolicy(-1, records * recordBytes),
+                        cluster.logConfig.compaction());
+        cluster.publish();
+        cluster.settle();
+        expire();
+    }
+
+    private ListOffsetsOutcome lookUpEarliest() {
+        var outcomes = new ArrayList<ListOffsetsOutcome>();
+        cluster.leader()
+                .partition
+                .listOffsets(new OffsetQuery.Earliest(), OptionalInt.empty(), outcomes::add);
+        return outcomes.getFirst();
     }
 
     private void electUncleanly(int nodeId) {

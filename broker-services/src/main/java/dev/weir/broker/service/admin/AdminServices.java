@@ -3,7 +3,6 @@ package dev.weir.broker.service.admin;
 
 import dev.weir.broker.cluster.routing.OffsetLookupService;
 import dev.weir.broker.foundation.config.Listener;
-import dev.weir.broker.foundation.error.ApiError;
 import dev.weir.broker.foundation.limits.ApiLimits;
 import dev.weir.broker.foundation.limits.quota.QuotaEnforcer;
 import dev.weir.broker.foundation.metadata.AppliedOffsetTracker;
@@ -19,9 +18,6 @@ import dev.weir.broker.service.admin.access.UserService;
 import dev.weir.broker.service.admin.command.CommandSubmitter;
 import dev.weir.broker.service.admin.loss.LossService;
 import dev.weir.broker.service.admin.voters.VoterChangeService;
-
-import java.util.Optional;
-import java.util.function.Supplier;
 
 /// Bundles the administrative services that the protocol adapters share.
 ///
@@ -55,7 +51,6 @@ public record AdminServices(
     /// @param configs resolves the effective configuration on this node
     /// @param leaderOffsets fetches offsets from partition leaders
     /// @param enforcer limits the rate of partition changes
-    /// @param recoveryCheck see [LossService]
     public static AdminServices of(
             MetadataSource metadata,
             AppliedOffsetTracker appliedOffset,
@@ -63,8 +58,7 @@ public record AdminServices(
             ApiLimits limits,
             EffectiveConfigs configs,
             OffsetLookupService leaderOffsets,
-            QuotaEnforcer enforcer,
-            Supplier<Optional<ApiError>> recoveryCheck) {
+            QuotaEnforcer enforcer) {
         var submitter = new CommandSubmitter(metadata, appliedOffset);
         var security = new SecurityCommandSubmitter(submitter);
         return new AdminServices(
@@ -74,7 +68,7 @@ public record AdminServices(
                 new VoterChangeService(metadata, access, submitter),
                 new DeleteRecordsService(
                         metadata, access, limits, configs, leaderOffsets, submitter),
-                new LossService(access, submitter, recoveryCheck),
+                new LossService(access, submitter),
                 new UserService(access, security, !configs.config().isOpen(Listener.CLIENT)),
                 new UserBlockService(access, security),
                 new AclService(access, security, CertificateUserMapper.of(configs.config())),

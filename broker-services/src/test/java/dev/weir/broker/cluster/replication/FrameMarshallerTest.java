@@ -83,7 +83,8 @@ class FrameMarshallerTest {
         var pushes =
                 List.<ReplicaMessage>of(
                         TestReplicaMessages.push(12, PushedBatches.NONE),
-                        new ReplicaMessage.Push(SESSION, 2, 12, PushedBatches.NONE, 14, 15, true));
+                        new ReplicaMessage.Push(
+                                SESSION, 2, 12, PushedBatches.NONE, 14, 15, 16, true));
 
         // The generated classes omit zero values, as a node without the throttle omits the fields.
         var request = ReplicateRequest.parseFrom(written(FROM_FOLLOWER, acks));
@@ -149,7 +150,14 @@ class FrameMarshallerTest {
                 List.of(
                         new ReplicaMessage.Diverged(SESSION, 2, -1, 0, true),
                         new ReplicaMessage.Reset(
-                                SESSION, 2, 6, ByteBuffer.allocate(3), ByteBuffer.allocate(0)),
+                                SESSION,
+                                2,
+                                6,
+                                7,
+                                ByteBuffer.allocate(3),
+                                ByteBuffer.allocate(0),
+                                8,
+                                true),
                         TestReplicaMessages.push(0, PushedBatches.NONE),
                         new ReplicaMessage.Rejected(SESSION, 2));
 
@@ -346,6 +354,7 @@ class FrameMarshallerTest {
                                 SESSION,
                                 2,
                                 6,
+                                0,
                                 ByteBuffer.allocate(3),
                                 ByteBuffer.allocate(2),
                                 9,

@@ -74,8 +74,7 @@ class AdminServicesTest {
                                         TestNodeSettings.ofSingleNode(
                                                 directory, UUID.randomUUID()))),
                         new OffsetLookupService(null, null, null),
-                        QuotaEnforcer.none(),
-                        Optional::empty);
+                        QuotaEnforcer.none());
     }
 
     @Test

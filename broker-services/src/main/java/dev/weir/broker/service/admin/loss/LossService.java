@@ -25,20 +25,13 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletionStage;
-import java.util.function.Supplier;
 
 /// Lets an operator list and acknowledge the events in which the cluster may have lost data. There
 /// are two kinds: a partition leader was elected without proof that it had all committed records,
 /// or the metadata quorum was rebuilt with `weir recover-quorum`.
 ///
 /// Stateless. A rejected request throws, or fails its stage with, an [ApiException].
-///
-/// @param recoveryCheck returns why the quorum recovery must not be acknowledged yet, if anything
-///   prevents it; must not block
-public record LossService(
-        AccessControl access,
-        CommandSubmitter submitter,
-        Supplier<Optional<ApiError>> recoveryCheck) {
+public record LossService(AccessControl access, CommandSubmitter submitter) {
 
     /// A loss that the caller has seen.
     public record RequestedLoss(RequestedPartition partition, int uncleanEpoch) {}
@@ -87,10 +80,6 @@ public record LossService(
         var unsupported = FeatureGate.requireForLossAcknowledgement(image);
         if (unsupported.isPresent()) {
             throw new ApiException(ControllerErrors.of(unsupported.get()));
-        }
-        var obstacle = recoveryEpoch > 0 ? recoveryCheck.get() : Optional.<ApiError>empty();
-        if (obstacle.isPresent()) {
-            throw new ApiException(obstacle.get());
         }
         return submitter
                 .submit(

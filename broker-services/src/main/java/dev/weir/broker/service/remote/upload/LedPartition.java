@@ -175,7 +175,7 @@ final class LedPartition {
         if (facts.explainsLocalStart() || current.status().isVerified()) {
             isStartOffsetKnown = true;
         }
-        if (!jobs.isBusy() && seen.isCurrent() && current.hasJob(facts)) {
+        if (!jobs.isBusy() && seen.isCurrent() && !isHeld(current, seen) && current.hasJob(facts)) {
             jobs.set(() -> runJob(current));
         }
         jobs.join(lane(facts));
@@ -186,7 +186,8 @@ final class LedPartition {
                         .filter(_ -> seen.isCurrent())
                         .map(next -> new RemoteLogCommit(id, leaderEpoch, version, next));
         var status = current.status();
-        boolean isWaiting = !status.isVerified() || current.isUploadDue(facts);
+        boolean isWaiting =
+                !status.isVerified() || (current.isUploadDue(facts) && !isHeld(current, seen));
         var stall =
                 progress.update(
                         version,
@@ -212,6 +213,12 @@ final class LedPartition {
                         facts.backlogBytes()),
                 commit,
                 nextMs);
+    }
+
+    /// Returns whether the store had no manifest for uploads that the metadata has lost. The URL
+    /// may be wrong, and a new upload would make those records appear to have expired.
+    private static boolean isHeld(RemoteLogWriter writer, Observation seen) {
+        return writer.status().isVerified() && seen.replica().hasLostUploads();
     }
 
     /// A sole replica opens its log on first use, but its records must be uploaded and expire

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.service.remote.upload;
 
-import dev.weir.broker.foundation.error.ApiError;
 import dev.weir.broker.foundation.problem.core.HealthCode;
 import dev.weir.broker.foundation.problem.core.NodeProblem;
 import dev.weir.broker.foundation.problem.core.Severity;
@@ -31,12 +30,10 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
 
 /// Keeps a [LedPartition] for each tiered partition that this node leads, and checks it when its
 /// metadata changes, a job ends, it is written to, or a deadline passes. An idle partition is not
@@ -63,7 +60,6 @@ final class RemoteLogManager implements ImageListener {
     private final CommitSender commits;
     private final TombstonePurger purger;
     private final HeartbeatPoller heartbeat;
-    private final LostTieringCheck lostTiering;
     private final DiskFillEstimator disks;
 
     private final Set<TopicIdPartition> changed = ConcurrentHashMap.newKeySet();
@@ -88,7 +84,6 @@ final class RemoteLogManager implements ImageListener {
         commits = new CommitSender(node.nodeId(), node.metadata().gateway());
         heartbeat = new HeartbeatPoller(node);
         purger = new TombstonePurger(node, heartbeat);
-        lostTiering = new LostTieringCheck(node);
         var threads = new NamedThreadFactory("remote-disk-space");
         disks =
                 new DiskFillEstimator(
@@ -123,16 +118,6 @@ final class RemoteLogManager implements ImageListener {
         return entry != null
                 && entry.partition().leaderEpoch() == leaderEpoch
                 && entry.partition().isStartOffsetKnown();
-    }
-
-    /// See [LostTieringCheck#isRuledOut].
-    boolean isLostTieringRuledOut(ClusterImage image, UUID topicId) {
-        return lostTiering.isRuledOut(image, topicId);
-    }
-
-    /// See [LostTieringCheck#checkAcknowledgement].
-    Optional<ApiError> checkRecoveryAcknowledgement() {
-        return lostTiering.checkAcknowledgement(node.metadata().image());
     }
 
     List<NodeProblem> problems() {
@@ -224,19 +209,18 @@ final class RemoteLogManager implements ImageListener {
                 .forEach(turn -> check(turn.entry()));
         publishedSizes = totalSizes;
         if (isTick) {
-            var ofLogs =
+            problems =
                     RemoteLogProblems.of(
                             troubled.values(),
                             totalSizes.backlogBytes(),
                             diskTrend(nowMs),
                             purger.check());
-            problems = Stream.concat(ofLogs.stream(), lostTiering.check(nowMs).stream()).toList();
         }
         boolean hasTombstones = !node.metadata().image().topics().tombstones().isEmpty();
         long heartbeatMs =
                 hasTieredTopics || hasTombstones ? heartbeat.check(nowMs) : Long.MAX_VALUE;
         if (entries.isEmpty()) {
-            return isTick && !hasTombstones && !lostTiering.isPending() ? heartbeatMs : nextTickMs;
+            return isTick && !hasTombstones ? heartbeatMs : nextTickMs;
         }
         return Math.min(
                 Math.min(nextTickMs, commits.send(nowMs)), byDeadline.getFirst().nextCheckMs());

@@ -86,28 +86,18 @@ final class RemoteLogProblems {
         return Stream.of(conflict, stuck, lost, cleanup).flatMap(Optional::stream).toList();
     }
 
-    /// Returns the finding of a [LostTieringCheck].
-    ///
-    /// @param prefix the prefix of the topic's objects
-    static NodeProblem lostTiering(String topic, String prefix, int otherTopics) {
+    /// Returns the finding for [dev.weir.replica.Partition#hasLostUploads].
+    static NodeProblem lostUploads(String partition, int otherPartitions) {
         return new NodeProblem(
                 HealthCode.REMOTE_LOG_CONFLICT,
                 Severity.BROKEN,
-                "topic %s%s has uploaded records, but is not tiered since a quorum recovery, so their consumers wait"
-                        .formatted(topic, otherTopics > 0 ? " (and " + otherTopics + " more)" : ""),
-                "Set the topic's former retention, and run 'weir topic alter TOPIC --config remote.storage.enable=true'. To give up those records instead, delete the objects below %s."
-                        .formatted(prefix));
-    }
-
-    /// Returns the finding of a [LostTieringCheck] that keeps failing.
-    static NodeProblem uncheckedTiering(String reason) {
-        return new NodeProblem(
-                HealthCode.REMOTE_CLEANUP_STUCK,
-                Severity.DEGRADED,
-                "cannot look for uploads that a quorum recovery has lost: " + reason,
-                "Check the object store, and that the node may list objects. Until then, or until"
-                    + " the recovery is acknowledged, reads below the local logs and lookups of the"
-                    + " earliest offset wait.");
+                "%s%s has uploaded records that the metadata has lost, so their consumers wait"
+                        .formatted(
+                                partition,
+                                otherPartitions > 0 ? " (and " + otherPartitions + " more)" : ""),
+                "Check that the cluster has its former remote.storage.url, and that the topic has"
+                    + " its former retention and remote.storage.enable=true. See 'Tiered topics' in"
+                    + " docs/guides/disaster-recovery.md.");
     }
 
     private static Optional<String> describe(

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.service.remote.upload;
 
-import dev.weir.broker.foundation.error.ApiError;
 import dev.weir.broker.foundation.problem.core.HealthCode;
 import dev.weir.broker.foundation.problem.core.NodeProblem;
 import dev.weir.common.TopicIdPartition;
@@ -11,6 +10,7 @@ import dev.weir.metadata.config.TopicTieringConfig;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.ImageDelta;
 import dev.weir.metadata.watch.ImageListener;
+import dev.weir.replica.Partition;
 import dev.weir.time.Scheduler;
 
 import org.jspecify.annotations.Nullable;
@@ -40,9 +40,6 @@ public final class RemoteLogService implements ImageListener, AutoCloseable {
                     new ThreadPoolExecutor.DiscardPolicy());
     private volatile @Nullable RemoteLogManager manager;
 
-    /// False until the first image has arrived.
-    private volatile boolean hasNoStore;
-
     public RemoteLogService(UploadDependencies node) {
         this.node = node;
         thread.setRemoveOnCancelPolicy(true);
@@ -55,7 +52,6 @@ public final class RemoteLogService implements ImageListener, AutoCloseable {
             current = new RemoteLogManager(node, Scheduler.of(thread));
             manager = current;
         }
-        hasNoStore = current == null;
         if (current != null) {
             current.onSnapshot(image);
         }
@@ -74,29 +70,40 @@ public final class RemoteLogService implements ImageListener, AutoCloseable {
     /// Returns the finding with this code, as of the last second.
     public Optional<NodeProblem> problem(HealthCode code) {
         var current = manager;
-        return current == null
+        var problems = current == null ? List.<NodeProblem>of() : current.problems();
+        return problems.stream()
+                .filter(each -> each.code() == code)
+                .findFirst()
+                .or(
+                        () ->
+                                code == HealthCode.REMOTE_LOG_CONFLICT
+                                        ? lostUploads()
+                                        : Optional.empty());
+    }
+
+    /// Needs no manager, because the metadata may have lost `remote.storage.url` too.
+    private Optional<NodeProblem> lostUploads() {
+        var names =
+                node.partitions().active().stream()
+                        .filter(Partition::hasLostUploads)
+                        .flatMap(partition -> nameOf(partition.id()).stream())
+                        .sorted()
+                        .toList();
+        return names.isEmpty()
                 ? Optional.empty()
-                : current.problems().stream().filter(each -> each.code() == code).findFirst();
+                : Optional.of(RemoteLogProblems.lostUploads(names.getFirst(), names.size() - 1));
+    }
+
+    private Optional<String> nameOf(TopicIdPartition id) {
+        var topic = node.metadata().image().topics().topic(id.topicId());
+        return topic.map(each -> each.name() + "-" + id.partition());
     }
 
     /// See [dev.weir.replica.RemoteReader#isStartOffsetKnown].
     public boolean isStartOffsetKnown(TopicIdPartition id, int leaderEpoch) {
-        if (hasNoStore) {
-            return true;
-        }
         var current = manager;
-        var image = node.metadata().image();
-        if (TopicTieringConfig.isEnabled(image.configs(), id.topicId())) {
-            return current != null && current.isStartOffsetKnown(id, leaderEpoch);
-        }
-        return !LostTieringCheck.appliesTo(image, id.topicId())
-                || (current != null && current.isLostTieringRuledOut(image, id.topicId()));
-    }
-
-    /// Returns why the latest quorum recovery must not be acknowledged yet, or empty if it may be.
-    /// The acknowledgement ends the protection of topics whose tiering the recovery has lost.
-    public Optional<ApiError> checkRecoveryAcknowledgement() {
-        return Optional.ofNullable(manager).flatMap(RemoteLogManager::checkRecoveryAcknowledgement);
+        return !TopicTieringConfig.isEnabled(node.metadata().image().configs(), id.topicId())
+                || (current != null && current.isStartOffsetKnown(id, leaderEpoch));
     }
 
     /// Returns the totals of the tiered partitions that this node leads.

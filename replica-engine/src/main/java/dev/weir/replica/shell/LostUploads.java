@@ -1,0 +1,32 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.replica.shell;
+
+import dev.weir.log.PartitionLog;
+import dev.weir.replica.core.ReplicaStateSnapshot;
+
+/// Detects that the metadata has lost a partition's uploads, as it can in a quorum recovery (ADR
+/// 0066). The uploaded records would then seem to have expired, and consumers would skip them.
+///
+/// A log stores with its start offset the version of the remote log that had the removed records.
+/// Versions never decrease, even if tiering is disabled, so a leader whose metadata has a lower one
+/// was rolled back. A follower's metadata may merely be behind. Stateless.
+final class LostUploads {
+
+    private LostUploads() {}
+
+    /// Returns whether the log was shortened in favor of a remote log that `state` does not know.
+    /// Deleting the records below the local log ends that condition. Thread-safe.
+    static boolean existIn(PartitionLog log, ReplicaStateSnapshot state) {
+        return state.remote().isEmpty()
+                && log.logStartOffset() > state.deletedEndOffset()
+                && log.remoteVersion() > state.remote().version();
+    }
+
+    /// Returns the version to store if retention advances the log start offset now.
+    static long nextRemoteVersion(PartitionLog log, ReplicaStateSnapshot state) {
+        if (existIn(log, state)) {
+            return log.remoteVersion();
+        }
+        return state.remote().isEmpty() ? 0 : state.remote().version();
+    }
+}
