@@ -141,6 +141,7 @@ class ResponseMemoryLimitsTest {
 
     @Test
     @Tag("long")
+    @Timeout(180) // The number of requests grows with the heap.
     void releasesTheMemoryOfResponsesThatWereSent() {
         // Together, the responses are twice as large as the limit.
         long responses = Runtime.getRuntime().maxMemory() / 75 / 400_000 + 1;

@@ -133,7 +133,7 @@ final class KafkaBrokerConfigs {
     /// `retention.ms`, or `key` itself if there is no mapping.
     static String ofTopicKey(String key) {
         return ALL.stream()
-                .filter(each -> each.isDynamic() && each.key().equals(key))
+                .filter(each -> each.key().equals(key) && each.isDynamic())
                 .map(Mapping::name)
                 .findFirst()
                 .orElse(key);
