@@ -86,13 +86,18 @@ record ServicePhase(ServiceWiring wiring, RetentionWarningMonitor retention) {
                         metadata.gateway(), config.nodeId(), incarnation, Duration.ofSeconds(5));
         var groupMemory = MemoryLimits.forGroups();
         NodeGauges.registerGroups(node.metrics(), groupMemory);
+        var memory = MemoryLimits.of(config);
         var coordinatorThreads =
                 new CoordinatorThreads(
                         config.coordinatorThreads(),
                         metadata,
                         data.partitions(),
                         data.clock()::mayExpire,
-                        new ShardLoadLimiter(MemoryLimits.loadedShardBytes(), node.problems()));
+                        new ShardLoadLimiter(
+                                memory.shardShareBytes(),
+                                memory.loadedShardBytes(),
+                                node.budgets().heap(),
+                                node.problems()));
         var groups =
                 new GroupCoordinator(
                         config.nodeId(),

@@ -112,10 +112,24 @@ public record MemoryLimits(long heapBytes, long unitBytes) {
         return new NodeGroupMemory(GROUP_PARTITIONS, shardLimit(GROUP_PARTITION_DIVISOR));
     }
 
-    /// Returns the most that a node loads of groups and transactional ids together. This exceeds
-    /// their shares only for state that a larger cluster or a larger heap has admitted.
-    public static long loadedShardBytes() {
-        return Runtime.getRuntime().maxMemory() / 2;
+    /// Returns the shares for groups and transactional ids together. Coordinators reserve any
+    /// further state from the parent budget.
+    public long shardShareBytes() {
+        return groupBytes() + transactionBytes();
+    }
+
+    /// Returns the most that a node loads of its coordinators' state: half of the heap.
+    public long loadedShardBytes() {
+        return heapBytes / 2;
+    }
+
+    private long groupBytes() {
+        return GROUP_PARTITIONS
+                * GroupMemoryBudget.maxUsedBytes(heapBytes / GROUP_PARTITION_DIVISOR);
+    }
+
+    private long transactionBytes() {
+        return heapBytes / TRANSACTIONS_DIVISOR;
     }
 
     /// Creates the limit for the producer state of all replicas: a sixteenth of the heap.
@@ -223,11 +237,8 @@ public record MemoryLimits(long heapBytes, long unitBytes) {
     Map<Share, Long> heapShares() {
         var shares = new EnumMap<Share, Long>(Share.class);
         shares.put(Share.NODE, Math.max(MIN_NODE_BYTES, heapBytes / NODE_DIVISOR));
-        shares.put(
-                Share.GROUPS,
-                GROUP_PARTITIONS
-                        * GroupMemoryBudget.maxUsedBytes(heapBytes / GROUP_PARTITION_DIVISOR));
-        shares.put(Share.TRANSACTIONAL_IDS, heapBytes / TRANSACTIONS_DIVISOR);
+        shares.put(Share.GROUPS, groupBytes());
+        shares.put(Share.TRANSACTIONAL_IDS, transactionBytes());
         shares.put(Share.PRODUCER_STATE, heapBytes / PRODUCER_STATE_DIVISOR);
         shares.put(Share.REPLICATION, 2 * unitBytes);
         // Produce requests and other requests on both listeners, and large batches.

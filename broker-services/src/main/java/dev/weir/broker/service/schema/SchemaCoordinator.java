@@ -137,6 +137,7 @@ final class SchemaCoordinator implements SchemaStore, ImageListener, AutoCloseab
                                             epoch,
                                             node::maxBytes,
                                             new HeapReservation(node.heap()),
+                                            node.shardLimit().baseBytes(),
                                             allocator),
                             _ -> {},
                             SWEEP_INTERVAL_MS);

@@ -123,21 +123,24 @@ final class ShardRuntime<
         }
         shard.replay(stored.record());
         metadataOffset = Math.max(metadataOffset, stored.metadataOffset());
-        if (!countSize()) {
-            shared.loadLimiter().reportRefusal(id, topicName);
+        countSizeOrUnload();
+    }
+
+    /// Unloads the shard if the node has no memory for its growth. That can happen only while the
+    /// node's shards together exceed the coordinators' share of the heap.
+    private void countSizeOrUnload() {
+        long changeBytes = shard.usedBytes() - countedBytes;
+        if (isClosed() || Math.abs(changeBytes) < SIZE_STEP_BYTES) {
+            return;
+        }
+        var limiter = shared.loadLimiter();
+        if (isActive() ? limiter.tryAdd(changeBytes) : limiter.tryLoad(changeBytes)) {
+            countedBytes += changeBytes;
+        } else {
+            limiter.reportRefusal(id, topicName);
             reloadAtMs = environment.now().nowMs() + OVERSIZED_RELOAD_INTERVAL_MS;
             onFailure("its state does not fit the heap; increase WEIR_HEAP");
         }
-    }
-
-    /// Returns `false` if the shard has grown and the node's coordinators are above their limit.
-    private boolean countSize() {
-        long changeBytes = shard.usedBytes() - countedBytes;
-        if (Math.abs(changeBytes) < SIZE_STEP_BYTES) {
-            return true;
-        }
-        countedBytes += changeBytes;
-        return shared.loadLimiter().add(changeBytes) || changeBytes < 0;
     }
 
     @Override
@@ -211,7 +214,7 @@ final class ShardRuntime<
                     if (inFlight == null) {
                         drain(time);
                     }
-                    var _ = countSize();
+                    countSizeOrUnload();
                 });
     }
 
@@ -295,7 +298,7 @@ final class ShardRuntime<
         if (!isClosed()) {
             state = State.CLOSED;
             tryRun(shard::close);
-            var _ = shared.loadLimiter().add(-countedBytes);
+            var _ = shared.loadLimiter().tryAdd(-countedBytes);
             listeners.values().forEach(listener -> tryRun(listener::onNotCoordinator));
             listeners.clear();
         }

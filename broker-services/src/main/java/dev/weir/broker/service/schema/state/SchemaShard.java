@@ -74,6 +74,7 @@ public final class SchemaShard
     private final int leaderEpoch;
     private final ToLongFunction<ClusterImage> maxBytes;
     private final HeapReservation memory;
+    private final long maxReservedBytes;
     private final IdAllocator allocator;
     private final LogConfirmation confirmation;
     private final ArrayDeque<QueuedWrite> writes = new ArrayDeque<>();
@@ -87,17 +88,21 @@ public final class SchemaShard
     /// @param shardId distinguishes the shards of this process
     /// @param maxBytes returns the size limit of the registry
     /// @param memory follows the size of the state until the shard is closed
+    /// @param maxReservedBytes the limit of `memory`, which is the largest registry that this
+    ///   node's heap admits. The state of a larger heap may exceed it; see [#usedBytes].
     public SchemaShard(
             long shardId,
             TopicIdPartition partition,
             int leaderEpoch,
             ToLongFunction<ClusterImage> maxBytes,
             HeapReservation memory,
+            long maxReservedBytes,
             IdAllocator allocator) {
         this.shardId = shardId;
         this.leaderEpoch = leaderEpoch;
         this.maxBytes = maxBytes;
         this.memory = memory;
+        this.maxReservedBytes = maxReservedBytes;
         this.allocator = allocator;
         confirmation = new LogConfirmation(partition, leaderEpoch);
     }
@@ -109,7 +114,11 @@ public final class SchemaShard
 
     private void setState(RegistryState next) {
         state = next;
-        memory.resize(usedBytes());
+        memory.resize(reservedBytes(state));
+    }
+
+    private long reservedBytes(RegistryState registry) {
+        return Math.min(registry.usage().totalBytes(), maxReservedBytes);
     }
 
     @Override
@@ -201,9 +210,9 @@ public final class SchemaShard
     private List<SchemaRecord> admit(List<SchemaRecord> change, ResourceOwner owner) {
         var changed = state.with(change);
         var retirements = changed.retirements();
-        var usage = changed.with(retirements).usage();
-        usage.requireAllowedGrowth(state.usage(), owner, maxBytes.applyAsLong(image));
-        if (!memory.tryResize(Math.max(usedBytes(), usage.totalBytes()))) {
+        var next = changed.with(retirements);
+        next.usage().requireAllowedGrowth(state.usage(), owner, maxBytes.applyAsLong(image));
+        if (!memory.tryResize(Math.max(reservedBytes(state), reservedBytes(next)))) {
             throw SchemaErrors.unavailable(
                     "partitions and requests leave its coordinator no heap for more schemas; retry,"
                             + " or increase WEIR_HEAP");
@@ -280,7 +289,7 @@ public final class SchemaShard
 
     @Override
     public long usedBytes() {
-        return state.usage().totalBytes();
+        return state.usage().totalBytes() - reservedBytes(state);
     }
 
     @Override

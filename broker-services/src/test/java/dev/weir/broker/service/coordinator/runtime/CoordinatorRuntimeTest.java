@@ -3,6 +3,9 @@ package dev.weir.broker.service.coordinator.runtime;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.weir.broker.foundation.limits.memory.HeapReservation;
+import dev.weir.broker.foundation.limits.memory.MemoryBudget;
+import dev.weir.broker.foundation.limits.memory.ParentMemoryBudget;
 import dev.weir.broker.foundation.problem.NodeProblemRegistry;
 import dev.weir.broker.foundation.problem.core.HealthCode;
 import dev.weir.broker.foundation.problem.core.NodeProblem;
@@ -46,7 +49,9 @@ class CoordinatorRuntimeTest {
     private final List<CounterShard> shards = new ArrayList<>();
     private final List<CounterShard.Total> sent = new ArrayList<>();
     private final NodeProblemRegistry problems = new NodeProblemRegistry();
-    private final ShardLoadLimiter loadLimiter = new ShardLoadLimiter(1_000_000, problems);
+    private final ParentMemoryBudget heap = new ParentMemoryBudget(800_000);
+    private final ShardLoadLimiter loadLimiter =
+            new ShardLoadLimiter(500_000, 1_000_000, heap, problems);
     private int wakeUps;
     private long resetAfterMs;
     private int epoch;
@@ -469,7 +474,7 @@ class CoordinatorRuntimeTest {
 
     @Test
     void shardThatDoesNotFitTheHeapIsReportedAndLoadedWhenThereIsMemory() {
-        assertThat(loadLimiter.add(500_000)).isTrue();
+        assertThat(loadLimiter.tryAdd(500_000)).isTrue();
         store(600_000, 0);
         createTopic();
 
@@ -478,7 +483,7 @@ class CoordinatorRuntimeTest {
                 .extracting(NodeProblem::code)
                 .containsExactly(HealthCode.COORDINATOR_STATE_TOO_LARGE);
 
-        assertThat(loadLimiter.add(-500_000)).isTrue();
+        assertThat(loadLimiter.tryAdd(-500_000)).isTrue();
         environment.runFor(ShardRuntime.OVERSIZED_RELOAD_INTERVAL_MS + 100);
         assertThat(add(0).received).containsExactly(600_000L);
         assertThat(problems.current()).isEmpty();
@@ -486,6 +491,47 @@ class CoordinatorRuntimeTest {
         assertThat(add(0).received)
                 .as("after the memory of the old shard is released")
                 .containsExactly(600_000L);
+    }
+
+    @Test
+    void stateBeyondTheCoordinatorsShareIsTakenFromTheMemoryForRequests() {
+        store(600_000, 0);
+        createTopic();
+
+        assertThat(add(0).received).containsExactly(600_000L);
+        assertThat(heap.unreservedBytes()).isEqualTo(700_000);
+        elect(OTHER_NODE);
+        assertThat(heap.unreservedBytes()).isEqualTo(800_000);
+    }
+
+    @Test
+    void onlyStateWithinTheShareIsLoadedIfNoHeapCanBeReserved() {
+        new HeapReservation(heap).resize(800_000);
+        store(400_000, 0);
+        createTopic();
+        assertThat(add(0).received).containsExactly(400_000L);
+
+        assertThat(add(200_000).received).containsExactly(NOT_COORDINATOR);
+
+        assertThat(problems.current())
+                .extracting(NodeProblem::code)
+                .containsExactly(HealthCode.COORDINATOR_STATE_TOO_LARGE);
+        assertThat(loadLimiter.tryAdd(500_000)).as("after the shard is released").isTrue();
+    }
+
+    @Test
+    void loadedShardGrowsWhileRequestsHoldTheWholeBudget() {
+        store(600_000, 0);
+        createTopic();
+        assertThat(new MemoryBudget(700_000, heap).tryAcquire(700_000)).isTrue();
+
+        assertThat(loadLimiter.tryLoad(100_000)).isFalse();
+        assertThat(loadLimiter.tryAdd(100_000)).isTrue();
+        var growth = add(100_000);
+
+        assertThat(growth.received).doesNotContain(NOT_COORDINATOR);
+        assertThat(problems.current()).isEmpty();
+        assertThat(heap.unreservedBytes()).isEqualTo(500_000);
     }
 
     @Test

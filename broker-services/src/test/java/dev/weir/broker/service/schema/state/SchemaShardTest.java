@@ -65,6 +65,7 @@ class SchemaShardTest {
                         0,
                         _ -> maxBytes,
                         new HeapReservation(heap),
+                        maxBytes,
                         new IdAllocator(() -> 0, new Random(1)));
         for (var each : latest.entrySet()) {
             var value = each.getValue() == null ? null : ByteBuffer.wrap(each.getValue());
@@ -81,7 +82,10 @@ class SchemaShardTest {
         shard.close();
         assertThat(heap.reservableBytes()).isEqualTo(freeBytes);
         loadCompactedLog();
-        assertThat(freeBytes - heap.reservableBytes()).isPositive().isEqualTo(shard.usedBytes());
+        assertThat(freeBytes - heap.reservableBytes())
+                .isPositive()
+                .isEqualTo(shard.state().usage().totalBytes());
+        assertThat(shard.usedBytes()).isZero();
 
         new HeapReservation(heap).resize(freeBytes);
 
@@ -89,6 +93,20 @@ class SchemaShardTest {
         assertThat(register("a", "x")).isEqualTo(1);
         delete("a", false);
         delete("a", true);
+    }
+
+    @Test
+    void stateFromALargerHeapIsReservedOnlyUpToTheLimit() throws IOException {
+        long freeBytes = heap.reservableBytes();
+        register("a", "x");
+        long sizeBytes = shard.state().usage().totalBytes();
+        shard.close();
+        maxBytes = 100;
+
+        loadCompactedLog();
+
+        assertThat(freeBytes - heap.reservableBytes()).isEqualTo(100);
+        assertThat(shard.usedBytes()).isEqualTo(sizeBytes - 100);
     }
 
     @Test

@@ -104,7 +104,8 @@ public interface CoordinatorShard<E, F extends CoordinatorShard.Effect, R> {
         return List.of();
     }
 
-    /// Returns the estimated heap usage, in constant time. Also called during the replay.
+    /// Returns the estimated heap usage, in constant time, without the memory that the shard
+    /// reserves itself. Also called during the replay.
     default long usedBytes() {
         return 0;
     }
