@@ -104,8 +104,7 @@ final class LogCleanupPlanner {
                         .filter(segment -> segment.baseOffset() < segment.endOffset())
                         .findFirst()
                         .orElse(null);
-        if (start.checkpointedOffset() < start.offset()
-                || (first != null && first.endOffset() <= start.offset())) {
+        if (start.needsCheckpoint() || (first != null && first.endOffset() <= start.offset())) {
             return nowMs;
         }
         long ageMs = policy(scope).ageMs();

@@ -46,6 +46,10 @@ public final class LogStartCheckpoint implements Runnable {
         return start.offset();
     }
 
+    long remoteVersion() {
+        return remoteVersion;
+    }
+
     boolean isWritten() {
         return isWritten;
     }

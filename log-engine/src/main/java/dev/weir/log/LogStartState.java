@@ -31,6 +31,8 @@ final class LogStartState {
     /// Written before the offset, so that a reader of the offset does not get an older version.
     private volatile long remoteVersion;
 
+    private volatile long checkpointedRemoteVersion;
+
     /// The producer state at the start offset, which is replaced but never modified. It is that of
     /// an empty log unless a reset supplied it or the start offset has advanced.
     private final AtomicReference<ProducerStates> startProducers;
@@ -43,10 +45,11 @@ final class LogStartState {
             long offset,
             long remoteVersion,
             ProducerStates producers) {
-        this.remoteVersion = remoteVersion;
         this.lifecycle = lifecycle;
         this.offset = offset;
         this.checkpointedOffset = offset;
+        this.remoteVersion = remoteVersion;
+        this.checkpointedRemoteVersion = remoteVersion;
         this.startProducers = new AtomicReference<>(producers.copy());
     }
 
@@ -58,6 +61,16 @@ final class LogStartState {
     /// See [PartitionLog#remoteVersion]. Thread-safe.
     long remoteVersion() {
         return remoteVersion;
+    }
+
+    /// Changes the remote version of the current start offset in memory.
+    void setRemoteVersion(long newRemoteVersion) {
+        remoteVersion = newRemoteVersion;
+    }
+
+    /// Returns whether the start offset or its remote version is not durable yet. Thread-safe.
+    boolean needsCheckpoint() {
+        return offset > checkpointedOffset || remoteVersion != checkpointedRemoteVersion;
     }
 
     /// Returns the start offset that is durable on disk, which is at most [#offset]. Files below it
@@ -111,7 +124,7 @@ final class LogStartState {
     /// @param generation the log's generation; the task writes nothing once that has ended
     Optional<LogStartCheckpoint> beginCheckpoint(
             LogMetadataFileWriter stateFiles, long generation) {
-        return lifecycle.isWritable() && offset > checkpointedOffset
+        return lifecycle.isWritable() && needsCheckpoint()
                 ? Optional.of(
                         new LogStartCheckpoint(
                                 stateFiles,
@@ -133,6 +146,9 @@ final class LogStartState {
         // A reset checkpoints its own start offset and supersedes checkpoints begun before it.
         if (checkpoint.isWritten() && checkpoint.offset() <= offset) {
             checkpointedOffset = Math.max(checkpointedOffset, checkpoint.offset());
+            if (checkpoint.offset() == offset) {
+                checkpointedRemoteVersion = checkpoint.remoteVersion();
+            }
         }
         return checkpointedOffset;
     }
@@ -147,5 +163,6 @@ final class LogStartState {
         remoteVersion = newRemoteVersion;
         offset = newOffset;
         checkpointedOffset = newOffset;
+        checkpointedRemoteVersion = newRemoteVersion;
     }
 }

@@ -297,8 +297,8 @@ public final class PartitionLog implements AutoCloseable {
     }
 
     /// Returns the version of the partition's remote log that had the records below the
-    /// [#logStartOffset] when they were removed, or 0 if they had expired or were deleted. It is as
-    /// durable as that offset. Thread-safe.
+    /// [#logStartOffset] when they were removed, or 0 if they had expired or were deleted. It is
+    /// checkpointed with that offset. Thread-safe.
     public long remoteVersion() {
         return startState.remoteVersion();
     }
@@ -511,11 +511,17 @@ public final class PartitionLog implements AutoCloseable {
         advanceLogStart(offset, 0);
     }
 
+    /// Changes the [#remoteVersion] of the current log start offset in memory. Use
+    /// [#beginLogStartCheckpoint] to make the change durable.
+    public void setRemoteVersion(long remoteVersion) {
+        startState.setRemoteVersion(remoteVersion);
+    }
+
     /// Returns a task that persists the log start offset, so that it survives a restart and the
     /// segments below it can be deleted. Performs no I/O.
     ///
-    /// @return empty if the offset is already checkpointed, or the log has failed, is closed or has
-    ///   an incomplete truncation
+    /// @return empty if the offset and its [#remoteVersion] are already checkpointed, or the log
+    ///   has failed, is closed or has an incomplete truncation
     public Optional<LogStartCheckpoint> beginLogStartCheckpoint() {
         return log.beginStartOffsetCheckpoint();
     }

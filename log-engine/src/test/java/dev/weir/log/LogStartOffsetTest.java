@@ -107,6 +107,19 @@ class LogStartOffsetTest {
         assertThat(remoteVersionAfterCrash()).isEqualTo(3);
     }
 
+    @Test
+    void changeOfOnlyTheRemoteVersionIsCheckpointedOnce() {
+        fill();
+        log.advanceLogStart(10);
+        checkpointLogStart();
+
+        log.setRemoteVersion(7);
+        checkpointLogStart();
+
+        assertThat(remoteVersionAfterCrash()).isEqualTo(7);
+        assertThat(log.beginLogStartCheckpoint()).isEmpty();
+    }
+
     private long remoteVersionAfterCrash() {
         return LogFixture.log(fixture.on(disk.crashed(CrashPolicy.none())).open()).remoteVersion();
     }

@@ -44,7 +44,7 @@ public interface Partition {
 
     /// Returns the first offset that can be read without the remote tier.
     default long localStartOffset() {
-        return status().logStartOffset();
+        return status().localStartOffset();
     }
 
     /// Looks up an offset. A leader that is the only in-sync replica first waits up to one second

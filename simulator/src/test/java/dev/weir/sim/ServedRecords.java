@@ -33,7 +33,10 @@ record ServedRecords(
         if (partition == null) {
             return new ServedRecords(values, 0, 0, false);
         }
-        long offset = partition.status().logStartOffset();
+        long offset =
+                partition.hasLostUploads()
+                        ? partition.localStartOffset()
+                        : partition.status().logStartOffset();
         int markers = 0;
         boolean isComplete = true;
         while (offset < partition.status().lastStableOffset()) {

@@ -98,12 +98,7 @@ public final class LogRebuilder {
     public void stage() {
         staging.create();
         try {
-            staging.writeLogStart(
-                    plan.startOffset(),
-                    local.values().stream()
-                            .mapToLong(SalvageableLog::remoteVersion)
-                            .max()
-                            .orElse(0));
+            staging.writeLogStart(plan.startOffset(), plan.remoteVersion());
             new CompactionCheckpoint(staging, plan.endOffset()).resetOffsets(plan.endOffset() + 1);
             if (!plan.lostRanges().isEmpty() || plan.skippedOffsets() > 0) {
                 findOutcomes();

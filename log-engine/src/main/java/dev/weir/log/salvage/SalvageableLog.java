@@ -59,6 +59,7 @@ public final class SalvageableLog {
                 new IntactOffsetsSummary(
                         String.valueOf(files.directory().getFileName()),
                         files.readLogStart().orElse(0),
+                        files.readRemoteVersion(),
                         knownEnd,
                         merge(files.readEpochs().orElse(LeaderEpochHistory.empty()), epochs),
                         intact);
@@ -80,10 +81,6 @@ public final class SalvageableLog {
     /// Returns the result of the scan.
     public IntactOffsetsSummary summary() {
         return summary;
-    }
-
-    long remoteVersion() {
-        return files.readRemoteVersion();
     }
 
     PartitionFiles files() {

@@ -83,6 +83,19 @@ class LogSalvageTest {
     }
 
     @Test
+    void salvageTakesTheRemoteVersionFromTheReplicaWithTheHighestStart() {
+        var disk = replicaWithout(0, 1, 2, 3);
+
+        salvage(disk, replicaStartingAt(segments.get(1).baseOffset(), 7), replicaStartingAt(1, 9));
+
+        try (var directory = fixture.on(disk).open();
+                var log = LogFixture.log(directory)) {
+            assertThat(log.logStartOffset()).isEqualTo(segments.get(1).baseOffset());
+            assertThat(log.remoteVersion()).isEqualTo(7);
+        }
+    }
+
+    @Test
     void salvageOfDeletedDirectoryContinuesAboveTheCheckpoint() {
         var disk = replicaWithout();
         disk.list(fixture.partitionPath()).forEach(disk::delete);
@@ -307,6 +320,16 @@ class LogSalvageTest {
             disk.delete(segments.get(index).file());
         }
         disk.syncDirectory(fixture.partitionPath());
+        return disk;
+    }
+
+    private SimulatedDisk replicaStartingAt(long offset, long remoteVersion) {
+        var disk = replicaWithout();
+        try (var directory = fixture.on(disk).open();
+                var log = LogFixture.log(directory)) {
+            log.advanceLogStart(offset, remoteVersion);
+            log.beginLogStartCheckpoint().orElseThrow().run();
+        }
         return disk;
     }
 

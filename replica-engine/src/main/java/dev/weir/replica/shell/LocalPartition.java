@@ -523,7 +523,7 @@ public final class LocalPartition implements Partition {
                 view.replicas(),
                 view.isr(),
                 PartitionReader.isLeading(view),
-                view.startOffset(log.logStartOffset()),
+                hasLostUploads() ? view.deletedEndOffset() : view.startOffset(log.logStartOffset()),
                 view.localStartOffset(log.logStartOffset()),
                 view.highWatermark(),
                 reader.lastStableOffset(view),
@@ -652,7 +652,10 @@ public final class LocalPartition implements Partition {
 
     /// See [PartitionLog#nextCleanupMs]. Thread-safe.
     public long nextCleanupMs(long wallMs) {
-        return log.nextCleanupMs(RetentionEnforcer.scopeOf(processor.view()), wallMs);
+        var view = processor.view();
+        return LostUploads.isVersionMissing(log, view)
+                ? wallMs
+                : log.nextCleanupMs(RetentionEnforcer.scopeOf(view), wallMs);
     }
 
     /// Calls [#clean] if that can have an effect. Must be called periodically.

@@ -22,6 +22,14 @@ final class LostUploads {
                 && log.remoteVersion() > state.remote().version();
     }
 
+    /// Returns whether the remote log has records below a log that has stored no version. An
+    /// earlier version of Weir has then set its start offset. Thread-safe.
+    static boolean isVersionMissing(PartitionLog log, ReplicaStateSnapshot state) {
+        return !state.remote().isEmpty()
+                && state.remote().startOffset() < log.logStartOffset()
+                && log.remoteVersion() == 0;
+    }
+
     /// Returns the version to store if retention advances the log start offset now.
     static long nextRemoteVersion(PartitionLog log, ReplicaStateSnapshot state) {
         if (existIn(log, state)) {

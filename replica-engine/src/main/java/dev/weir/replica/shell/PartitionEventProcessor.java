@@ -501,6 +501,9 @@ final class PartitionEventProcessor implements MailboxHandler<PartitionMailboxMe
             // Readers must find the remote records before the local ones disappear.
             view = state;
         }
+        if (LostUploads.isVersionMissing(log, state)) {
+            log.setRemoteVersion(state.remote().version());
+        }
         var committedEnd = Math.min(state.highWatermark(), state.durableEndOffset());
         var expiryMs =
                 context.clocks().mayExpire().getAsBoolean()

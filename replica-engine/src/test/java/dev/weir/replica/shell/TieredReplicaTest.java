@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.weir.common.DeletionBoundary;
 import dev.weir.common.RemoteLogState;
 import dev.weir.log.LogConfig;
+import dev.weir.log.LogStartCheckpoint;
+import dev.weir.log.PartitionLog;
 import dev.weir.log.retention.RetentionPolicy;
 import dev.weir.log.sim.SimulatedDisk;
 import dev.weir.replica.FetchOutcome;
@@ -137,6 +139,30 @@ class TieredReplicaTest {
         assertLocalRecords("b");
         assertThat(cluster.leader().partition.hasLostUploads()).isTrue();
         assertThat(lookUpEarliest()).isInstanceOf(ListOffsetsOutcome.RemoteUnavailable.class);
+        assertThat(cluster.leader().partition.status().logStartOffset()).isZero();
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 2})
+    void logWithoutARemoteVersionTakesItFromTheMetadata(int nextLeader) {
+        removeUploadedRecord();
+        for (var node : cluster.nodes.values()) {
+            node.log.setRemoteVersion(0);
+            node.log.beginLogStartCheckpoint().ifPresent(each -> runCheckpoint(node.log, each));
+            node.partition.cleanIfDue();
+        }
+        cluster.settle();
+
+        cluster.remote = RemoteLogState.NONE;
+        cluster.elect(nextLeader, 1, 2, 3);
+        cluster.advanceTime(1_000);
+
+        assertThat(cluster.leader().partition.hasLostUploads()).isTrue();
+    }
+
+    private static void runCheckpoint(PartitionLog log, LogStartCheckpoint checkpoint) {
+        checkpoint.run();
+        log.complete(checkpoint);
     }
 
     @Test

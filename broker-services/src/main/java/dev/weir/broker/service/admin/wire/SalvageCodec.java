@@ -57,6 +57,7 @@ public final class SalvageCodec {
                     ScannedLog.newBuilder()
                             .setDirectory(log.directory())
                             .setStartOffset(log.startOffset())
+                            .setRemoteVersion(log.remoteVersion())
                             .setKnownEndOffset(log.knownEndOffset())
                             .setEpochHistory(ByteString.copyFrom(log.epochs().encode()))
                             .addAllIntact(log.intact().stream().map(SalvageCodec::range).toList()));
@@ -74,6 +75,7 @@ public final class SalvageCodec {
         return new IntactOffsetsSummary(
                 log.getDirectory(),
                 log.getStartOffset(),
+                log.getRemoteVersion(),
                 log.getKnownEndOffset(),
                 LeaderEpochHistory.decode(log.getEpochHistory().asReadOnlyByteBuffer()),
                 log.getIntactList().stream().map(SalvageCodec::range).toList());
@@ -86,6 +88,7 @@ public final class SalvageCodec {
                         .setLeaderEpoch(leaderEpoch)
                         .setNodeId(plan.nodeId())
                         .setStartOffset(plan.startOffset())
+                        .setRemoteVersion(plan.remoteVersion())
                         .setEndOffset(plan.endOffset())
                         .setEpochHistory(ByteString.copyFrom(plan.epochs().encode()));
         for (var piece : plan.sourceRanges()) {
@@ -102,6 +105,7 @@ public final class SalvageCodec {
         return new SalvagePlan(
                 request.getNodeId(),
                 request.getStartOffset(),
+                request.getRemoteVersion(),
                 request.getEndOffset(),
                 LeaderEpochHistory.decode(request.getEpochHistory().asReadOnlyByteBuffer()),
                 request.getPiecesList().stream()

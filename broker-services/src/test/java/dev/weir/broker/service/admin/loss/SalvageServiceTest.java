@@ -153,6 +153,7 @@ class SalvageServiceTest {
                     new IntactOffsetsSummary(
                             "t-0",
                             0,
+                            0,
                             9,
                             LeaderEpochHistory.empty(),
                             List.of(new OffsetRange(3, 9)));
