@@ -116,7 +116,7 @@ final class DeleteRecordsCommand extends ClientCommand {
                 .getPartitionsList()
                 .forEach(log -> logs.put(log.getPartition(), log));
         if (dryRun) {
-            report(preview(client, partitions, position), logs);
+            report(preview(client, partitions, position, logs), logs);
             err().println("dry run: nothing was deleted");
             return;
         }
@@ -151,12 +151,21 @@ final class DeleteRecordsCommand extends ClientCommand {
     }
 
     private static List<Deletion> preview(
-            WeirClient client, List<TopicPartition> partitions, StartPosition position) {
+            WeirClient client,
+            List<TopicPartition> partitions,
+            StartPosition position,
+            Map<Integer, PartitionDescription> logs) {
         try (var reader = client.reader(ReaderConfig.DEFAULT)) {
             return partitions.stream()
                     .map(
                             each -> {
-                                var start = reader.offsetFor(each, StartPosition.EARLIEST);
+                                // The lookup fails while the metadata lacks uploaded records, which
+                                // an operator may want to delete.
+                                var log = logs.get(each.partition());
+                                var start =
+                                        log != null && log.hasLogStartOffset()
+                                                ? log.getLogStartOffset()
+                                                : reader.offsetFor(each, StartPosition.EARLIEST);
                                 var end = reader.offsetFor(each, StartPosition.LATEST);
                                 var offset =
                                         switch (position) {

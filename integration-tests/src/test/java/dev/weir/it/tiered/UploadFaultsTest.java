@@ -333,12 +333,14 @@ class UploadFaultsTest {
                     .contains("orders-0", "the metadata has lost");
             assertThat(keys(store, "/data/")).isEmpty();
 
-            tiered.client
-                    .admin()
-                    .deleteRecords(
-                            Map.of(
-                                    new dev.weir.client.TopicPartition(TOPIC, 0),
-                                    StartPosition.at(1)));
+            var delete =
+                    "topic delete-records orders --before 1 --bootstrap "
+                            + tiered.cluster.bootstrap();
+            for (var command : List.of(delete + " --dry-run", delete)) {
+                assertThat(CliRunResult.of(command).succeeded())
+                        .as("the partition, its new start, and the deleted records")
+                        .containsPattern("0 +1 +1");
+            }
             tiered.awaitOnlyRemote(TOPIC, 0, 2);
             assertThat(tiered.readGrpc(TOPIC, 1)).containsExactly("b");
         }
