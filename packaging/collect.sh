@@ -11,7 +11,7 @@ dist=target/dist
 rm -rf "$dist" target/layers
 mkdir -p "$dist"
 
-# Use a hard link if possible, because the binary is 100 MB.
+# Use a hard link if possible, because the binary is 140 MB.
 ln ../broker-node/target/weir "$dist/weir" 2>/dev/null || cp ../broker-node/target/weir "$dist/weir"
 cp weir.service "$dist"
 # An offline build has no SBOM.
