@@ -121,7 +121,7 @@ public final class ParsedRequestLimiter<Q, A>
             }
             var bytes = hasLength ? readExactly(stream) : stream.readAllBytes();
             var type = ((Message) rejectedMarker).getDescriptorForType();
-            return countParts(CodedInputStream.newInstance(bytes), type) > maxParts
+            return countParts(CodedInputStream.newInstance(bytes), type, maxParts) > maxParts
                     ? rejectedMarker
                     : parse(bytes);
         } catch (StatusRuntimeException e) {
@@ -152,15 +152,17 @@ public final class ParsedRequestLimiter<Q, A>
     }
 
     /// Counts the fields of a message and of those nested in it. No request type is recursive.
-    private static long countParts(CodedInputStream in, Descriptor type) throws IOException {
+    /// Stops as soon as the count exceeds `maxParts`, because it runs on an event loop.
+    static long countParts(CodedInputStream in, Descriptor type, long maxParts) throws IOException {
         long parts = 0;
-        for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
+        while (parts <= maxParts && !in.isAtEnd()) {
+            int tag = in.readTag();
             var field = type.findFieldByNumber(WireFormat.getTagFieldNumber(tag));
             boolean isDelimited =
                     WireFormat.getTagWireType(tag) == WireFormat.WIRETYPE_LENGTH_DELIMITED;
             if (isDelimited && field != null && field.getType() == FieldDescriptor.Type.MESSAGE) {
                 int outerLimit = in.pushLimit(in.readRawVarint32());
-                parts += 1 + countParts(in, field.getMessageType());
+                parts += 1 + countParts(in, field.getMessageType(), maxParts - parts - 1);
                 in.popLimit(outerLimit);
                 continue;
             }
