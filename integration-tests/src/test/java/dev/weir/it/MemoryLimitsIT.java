@@ -118,9 +118,10 @@ class MemoryLimitsIT {
 
                             @Override
                             public String extraConfig(int node) {
-                                // The paused follower or a busy machine must not cause a leader
-                                // change.
+                                // The paused follower or a busy machine must not change the leader
+                                // or the ISR.
                                 return "broker.session.timeout.ms=30000\n"
+                                        + "replica.lag.time.max.ms=30000\n"
                                         + (node == FORWARDER
                                                 ? "kafka.advertised.address=127.0.0.1:1"
                                                 : "");
