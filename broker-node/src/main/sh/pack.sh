@@ -39,12 +39,18 @@ rm -rf "$image"
 mkdir -p "$image/lib"
 payload merge lib "$module/src/main/resources/META-INF/licenses/index.txt" "$image" &
 
-# The runtime changes only with the JDK.
-runtime=runtime-$( (cat "$java_home/release"; echo "$modules") | sha256sum | cut -c 1-16)
+# jlink's output depends on the iteration order of sets (JDK-8392531), and thus on a random seed and on identity hash
+# codes. A JVM that records an AOT configuration has a fixed seed, and hashCode=2 makes the hash codes constant.
+fixed_order='-J-XX:AOTMode=record -J-XX:AOTConfiguration=jlink.aotconf'
+fixed_order="$fixed_order -J-XX:+UnlockExperimentalVMOptions -J-XX:hashCode=2"
+jlink_options="$fixed_order --add-modules $modules --no-header-files --no-man-pages --compress zip-0"
+# The runtime changes only with the JDK and these options.
+runtime=runtime-$( (cat "$java_home/release"; echo "$jlink_options") | sha256sum | cut -c 1-16)
 if [ ! -d "$runtime" ]; then
     rm -rf runtime-*
-    "$java_home/bin/jlink" -J-XX:TieredStopAtLevel=1 --add-modules "$modules" --no-header-files --no-man-pages \
-        --compress zip-0 --output "$runtime.new"
+    "$java_home/bin/jlink" -J-XX:TieredStopAtLevel=1 $jlink_options --output "$runtime.new" >jlink.log 2>&1 ||
+        { tail -n 20 jlink.log >&2; exit 1; }
+    rm -f jlink.aotconf
     mv "$runtime.new" "$runtime"
 fi
 
