@@ -78,12 +78,13 @@ find "$image" -exec touch -h -d "$timestamp" {} +
 # - uses the same class path as launch.sh, so that the build directory is not recorded;
 # - runs interpreted, because the JIT compilers create array classes at unpredictable times;
 # - has a heap that avoids all but the final garbage collection, whose timing would determine which weak references are
-#   cleared, and thus the order of rebuilt tables. Only 170 MB of the heap are touched.
+#   cleared, and thus the order of rebuilt tables. Only about 320 MB of the heap are touched;
+# - has a string table that never grows, because a background thread would reorder its entries.
 dump() {
     "$java_home/bin/java" -XX:+UseSerialGC -XX:TieredStopAtLevel=1 "$module/src/build/java/AotClassList.java" \
         "$image" "$module/src/main/aot" "$1"
     image/runtime/bin/java @image/every.jvm "@image/$1.jvm" -Xint -Xms1500m -Xmx1500m -Xmn1100m \
-        -Xlog:all=warning:stderr -Xshare:dump -XX:+AOTClassLinking \
+        -XX:StringTableSize=262144 -Xlog:all=warning:stderr -Xshare:dump -XX:+AOTClassLinking \
         -XX:SharedClassListFile="$1.classlist" -XX:SharedArchiveFile="image/$1.aot" \
         -cp /proc/self/fd/9/app.jar >"$1.aot.log" 2>&1 9<image || { tail -n 20 "$1.aot.log" >&2; exit 1; }
     payload settle "$image/$1.aot"
