@@ -96,6 +96,13 @@ class SimulatorTest {
         assertThat(SimulationScenario.TIERING.run(3854, false).violation()).isNull();
     }
 
+    /// In this seed, all disks are restored, and the leader commits an empty state before it can
+    /// read the store. Only the page of the next manifest shows that it belongs to a newer history.
+    @Test
+    void newerHistoryIsKeptIfOnlyItsPageListsOlderObjects() {
+        assertThat(SimulationScenario.TIERING.run(551399947, false).violation()).isNull();
+    }
+
     @Test
     void adjacentScrambledSeedsShareNoRandomNumbers() {
         var numbers =

@@ -2,12 +2,14 @@
 package dev.weir.remote.core;
 
 import dev.weir.common.RecoveredLeaderEpochs;
+import dev.weir.remote.format.DataEntry;
 import dev.weir.remote.format.Manifest;
 import dev.weir.remote.format.ObjectId;
 import dev.weir.remote.format.PageSummary;
 
 import java.util.Collection;
 import java.util.Comparator;
+import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
@@ -45,6 +47,9 @@ public final class AdoptionRule {
 
         /// Returns a manifest, or empty if it is missing or corrupt.
         Optional<Manifest> manifest(ObjectId id);
+
+        /// Returns the unexpired entries of a page, or none if it is missing or corrupt.
+        List<DataEntry> entries(PageSummary page);
 
         /// Returns whether the local log has the manifest's last batch, or had it before local
         /// retention. The manifest ends between the local start and end offsets, inclusive.
@@ -130,7 +135,11 @@ public final class AdoptionRule {
         if (manifest == null) {
             return conflict(facts, id, "cannot be read");
         }
-        if (!isProvenNewer && !extendsEmptiedLog(facts, manifest)) {
+        if (!isProvenNewer && !extendsEmptiedLog(facts, manifest, evidence)) {
+            if (pagesAfterEmptyState(facts, manifest)
+                    .anyMatch(page -> evidence.entries(page).isEmpty())) {
+                return conflict(facts, id, "has a page that cannot be read");
+            }
             if (!fillsGap(facts, manifest)) {
                 return new Verdict.Current();
             }
@@ -187,14 +196,29 @@ public final class AdoptionRule {
                         + " with records that are not in this log");
     }
 
-    /// The successor of an empty state has only objects of its own version.
-    private static boolean extendsEmptiedLog(RemoteLogFacts facts, Manifest manifest) {
+    /// The successor of an empty state has only objects of its own version. A page of that version
+    /// can list older objects, so its entries count too.
+    private static boolean extendsEmptiedLog(
+            RemoteLogFacts facts, Manifest manifest, Evidence evidence) {
+        var entries =
+                Stream.concat(
+                        manifest.entries().stream(),
+                        pagesAfterEmptyState(facts, manifest)
+                                .flatMap(page -> evidence.entries(page).stream()));
         var objects =
                 Stream.concat(
                         manifest.pages().stream().map(PageSummary::object),
-                        manifest.entries().stream().flatMap(entry -> entry.object().stream()));
+                        entries.flatMap(entry -> entry.object().stream()));
         return facts.remote().isEmpty()
                 && objects.anyMatch(name -> name.id().version() <= facts.remote().version());
+    }
+
+    /// Returns the pages of a manifest whose version directly follows an empty state, or none.
+    private static Stream<PageSummary> pagesAfterEmptyState(
+            RemoteLogFacts facts, Manifest manifest) {
+        return facts.remote().isEmpty() && manifest.id().version() == facts.remote().version() + 1
+                ? manifest.pages().stream()
+                : Stream.empty();
     }
 
     private static boolean fillsGap(RemoteLogFacts facts, Manifest manifest) {

@@ -3,10 +3,13 @@ package dev.weir.remote.log;
 
 import dev.weir.remote.core.AdoptionRule;
 import dev.weir.remote.core.LocalLogView;
+import dev.weir.remote.format.DataEntry;
 import dev.weir.remote.format.Manifest;
 import dev.weir.remote.format.ObjectId;
+import dev.weir.remote.format.PageSummary;
 
 import java.nio.ByteBuffer;
+import java.util.List;
 import java.util.Optional;
 
 /// Reads what the [AdoptionRule] asks for from the store and from the local log.
@@ -16,6 +19,11 @@ record AdoptionEvidence(PartitionObjects objects, LocalLog log, LocalLogView vie
     @Override
     public Optional<Manifest> manifest(ObjectId id) {
         return objects.manifest(id);
+    }
+
+    @Override
+    public List<DataEntry> entries(PageSummary page) {
+        return objects.entries(page);
     }
 
     /// Two histories can use the same leader epoch, so the batches are compared too.
