@@ -103,6 +103,12 @@ class SimulatorTest {
         assertThat(SimulationScenario.TIERING.run(551399947, false).violation()).isNull();
     }
 
+    /// In this seed, the leader records a lost range while its clock is an hour ahead.
+    @Test
+    void lostRangeFromAClockJumpDoesNotDelayRetention() {
+        assertThat(SimulationScenario.TIERING.run(551401596, false).violation()).isNull();
+    }
+
     @Test
     void adjacentScrambledSeedsShareNoRandomNumbers() {
         var numbers =

@@ -83,7 +83,20 @@ final class RecordUploader {
                 startOffset,
                 endOffset,
                 log.epochAt(endOffset - 1).orElse(Math.max(0, facts.remote().lastLeaderEpoch())),
-                facts.wallMs());
+                lostRangeTimestampMs(facts, endOffset));
+    }
+
+    /// A clock that has jumped ahead would delay the expiry of the range and of all later objects.
+    /// While the clock is not trusted, the range is therefore no newer than the next segment.
+    private static long lostRangeTimestampMs(RemoteLogFacts facts, long endOffset) {
+        if (facts.mayExpire()) {
+            return facts.wallMs();
+        }
+        return facts.local().segments().stream()
+                .filter(segment -> segment.endOffset() > endOffset && segment.maxTimestampMs() >= 0)
+                .findFirst()
+                .map(segment -> Math.min(segment.maxTimestampMs(), facts.wallMs()))
+                .orElse(facts.wallMs());
     }
 
     /// @return empty if no batch follows `offset`
