@@ -135,9 +135,9 @@ public final class AdoptionRule {
         if (manifest == null) {
             return conflict(facts, id, "cannot be read");
         }
-        if (!isProvenNewer && !extendsEmptiedLog(facts, manifest, evidence)) {
-            if (pagesAfterEmptyState(facts, manifest)
-                    .anyMatch(page -> evidence.entries(page).isEmpty())) {
+        var pages = pagesAfterEmptyState(facts, manifest).map(evidence::entries).toList();
+        if (!isProvenNewer && !extendsEmptiedLog(facts, manifest, pages)) {
+            if (pages.stream().anyMatch(List::isEmpty)) {
                 return conflict(facts, id, "has a page that cannot be read");
             }
             if (!fillsGap(facts, manifest)) {
@@ -199,12 +199,9 @@ public final class AdoptionRule {
     /// The successor of an empty state has only objects of its own version. A page of that version
     /// can list older objects, so its entries count too.
     private static boolean extendsEmptiedLog(
-            RemoteLogFacts facts, Manifest manifest, Evidence evidence) {
+            RemoteLogFacts facts, Manifest manifest, List<List<DataEntry>> pages) {
         var entries =
-                Stream.concat(
-                        manifest.entries().stream(),
-                        pagesAfterEmptyState(facts, manifest)
-                                .flatMap(page -> evidence.entries(page).stream()));
+                Stream.concat(manifest.entries().stream(), pages.stream().flatMap(List::stream));
         var objects =
                 Stream.concat(
                         manifest.pages().stream().map(PageSummary::object),
@@ -213,11 +210,12 @@ public final class AdoptionRule {
                 && objects.anyMatch(name -> name.id().version() <= facts.remote().version());
     }
 
-    /// Returns the pages of a manifest whose version directly follows an empty state, or none.
+    /// Returns the new pages of a manifest whose version directly follows an empty state, or none.
     private static Stream<PageSummary> pagesAfterEmptyState(
             RemoteLogFacts facts, Manifest manifest) {
         return facts.remote().isEmpty() && manifest.id().version() == facts.remote().version() + 1
                 ? manifest.pages().stream()
+                        .filter(page -> page.id().version() > facts.remote().version())
                 : Stream.empty();
     }
 
