@@ -103,6 +103,13 @@ class SimulatorTest {
         assertThat(SimulationScenario.TIERING.run(551399947, false).violation()).isNull();
     }
 
+    /// In this seed, tiering is disabled and enabled, and a quorum recovery loses both before the
+    /// new uploads have reached the old end offset.
+    @Test
+    void runbookEndsTheConflictWithAShorterHistory() {
+        assertThat(SimulationScenario.TIERING.run(551404584, false).violation()).isNull();
+    }
+
     /// In this seed, the leader records a lost range while its clock is an hour ahead.
     @Test
     void lostRangeFromAClockJumpDoesNotDelayRetention() {

@@ -313,14 +313,16 @@ final class TieringFaults {
     /// Returns the metadata of the snapshot. An operator takes longer than any late request.
     private ClusterImage stopForRollback(boolean losesDisks) {
         var old = Objects.requireNonNull(copies.getFirst().metadata());
+        var oldState = old.topics().partition(id).orElseThrow();
         mayConflict |=
                 losesDisks
                         || checker.state().remoteLog().isEmpty()
                         || !cluster.isInSync()
                         || !old.configs().equals(cluster.image().configs())
                         || !steps.isEmpty()
-                        || old.topics().partition(id).orElseThrow().leaderEpoch()
-                                != checker.state().leaderEpoch();
+                        || oldState.remoteLog().endOffset()
+                                > checker.state().remoteLog().endOffset()
+                        || oldState.leaderEpoch() != checker.state().leaderEpoch();
         cluster.machines().forEach(MistakeMachine::crash);
         leaders.forEach(TieringLeader::stop);
         store.abortSlowRequest();

@@ -150,6 +150,14 @@ public final class AdoptionRule {
                     ? new Verdict.Current()
                     : otherRecords(facts, manifest);
         }
+        // The newer history has disabled tiering, and is uploading its local records again.
+        if (manifest.endOffset() < facts.remote().endOffset()) {
+            return conflict(
+                    facts,
+                    id,
+                    "ends at offset %d, before the metadata's end offset %d"
+                            .formatted(manifest.endOffset(), facts.remote().endOffset()));
+        }
         if (!continuesLog(facts, manifest, evidence)) {
             return otherRecords(facts, manifest);
         }

@@ -141,6 +141,49 @@ class AdoptionTest {
     }
 
     @Test
+    void changesNothingIfTheNewerHistoryEndsBeforeTheMetadata() {
+        partition.upload(10);
+        var old = partition.state;
+        partition.state = RemoteLogState.empty(old.version() + 1);
+        partition.openTransactionOffset = 5;
+        partition.elect();
+        partition.settle();
+
+        partition.state = old;
+        partition.elect();
+        assertChangesNothing("ends at offset 5, before the metadata's end offset 10");
+    }
+
+    /// The last lost commit moves its entry and those of the earlier ones to a page.
+    private void loseCommitsBehindAnEmptyState() {
+        partition.upload(5);
+        partition.upload(5);
+        partition.upload(5);
+        assertThat(partition.manifest().entries()).isEmpty();
+        partition.state = RemoteLogState.empty(partition.state.version() - 1);
+        partition.truncate(0);
+        partition.elect();
+        partition.uncleanEpoch = partition.epoch;
+    }
+
+    @Test
+    void keepsANewerHistoryThatListsOlderObjectsOnlyInAPage() {
+        loseCommitsBehindAnEmptyState();
+        assertChangesNothing("ends at offset 15");
+    }
+
+    @Test
+    void keepsTheSuccessorOfAnEmptyStateIfItsPageCannotBeRead() {
+        loseCommitsBehindAnEmptyState();
+        partition
+                .store
+                .objects()
+                .keySet()
+                .removeIf(key -> key.startsWith(KEYS.prefix(ObjectKind.PAGE)));
+        assertChangesNothing("has a page that cannot be read");
+    }
+
+    @Test
     void doesNotApplyARetentionThatTheLostMetadataHadRaised() {
         partition.upload(5);
         loseCommits(2);
