@@ -110,6 +110,13 @@ class SimulatorTest {
         assertThat(SimulationScenario.TIERING.run(551404584, false).violation()).isNull();
     }
 
+    /// In this seed, an unclean election gives up the records of an uncommitted manifest, and a
+    /// quorum recovery follows before the next commit.
+    @Test
+    void runbookEndsTheConflictWithAnUncommittedManifest() {
+        assertThat(SimulationScenario.TIERING.run(1671241366, false).violation()).isNull();
+    }
+
     /// In this seed, the leader records a lost range while its clock is an hour ahead.
     @Test
     void lostRangeFromAClockJumpDoesNotDelayRetention() {

@@ -238,6 +238,16 @@ final class TieringChecker {
         }
     }
 
+    boolean hasUncommittedManifestBeforeUncleanElection() {
+        return bucket.objects().keySet().stream()
+                .filter(key -> key.startsWith(keys.prefix(ObjectKind.MANIFEST)))
+                .map(key -> keys.parse(key).orElseThrow().id())
+                .anyMatch(
+                        id ->
+                                id.version() > state.remoteLog().version()
+                                        && id.leaderEpoch() < state.uncleanEpoch());
+    }
+
     /// Deletes the manifests above the committed version, as an operator does after copying their
     /// records to another topic. Returns whether there was one.
     boolean discardNewerManifests() {

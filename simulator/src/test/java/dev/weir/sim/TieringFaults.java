@@ -327,6 +327,8 @@ final class TieringFaults {
         leaders.forEach(TieringLeader::stop);
         store.abortSlowRequest();
         cluster.runFor(TieringStore.MAX_LATE_MS);
+        // After a recovery, nothing shows that an unclean election had given up its records.
+        mayConflict |= checker.hasUncommittedManifestBeforeUncleanElection();
         checker.onRollback(old, losesDisks);
         return old;
     }
