@@ -42,6 +42,11 @@ public final class LogStartCheckpoint implements Runnable {
         }
     }
 
+    /// Returns whether [#run] ended with an I/O error, such as a full disk.
+    public boolean hasFailed() {
+        return failure != null;
+    }
+
     long offset() {
         return start.offset();
     }

@@ -104,7 +104,8 @@ final class RetentionEnforcer {
         if (isCancelled) {
             return;
         }
-        if (!isWriting) {
+        // Repeating a failed write at once would keep a thread busy while the disk is full.
+        if (!isWriting && (done == null || !done.hasFailed())) {
             log.beginLogStartCheckpoint().ifPresent(this::write);
         }
         if (log.deleteExpiredSegments()) {

@@ -60,6 +60,21 @@ class TieredReplicaTest {
     }
 
     @Test
+    void failedCheckpointOfTheLogStartIsRepeatedAtTheNextCheck() {
+        write("a", "b");
+        commit(0, 1, 1);
+        var log = cluster.leader().partition.log();
+        cluster.leader().disk.limitTo(0);
+        expire();
+        assertThat(log.segments().getFirst().baseOffset()).isZero();
+
+        cluster.leader().disk.limitTo(Long.MAX_VALUE);
+        expire();
+
+        assertThat(log.segments().getFirst().baseOffset()).isOne();
+    }
+
+    @Test
     void followersFreeTheirDisksWithoutAPeriodicCheck() {
         write("a", "b", "c");
         expire();
