@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker;
 
+import dev.weir.common.RemoteLogVerification;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.replica.RemoteReader;
 
@@ -24,5 +25,10 @@ final class DeferredRemoteReader implements RemoteReader {
     @Override
     public boolean isStartOffsetKnown(TopicIdPartition partition, int leaderEpoch) {
         return delegate.isStartOffsetKnown(partition, leaderEpoch);
+    }
+
+    @Override
+    public RemoteLogVerification verification(TopicIdPartition partition, int leaderEpoch) {
+        return delegate.verification(partition, leaderEpoch);
     }
 }

@@ -387,7 +387,8 @@ public final class ServiceWiring implements AutoCloseable {
                         () -> configs.resolver(dependencies.metadata().image()),
                         budgets.remoteReads(),
                         timers,
-                        remoteLogs::isStartOffsetKnown);
+                        remoteLogs::isStartOffsetKnown,
+                        remoteLogs::verification);
         node.problems().addSource(reads::problem);
         metrics.gauge(
                 NodeMetric.REMOTE_CACHE_BYTES,

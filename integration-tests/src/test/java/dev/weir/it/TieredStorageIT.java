@@ -34,6 +34,7 @@ import org.apache.kafka.common.acl.AclBindingFilter;
 import org.awaitility.core.ConditionTimeoutException;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -99,15 +100,19 @@ class TieredStorageIT {
     private WeirClient client;
     private int schemaId;
 
-    @Test
-    @Timeout(value = 12, unit = TimeUnit.HOURS)
-    void keepsEveryCommittedRecordThroughFaultsAndTheLossOfAllNodes() throws Exception {
+    @BeforeEach
+    void startStoreAndNodes() throws Exception {
         server = S3Server.minio(directory.resolve("store"));
         proxy = new S3FaultProxy(server);
         store = server.location("tiered").open();
         startNodes("old");
         createTopic();
         writer.connect(cluster.bootstrap());
+    }
+
+    @Test
+    @Timeout(value = 12, unit = TimeUnit.HOURS)
+    void keepsEveryCommittedRecordThroughFaultsAndTheLossOfAllNodes() throws Exception {
         readers.add(BulkReader.kafka(cluster.bootstrap(), Optional.empty(), writer.new Verifier()));
         readers.add(BulkReader.grpc(client, writer.new Verifier()));
 
@@ -131,6 +136,35 @@ class TieredStorageIT {
         startNodes("new");
         restore(uploadedEnds);
         verifyRestoredCluster();
+    }
+
+    @Test
+    @Timeout(value = 10, unit = TimeUnit.MINUTES)
+    void leadersThatAreElectedDuringAnOutageFreeUploadedRecordsOnFullDisks() {
+        setLocalRetention(DISK_BYTES);
+        write(400 * MB);
+        uploadEverything();
+        server.stop();
+        restartAllNodes();
+        setLocalRetention(1);
+
+        write(freeBytes());
+
+        server.start();
+        readers.add(BulkReader.grpc(client, writer.new Verifier()));
+        readEverything();
+    }
+
+    private void setLocalRetention(long bytes) {
+        var settings = Map.of("local.retention.bytes", Long.toString(bytes));
+        awaitCluster("the local retention is set")
+                .untilAsserted(
+                        () ->
+                                client.admin()
+                                        .alterConfigs(
+                                                new ConfigResource.Topic(TOPIC),
+                                                settings,
+                                                List.of()));
     }
 
     private void startNodes(String name) {
@@ -309,12 +343,16 @@ class TieredStorageIT {
         report("fault: all nodes and the store are killed");
         var writing = writeFirstHalf();
         server.stop();
+        restartAllNodes();
+        finish("the nodes have accepted the writes without the store", writing);
+        server.start();
+    }
+
+    private void restartAllNodes() {
         cluster.nodes().forEach(ClusterNodeProcess::signalKill);
         cluster.nodes().forEach(ClusterNodeProcess::awaitExit);
         cluster.nodes().forEach(ClusterNodeProcess::start);
         cluster.nodes().forEach(ClusterNodeProcess::awaitReady);
-        finish("the nodes have accepted the writes without the store", writing);
-        server.start();
     }
 
     private void restart(int id) {

@@ -19,8 +19,8 @@ public interface DiskAdmission {
                 }
 
                 @Override
-                public boolean admitsPreallocation() {
-                    return true;
+                public boolean isNearlyFull() {
+                    return false;
                 }
             };
 
@@ -28,6 +28,6 @@ public interface DiskAdmission {
     /// `LogException.DiskFullException`.
     boolean admitsAppend(TopicIdPartition log, long bytes, WritePriority priority);
 
-    /// Returns whether a segment may be extended ahead of its appends.
-    boolean admitsPreallocation();
+    /// Returns whether so little space is free that some appends may be rejected.
+    boolean isNearlyFull();
 }

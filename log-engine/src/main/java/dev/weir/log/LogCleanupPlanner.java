@@ -119,7 +119,9 @@ final class LogCleanupPlanner {
 
     /// Returns the retention that applies to the local log. Thread-safe.
     RetentionPolicy policy(RetentionScope scope) {
-        return scope.isTiered() ? log.config().localRetention() : log.config().retention();
+        return scope.usesLocalRetention()
+                ? log.config().localRetention()
+                : log.config().retention();
     }
 
     /// Returns the earliest wall-clock time at which a compaction, or the sealing of a segment for

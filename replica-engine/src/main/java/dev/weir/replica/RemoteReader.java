@@ -2,6 +2,7 @@
 package dev.weir.replica;
 
 import dev.weir.common.RemoteLogState;
+import dev.weir.common.RemoteLogVerification;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.common.limits.ResourceOwner;
 import dev.weir.log.producer.AbortedTransaction;
@@ -89,5 +90,11 @@ public interface RemoteReader {
     /// that the metadata has lost.
     default boolean isStartOffsetKnown(TopicIdPartition partition, int leaderEpoch) {
         return true;
+    }
+
+    /// Returns what the leader of this epoch knows about the remote log. Local retention depends on
+    /// it, so the default keeps the records. Must not block.
+    default RemoteLogVerification verification(TopicIdPartition partition, int leaderEpoch) {
+        return RemoteLogVerification.PENDING;
     }
 }

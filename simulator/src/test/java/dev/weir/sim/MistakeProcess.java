@@ -25,6 +25,7 @@ import dev.weir.metadata.controller.core.ControllerCommand;
 import dev.weir.metadata.controller.core.ReplicaFault;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.replica.Clocks;
+import dev.weir.replica.KeyHashMemory;
 import dev.weir.replica.PartitionDependencies;
 import dev.weir.replica.ReplicaControllerChannel;
 import dev.weir.replica.core.ReplicaEffect;
@@ -79,6 +80,7 @@ final class MistakeProcess implements SimulationEngine.Process, ReplicaControlle
     private final DataDirectories data;
     private final DirectoryOriginCheck origins;
     private final NodeProblemRegistry problems = new NodeProblemRegistry();
+    private final SimRemoteReader remoteReader = new SimRemoteReader();
     private final RetentionWarningMonitor monitor;
     private final BrokerLifecycle lifecycle;
     private ClusterImage received = ClusterImage.EMPTY;
@@ -101,7 +103,10 @@ final class MistakeProcess implements SimulationEngine.Process, ReplicaControlle
                         this,
                         message -> cluster.coordinator().receive(this, message),
                         CatchUpThrottles.unlimited(),
-                        _ -> {});
+                        _ -> {},
+                        Optional.empty(),
+                        new KeyHashMemory(Long.MAX_VALUE),
+                        remoteReader);
         data =
                 DataDirectories.open(
                         directoryConfig(machine.id()),
@@ -113,6 +118,10 @@ final class MistakeProcess implements SimulationEngine.Process, ReplicaControlle
         var config = CONFIGS.computeIfAbsent(machine.id(), MistakeProcess::brokerConfig);
         monitor = new RetentionWarningMonitor(config, data, problems);
         lifecycle = new BrokerLifecycle(LIFECYCLE, registration(data.startupState()));
+    }
+
+    SimRemoteReader remoteReader() {
+        return remoteReader;
     }
 
     private static DataDirectoryConfig directoryConfig(int nodeId) {

@@ -76,6 +76,7 @@ final class TieringLeader implements LocalLog {
                         limits,
                         cluster.engine().random.split(),
                         facts());
+        process.remoteReader().setWriter(status.leaderEpoch(), writer);
     }
 
     boolean isDeposed() {

@@ -98,7 +98,7 @@ final class TieringMutations {
                                     "local retention applies while the remote log is empty",
                                     "RECORD_LOST",
                                     "LogCleanupPlanner",
-                                    "scope.isTiered() ?",
+                                    "scope.usesLocalRetention() ?",
                                     "true ?")
                             .withLikelySeed(3),
                     inRemote(

@@ -245,6 +245,39 @@ class UploadFaultsTest {
     }
 
     @Test
+    void recordsStayOnTheDiskIfAQuorumRecoveryHasLostTheDeletionOfTheirObjects() throws Exception {
+        try (var tiered = TieredCluster.onDirectory(directory, 1)) {
+            var node = tiered.cluster.member(1);
+            var metadata = node.config().metadataDir();
+            var store = new StoreLocation.Directory(directory.resolve("bucket")).open();
+            tiered.configure(Map.of("remote.log.delete.delay.ms", "0"));
+            tiered.createTopic(TOPIC, 1);
+            configureTopic(tiered, "local.retention.ms", "3600000");
+            tiered.produce(TOPIC, List.of("a"));
+            await("an upload").until(() -> tiered.offset(TOPIC, 0, OffsetSpec.latestTiered()) == 0);
+            node.restart(() -> copy(metadata, directory.resolve("snapshot")));
+            configureTopic(tiered, "remote.log.delete.on.disable", "true");
+            configureTopic(tiered, "remote.storage.enable", "false");
+            await("the purge").until(() -> keys(store, "/0/").isEmpty());
+            node.restart(() -> recoverFromSnapshot(metadata, node.config().dataDir()));
+
+            configureTopic(tiered, "local.retention.ms", "1");
+            assertThat(awaitProblem(tiered, HealthCode.REMOTE_LOG_CONFLICT)).contains("missing");
+            // An untiered topic shows when the retention check has run.
+            tiered.client
+                    .admin()
+                    .createTopic(new NewTopic("other", 1, 1, Map.of("retention.ms", "1")));
+            tiered.produce("other", List.of("x"));
+            await("retention").until(() -> tiered.offset("other", 0, OffsetSpec.earliest()) == 1);
+
+            assertThat(tiered.offset(TOPIC, 0, OffsetSpec.earliestLocal())).isZero();
+            try (var consumer = tiered.consumer(List.of(new TopicPartition(TOPIC, 0)), Map.of())) {
+                assertThat(TieredCluster.poll(consumer, 1)).containsExactly("a");
+            }
+        }
+    }
+
+    @Test
     void quorumRecoveryLosesNoUploadAndResetsNoConsumer() throws Exception {
         try (var tiered = TieredCluster.onDirectory(directory, 1)) {
             var node = tiered.cluster.member(1);

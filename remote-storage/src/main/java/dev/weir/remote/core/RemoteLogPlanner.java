@@ -2,6 +2,7 @@
 package dev.weir.remote.core;
 
 import dev.weir.common.RemoteLogState;
+import dev.weir.common.RemoteLogVerification;
 import dev.weir.remote.core.AdoptionRule.Verdict;
 import dev.weir.remote.format.DataEntry;
 import dev.weir.remote.format.Manifest;
@@ -27,6 +28,9 @@ public final class RemoteLogPlanner {
 
     /// Bounds the effect of a jump of the wall clock.
     private static final long MAX_CHECK_INTERVAL_MS = 10 * 60_000;
+
+    /// A verification that has failed this many times in a row indicates an outage.
+    private static final int FAILURES_BEFORE_UNAVAILABLE = 3;
 
     /// The difference between the committed manifest and the next one.
     ///
@@ -59,7 +63,7 @@ public final class RemoteLogPlanner {
     private long tombstoneVersion;
     private long firstVersion;
     private long version;
-    private boolean isVerified;
+    private RemoteLogVerification verification = RemoteLogVerification.PENDING;
     private boolean hasLeftovers;
     private boolean wasCleanupLast;
     private @Nullable Head head;
@@ -93,9 +97,9 @@ public final class RemoteLogPlanner {
             return Optional.empty();
         }
         boolean mayUpdate = retryMs(updateFailure) <= nowMs;
-        if (!isVerified || change != null) {
+        if (!isVerified() || change != null) {
             return mayUpdate
-                    ? Optional.of(isVerified ? RemoteLogJob.UPDATE : RemoteLogJob.VERIFY)
+                    ? Optional.of(isVerified() ? RemoteLogJob.UPDATE : RemoteLogJob.VERIFY)
                     : Optional.empty();
         }
         boolean isUploadDue = isUploadDue(facts);
@@ -146,7 +150,7 @@ public final class RemoteLogPlanner {
     /// Emptying the remote log needs no store, so that deleted and expired records leave the disks
     /// during an outage. It deletes no object, but waits for the verification if that is possible.
     private boolean mayEmpty(RemoteLogFacts facts) {
-        boolean hasVerdict = isVerified || conflict != null;
+        boolean hasVerdict = isVerified() || conflict != null;
         if (facts.remote().isEmpty()
                 || (!hasVerdict
                         && (facts.hasGap() || facts.nowMs() - electedMs < 2 * limits.delayMs()))) {
@@ -198,6 +202,10 @@ public final class RemoteLogPlanner {
                                 facts, head.first(), facts.remote().sizeBytes()));
     }
 
+    private boolean isVerified() {
+        return verification == RemoteLogVerification.VERIFIED;
+    }
+
     private long cleanupMs() {
         return Math.max(
                 retryMs(cleanupFailure), Math.min(cleanup.collectionMs(), cleanup.deletionMs()));
@@ -227,7 +235,7 @@ public final class RemoteLogPlanner {
                 || lost.filter(each -> each.endOffset() <= remote.startOffset()).isPresent()) {
             cleanup.collectSoon(facts.nowMs());
         }
-        if (!isVerified || remote.version() > version + 1) {
+        if (!isVerified() || remote.version() > version + 1) {
             firstVersion = remote.version();
         }
         version = remote.version();
@@ -258,7 +266,7 @@ public final class RemoteLogPlanner {
 
     public RemoteLogStatus status() {
         return new RemoteLogStatus(
-                isVerified,
+                verification,
                 Optional.ofNullable(conflict).map(Verdict.Conflict::reason),
                 Optional.ofNullable(updateFailure),
                 Optional.ofNullable(cleanupFailure),
@@ -267,7 +275,12 @@ public final class RemoteLogPlanner {
 
     /// Records the result of comparing the store with the committed state.
     public void onVerdict(Verdict verdict) {
-        isVerified = verdict instanceof Verdict.Current;
+        verification =
+                switch (verdict) {
+                    case Verdict.Current _ -> RemoteLogVerification.VERIFIED;
+                    case Verdict.Conflict _ -> RemoteLogVerification.CONFLICT;
+                    case Verdict.Adopt _ -> RemoteLogVerification.PENDING;
+                };
         conflict = verdict instanceof Verdict.Conflict found ? found : null;
         if (verdict instanceof Verdict.Adopt(var manifest)) {
             proposal = new Proposal(manifest.toState(), null, Optional.empty(), true);
@@ -276,7 +289,7 @@ public final class RemoteLogPlanner {
 
     /// Records that the committed manifest has disappeared, so that the leader verifies again.
     public void onManifestUnreadable() {
-        isVerified = false;
+        verification = RemoteLogVerification.CONFLICT;
     }
 
     /// Records the head of the committed manifest.
@@ -338,6 +351,11 @@ public final class RemoteLogPlanner {
                     error.or(() -> status().conflict())
                             .map(reason -> JobFailure.after(updateFailure, reason, limits, nowMs))
                             .orElse(null);
+        }
+        if (verification == RemoteLogVerification.PENDING
+                && updateFailure != null
+                && updateFailure.count() >= FAILURES_BEFORE_UNAVAILABLE) {
+            verification = RemoteLogVerification.UNAVAILABLE;
         }
     }
 }

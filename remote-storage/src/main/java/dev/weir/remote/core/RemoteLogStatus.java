@@ -1,17 +1,24 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.remote.core;
 
+import dev.weir.common.RemoteLogVerification;
+
 import java.util.Optional;
 
 /// The problems that a leader has with one remote log.
 ///
-/// @param isVerified whether the committed state is known to be the newest in the store
 /// @param conflict why the leader may change nothing
 /// @param updateFailure the failure that holds up uploads and retention
 /// @param cleanupFailure the failure that holds up the deletion of objects
 public record RemoteLogStatus(
-        boolean isVerified,
+        RemoteLogVerification verification,
         Optional<String> conflict,
         Optional<JobFailure> updateFailure,
         Optional<JobFailure> cleanupFailure,
-        Optional<LostOffsets> lost) {}
+        Optional<LostOffsets> lost) {
+
+    /// Returns whether the committed state is known to be the newest in the store.
+    public boolean isVerified() {
+        return verification == RemoteLogVerification.VERIFIED;
+    }
+}

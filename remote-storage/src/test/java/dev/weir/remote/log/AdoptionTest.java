@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.common.RecoveredLeaderEpochs;
 import dev.weir.common.RemoteLogState;
+import dev.weir.common.RemoteLogVerification;
 import dev.weir.remote.core.RetentionLimit;
 import dev.weir.remote.format.DataEntry;
 import dev.weir.remote.format.ObjectId;
@@ -207,6 +208,34 @@ class AdoptionTest {
         partition.elect();
         partition.advance(LONG_MS);
         assertThat(partition.state.version()).isEqualTo(1);
+    }
+
+    @Test
+    void verificationIsUnavailableOnlyAfterRepeatedFailures() {
+        partition.upload(5);
+        partition.store.setAvailable(false);
+        partition.elect();
+        partition.runJobs();
+        assertThat(partition.writer.status().verification())
+                .isEqualTo(RemoteLogVerification.PENDING);
+        partition.advance(LONG_MS);
+        assertThat(partition.writer.status().verification())
+                .isEqualTo(RemoteLogVerification.UNAVAILABLE);
+        partition.store.setAvailable(true);
+        partition.advance(LONG_MS);
+        assertThat(partition.writer.status().isVerified()).isTrue();
+    }
+
+    @Test
+    void outageDoesNotHideAMissingManifest() {
+        partition.upload(5);
+        partition.store.delete(KEYS.key(ObjectKind.MANIFEST, partition.manifest().id()));
+        partition.append(5);
+        partition.runJobs();
+        partition.store.setAvailable(false);
+        partition.advance(LONG_MS);
+        assertThat(partition.writer.status().verification())
+                .isEqualTo(RemoteLogVerification.CONFLICT);
     }
 
     @Test

@@ -4,6 +4,7 @@ package dev.weir.remote.log;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.common.RemoteLogState;
+import dev.weir.common.RemoteLogVerification;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.record.Compression;
 import dev.weir.record.RecordBatch;
@@ -282,7 +283,7 @@ final class TieredPartition {
         assertThat(writer.status())
                 .isEqualTo(
                         new RemoteLogStatus(
-                                true,
+                                RemoteLogVerification.VERIFIED,
                                 Optional.empty(),
                                 Optional.empty(),
                                 Optional.empty(),

@@ -655,7 +655,7 @@ public final class LocalPartition implements Partition {
         var view = processor.view();
         return LostUploads.isVersionMissing(log, view)
                 ? wallMs
-                : log.nextCleanupMs(RetentionEnforcer.scopeOf(view), wallMs);
+                : log.nextCleanupMs(RetentionEnforcer.widestScopeOf(view), wallMs);
     }
 
     /// Calls [#clean] if that can have an effect. Must be called periodically.
@@ -682,12 +682,15 @@ public final class LocalPartition implements Partition {
     }
 
     /// Like [#cleanIfDue], but only if a compaction is due, the topic sets `max.compaction.lag.ms`,
-    /// or the log needs space from a low disk reserve. Must be called every few seconds, from one
-    /// thread.
+    /// the log needs space from a low disk reserve, or it rejects appends. Must be called every few
+    /// seconds, from one thread.
     public void checkCompaction() {
         var backlog = compactionBacklog();
         backlogMonitor.observe(backlog, services.clocks().monotonicMs());
-        if (!backlog.isEmpty() || compaction.hasMaxLag() || log.isDiskReserveLow()) {
+        if (!backlog.isEmpty()
+                || compaction.hasMaxLag()
+                || log.isDiskReserveLow()
+                || processor.isOutOfSpace()) {
             cleanIfDue();
         }
     }

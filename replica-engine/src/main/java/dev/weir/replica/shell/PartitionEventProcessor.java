@@ -8,6 +8,7 @@ import dev.weir.log.LogConfig;
 import dev.weir.log.PartitionLog;
 import dev.weir.log.error.LogException;
 import dev.weir.log.producer.ProducerOwner;
+import dev.weir.log.retention.RetentionScope;
 import dev.weir.mailbox.Mailbox;
 import dev.weir.mailbox.MailboxHandler;
 import dev.weir.record.RecordBatch;
@@ -516,7 +517,7 @@ final class PartitionEventProcessor implements MailboxHandler<PartitionMailboxMe
         // leaves the ISR.
         var allInSync = state.isr().containsAll(state.replicas());
         if (cleanup.maybeStart(
-                RetentionEnforcer.scopeOf(state),
+                retentionScope(state),
                 LostUploads.nextRemoteVersion(log, state),
                 replica.removableEnd(),
                 !replica.isBlockedByFullFollowers(),
@@ -531,6 +532,14 @@ final class PartitionEventProcessor implements MailboxHandler<PartitionMailboxMe
             flusher.markNeeded();
         }
         resumeCleanup();
+    }
+
+    private RetentionScope retentionScope(ReplicaStateSnapshot state) {
+        var remote = context.ports().remoteReader();
+        return RetentionEnforcer.scopeOf(
+                state,
+                remote.verification(log.partition(), state.role().leaderEpoch()),
+                log.directory().isNearlyFull() || replica.isBlockedByFullFollowers());
     }
 
     /// A tiered log can receive more records between two periodic checks than its disk holds, so a

@@ -4,12 +4,15 @@ package dev.weir.replica.shell;
 import dev.weir.common.DeletionBoundary;
 import dev.weir.common.IsrMember;
 import dev.weir.common.RemoteLogState;
+import dev.weir.common.RemoteLogVerification;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.log.LogConfig;
 import dev.weir.log.ReadResult;
 import dev.weir.log.sim.SimulatedDisk;
 import dev.weir.replica.Clocks;
+import dev.weir.replica.KeyHashMemory;
 import dev.weir.replica.PartitionDependencies;
+import dev.weir.replica.RemoteReader;
 import dev.weir.replica.ReplicaControllerChannel;
 import dev.weir.replica.ReplicaLinks;
 import dev.weir.replica.TransactionChannel;
@@ -31,6 +34,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.PriorityQueue;
 import java.util.TreeMap;
@@ -84,6 +88,7 @@ public final class InMemoryReplicaCluster {
     public int partitionEpoch;
     DeletionBoundary deletion = DeletionBoundary.NONE;
     RemoteLogState remote = RemoteLogState.NONE;
+    RemoteLogVerification verification = RemoteLogVerification.VERIFIED;
     public List<Integer> isr = new ArrayList<>();
     List<Integer> elr = List.of();
 
@@ -129,10 +134,25 @@ public final class InMemoryReplicaCluster {
                                 new FakeController(id),
                                 TransactionChannel.NONE,
                                 throttles(id),
-                                _ -> {}),
+                                _ -> {},
+                                Optional.empty(),
+                                new KeyHashMemory(Long.MAX_VALUE),
+                                new FakeRemoteReader()),
                         maxBatchBytes);
         nodes.put(id, node);
         return node;
+    }
+
+    private final class FakeRemoteReader implements RemoteReader {
+        @Override
+        public Result read(Request request) {
+            return NONE.read(request);
+        }
+
+        @Override
+        public RemoteLogVerification verification(TopicIdPartition partition, int epoch) {
+            return verification;
+        }
     }
 
     /// Returns a node's catch-up throttles, which are unlimited at first.

@@ -80,8 +80,8 @@ final class DiskShareAdmission implements DiskAdmission {
     }
 
     @Override
-    public boolean admitsPreallocation() {
-        return !DiskSharePolicy.isNearlyFull(estimate(0));
+    public boolean isNearlyFull() {
+        return DiskSharePolicy.isNearlyFull(estimate(0));
     }
 
     private synchronized boolean charge(String owner, long bytes, Directory disk) {

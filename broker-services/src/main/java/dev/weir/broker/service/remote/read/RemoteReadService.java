@@ -6,6 +6,7 @@ import dev.weir.broker.foundation.problem.core.HealthCode;
 import dev.weir.broker.foundation.problem.core.NodeProblem;
 import dev.weir.broker.foundation.problem.core.Severity;
 import dev.weir.broker.service.remote.RemoteStorage;
+import dev.weir.common.RemoteLogVerification;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.common.config.TieringConfigKeys;
 import dev.weir.common.limits.ResourceOwner;
@@ -35,6 +36,7 @@ public final class RemoteReadService implements RemoteReader, AutoCloseable {
     private final RemoteReadBudgets budgets;
     private final Scheduler timers;
     private final StartOffsetCheck startOffsets;
+    private final VerificationSource verifications;
     private volatile @Nullable RemoteLogReader reader;
 
     /// Answers [RemoteReader#isStartOffsetKnown].
@@ -43,14 +45,22 @@ public final class RemoteReadService implements RemoteReader, AutoCloseable {
         boolean isKnown(TopicIdPartition partition, int leaderEpoch);
     }
 
+    /// Answers [RemoteReader#verification].
+    @FunctionalInterface
+    public interface VerificationSource {
+        RemoteLogVerification of(TopicIdPartition partition, int leaderEpoch);
+    }
+
     /// @param configs returns this node's settings in the newest image
     public RemoteReadService(
             RemoteStorage storage,
             Supplier<ConfigResolver> configs,
             RemoteReadBudgets budgets,
             Scheduler timers,
-            StartOffsetCheck startOffsets) {
+            StartOffsetCheck startOffsets,
+            VerificationSource verifications) {
         this.startOffsets = startOffsets;
+        this.verifications = verifications;
         this.storage = storage;
         this.configs = configs;
         this.budgets = budgets;
@@ -65,6 +75,11 @@ public final class RemoteReadService implements RemoteReader, AutoCloseable {
     @Override
     public boolean isStartOffsetKnown(TopicIdPartition partition, int leaderEpoch) {
         return startOffsets.isKnown(partition, leaderEpoch);
+    }
+
+    @Override
+    public RemoteLogVerification verification(TopicIdPartition partition, int leaderEpoch) {
+        return verifications.of(partition, leaderEpoch);
     }
 
     private synchronized RemoteLogReader reader() {

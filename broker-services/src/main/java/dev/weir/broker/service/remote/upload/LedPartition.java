@@ -2,6 +2,7 @@
 package dev.weir.broker.service.remote.upload;
 
 import dev.weir.broker.service.remote.UploadLane;
+import dev.weir.common.RemoteLogVerification;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.common.limits.ResourceOwner;
 import dev.weir.metadata.controller.core.RemoteLogCommit;
@@ -64,7 +65,7 @@ final class LedPartition {
     private final JobSlot jobs;
     private final UploadProgress progress = new UploadProgress();
 
-    private @Nullable RemoteLogWriter writer;
+    private volatile @Nullable RemoteLogWriter writer;
     private boolean hasRequestedOpen;
     private OptionalLong unobservedSinceMs = OptionalLong.empty();
     private volatile boolean isStartOffsetKnown;
@@ -106,6 +107,12 @@ final class LedPartition {
     /// metadata has lost. Thread-safe.
     boolean isStartOffsetKnown() {
         return isStartOffsetKnown;
+    }
+
+    /// Returns the result of the last comparison with the store. Thread-safe.
+    RemoteLogVerification verification() {
+        var current = writer;
+        return current == null ? RemoteLogVerification.PENDING : current.status().verification();
     }
 
     /// Starts the job that is due, if none is running. A failure affects only this partition.

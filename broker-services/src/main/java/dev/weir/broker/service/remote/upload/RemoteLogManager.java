@@ -4,6 +4,7 @@ package dev.weir.broker.service.remote.upload;
 import dev.weir.broker.foundation.problem.core.HealthCode;
 import dev.weir.broker.foundation.problem.core.NodeProblem;
 import dev.weir.broker.foundation.problem.core.Severity;
+import dev.weir.common.RemoteLogVerification;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.common.config.TieringConfigKeys;
 import dev.weir.diskspace.DiskSpace;
@@ -114,10 +115,20 @@ final class RemoteLogManager implements ImageListener {
 
     /// See [LedPartition#isStartOffsetKnown].
     boolean isStartOffsetKnown(TopicIdPartition id, int leaderEpoch) {
-        var entry = entries.get(id);
-        return entry != null
-                && entry.partition().leaderEpoch() == leaderEpoch
-                && entry.partition().isStartOffsetKnown();
+        return find(id, leaderEpoch).filter(LedPartition::isStartOffsetKnown).isPresent();
+    }
+
+    /// See [LedPartition#verification].
+    RemoteLogVerification verification(TopicIdPartition id, int leaderEpoch) {
+        return find(id, leaderEpoch)
+                .map(LedPartition::verification)
+                .orElse(RemoteLogVerification.PENDING);
+    }
+
+    private Optional<LedPartition> find(TopicIdPartition id, int leaderEpoch) {
+        return Optional.ofNullable(entries.get(id))
+                .map(Entry::partition)
+                .filter(partition -> partition.leaderEpoch() == leaderEpoch);
     }
 
     List<NodeProblem> problems() {

@@ -41,11 +41,11 @@ final class RemoteLogProblems {
                                                 "the object store contradicts the metadata of "
                                                         + text
                                                         + backlog,
-                                                "Uploads and deletions of the partition have"
-                                                    + " stopped. If this cluster runs from copied"
-                                                    + " disks, stop it. Otherwise follow"
-                                                    + " WeirRemoteLogConflict in"
-                                                    + " docs/guides/runbook.md."));
+                                                "Uploads, deletions of objects and local retention"
+                                                        + " have stopped. If this cluster runs from"
+                                                        + " copied disks, stop it. Otherwise follow"
+                                                        + " WeirRemoteLogConflict in"
+                                                        + " docs/guides/runbook.md."));
         var stuck =
                 describe(reports, each -> each.stuck().filter(_ -> each.conflict().isEmpty()))
                         .map(

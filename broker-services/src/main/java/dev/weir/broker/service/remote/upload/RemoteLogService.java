@@ -3,6 +3,7 @@ package dev.weir.broker.service.remote.upload;
 
 import dev.weir.broker.foundation.problem.core.HealthCode;
 import dev.weir.broker.foundation.problem.core.NodeProblem;
+import dev.weir.common.RemoteLogVerification;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.mailbox.NamedThreadFactory;
 import dev.weir.metadata.config.RemoteStorageConfig;
@@ -104,6 +105,14 @@ public final class RemoteLogService implements ImageListener, AutoCloseable {
         var current = manager;
         return !TopicTieringConfig.isEnabled(node.metadata().image().configs(), id.topicId())
                 || (current != null && current.isStartOffsetKnown(id, leaderEpoch));
+    }
+
+    /// See [dev.weir.replica.RemoteReader#verification].
+    public RemoteLogVerification verification(TopicIdPartition id, int leaderEpoch) {
+        var current = manager;
+        return current == null
+                ? RemoteLogVerification.PENDING
+                : current.verification(id, leaderEpoch);
     }
 
     /// Returns the totals of the tiered partitions that this node leads.

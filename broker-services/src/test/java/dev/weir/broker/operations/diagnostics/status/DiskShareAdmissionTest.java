@@ -38,7 +38,7 @@ class DiskShareAdmissionTest {
 
         assertThat((EMPTY.freeBytes() - grownBytes) / MIB).isBetween(160L, 165L);
         assertThat(admission.rejectedOwners()).containsExactly("large");
-        assertThat(admission.admitsPreallocation()).isFalse();
+        assertThat(admission.isNearlyFull()).isTrue();
         assertThat(admission.admitsAppend(SMALL, MIB, WritePriority.NORMAL)).isTrue();
     }
 
@@ -52,7 +52,7 @@ class DiskShareAdmissionTest {
 
         admission.onMeasured(EMPTY, grownBytes);
         assertThat(admission.admitsAppend(LARGE, MIB, WritePriority.NORMAL)).isTrue();
-        assertThat(admission.admitsPreallocation()).isTrue();
+        assertThat(admission.isNearlyFull()).isFalse();
     }
 
     @Test

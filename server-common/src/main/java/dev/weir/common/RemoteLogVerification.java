@@ -1,0 +1,19 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.common;
+
+/// What a leader has learned in its epoch by comparing a partition's committed [RemoteLogState]
+/// with the object store (ADR 0066). After a rollback, the state can refer to objects that have
+/// been deleted.
+public enum RemoteLogVerification {
+    /// The comparison has not finished.
+    PENDING,
+
+    /// The comparison has failed repeatedly, usually because of an outage of the store.
+    UNAVAILABLE,
+
+    /// The store has the committed manifest, and no newer history.
+    VERIFIED,
+
+    /// The store lacks the committed manifest, or has another history.
+    CONFLICT
+}

@@ -1,0 +1,34 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.sim;
+
+import dev.weir.common.RemoteLogVerification;
+import dev.weir.common.TopicIdPartition;
+import dev.weir.remote.log.RemoteLogWriter;
+import dev.weir.replica.RemoteReader;
+
+import org.jspecify.annotations.Nullable;
+
+/// Tells the replica of a process's only tiered partition what its [TieringLeader] has verified.
+/// Remote reads fail.
+final class SimRemoteReader implements RemoteReader {
+
+    private int writerEpoch;
+    private @Nullable RemoteLogWriter writer;
+
+    void setWriter(int leaderEpoch, RemoteLogWriter next) {
+        writerEpoch = leaderEpoch;
+        writer = next;
+    }
+
+    @Override
+    public Result read(Request request) {
+        return NONE.read(request);
+    }
+
+    @Override
+    public RemoteLogVerification verification(TopicIdPartition partition, int leaderEpoch) {
+        return writer != null && writerEpoch == leaderEpoch
+                ? writer.status().verification()
+                : RemoteLogVerification.PENDING;
+    }
+}
