@@ -2,6 +2,7 @@
 package dev.weir.replica.storage;
 
 import dev.weir.common.TopicIdPartition;
+import dev.weir.common.limits.DiskReserve;
 import dev.weir.common.timeline.TimelineHistory;
 import dev.weir.diskspace.Ballast;
 import dev.weir.log.DirectoryShortage;
@@ -276,10 +277,6 @@ public final class DataDirectory implements AutoCloseable {
             UUID incarnation,
             DirectoryDependencies ports) {
 
-        /// The free space that record data must leave for the cluster metadata, without which no
-        /// topic could be deleted to free space.
-        private static final long RESERVED_BYTES = 64L << 20;
-
         private static final List<String> RECORD_FILES =
                 List.of(
                         SegmentFileNames.LOG,
@@ -292,7 +289,7 @@ public final class DataDirectory implements AutoCloseable {
                     new ReservedSpaceDisk(
                             new BallastDisk(
                                     new RealDisk(), path, RECORD_FILES, SegmentFileNames.SIDECAR),
-                            RESERVED_BYTES,
+                            DiskReserve.METADATA_BYTES,
                             RECORD_FILES.toArray(String[]::new)),
                     BootId.ofThisMachine(),
                     Clocks.SYSTEM,

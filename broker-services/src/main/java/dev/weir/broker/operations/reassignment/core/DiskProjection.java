@@ -3,6 +3,7 @@ package dev.weir.broker.operations.reassignment.core;
 
 import dev.weir.common.TopicIdPartition;
 import dev.weir.common.config.ConfigKeys;
+import dev.weir.common.limits.DiskReserve;
 import dev.weir.common.text.DisplayText;
 import dev.weir.metadata.config.ReassignmentConfig;
 import dev.weir.metadata.record.PartitionState;
@@ -24,8 +25,6 @@ import java.util.TreeMap;
 /// reassignments complete is not known. A new replica is assumed to go to the node's directory with
 /// the fewest replicas, because the controller chooses that directory. Not thread-safe.
 final class DiskProjection {
-    /// Logs leave 64 MiB free for the metadata, and grow in steps of several MiB.
-    static final long RESERVED_BYTES = 72L << 20;
 
     private final ClusterUsage usage;
 
@@ -47,7 +46,7 @@ final class DiskProjection {
                 if (!broker.failedDirectories().contains(disk.directoryId())) {
                     long minFreeBytes =
                             Math.max(
-                                    RESERVED_BYTES,
+                                    DiskReserve.UNUSABLE_BYTES,
                                     ReassignmentConfig.minFreeBytes(
                                             image.configs(), disk.totalBytes()));
                     var projected = new ProjectedDisk(broker.nodeId(), disk, minFreeBytes);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.service.remote.upload;
 
+import dev.weir.common.limits.DiskReserve;
 import dev.weir.common.text.DisplayText;
 import dev.weir.diskspace.DiskSpace;
 
@@ -62,8 +63,8 @@ final class DiskFillEstimator {
         double remainingMs = Double.POSITIVE_INFINITY;
         long minFreeBytes = Long.MAX_VALUE;
         for (int i = 0; i < last.disks().size(); i++) {
-            long freeBytes = last.disks().get(i).freeBytes();
-            long usedBytes = first.disks().get(i).freeBytes() - freeBytes;
+            long freeBytes = usableBytes(last.disks().get(i));
+            long usedBytes = usableBytes(first.disks().get(i)) - freeBytes;
             minFreeBytes = Math.min(minFreeBytes, freeBytes);
             if (usedBytes > 0) {
                 remainingMs =
@@ -74,9 +75,16 @@ final class DiskFillEstimator {
                                         * (double) (last.timeMs() - first.timeMs()));
             }
         }
+        if (minFreeBytes <= 0) {
+            return "the disk is full";
+        }
         return Double.isInfinite(remainingMs)
                 ? "the disk has " + DisplayText.bytes(minFreeBytes) + " free and is not filling up"
                 : "at the current rate, the disk is full within "
                         + DisplayText.roundedDuration((long) remainingMs);
+    }
+
+    private static long usableBytes(DiskSpace disk) {
+        return disk.freeBytes() - DiskReserve.UNUSABLE_BYTES;
     }
 }

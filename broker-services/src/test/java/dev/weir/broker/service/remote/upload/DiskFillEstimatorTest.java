@@ -3,6 +3,7 @@ package dev.weir.broker.service.remote.upload;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.weir.common.limits.DiskReserve;
 import dev.weir.diskspace.DiskSpace;
 
 import org.junit.jupiter.api.Test;
@@ -18,10 +19,7 @@ class DiskFillEstimatorTest {
         var freeBytes = new AtomicLong(6_200);
         var estimator =
                 new DiskFillEstimator(
-                        () ->
-                                List.of(
-                                        new DiskSpace(10_000, 50, 0, 0),
-                                        new DiskSpace(10_000, freeBytes.addAndGet(-100), 0, 0)),
+                        () -> List.of(diskWith(50), diskWith(freeBytes.addAndGet(-100))),
                         Runnable::run);
         assertThat(estimator.update(0)).contains("not known");
         assertThat(estimator.update(1_000)).contains("not known");
@@ -33,8 +31,7 @@ class DiskFillEstimatorTest {
         var freeBytes = new AtomicLong(9_200);
         var estimator =
                 new DiskFillEstimator(
-                        () -> List.of(new DiskSpace(10_000, freeBytes.addAndGet(-100), 0, 0)),
-                        Runnable::run);
+                        () -> List.of(diskWith(freeBytes.addAndGet(-100))), Runnable::run);
         estimator.update(0);
         estimator.update(1_000);
         var report =
@@ -53,5 +50,20 @@ class DiskFillEstimatorTest {
         assertThat(problems.getFirst().message())
                 .startsWith("uploads are stuck for orders-0")
                 .endsWith("at the current rate, the disk is full within 90 s");
+    }
+
+    @Test
+    void diskWithOnlyItsReserveLeftIsFull() {
+        var freeBytes = new AtomicLong(0);
+        var estimator =
+                new DiskFillEstimator(
+                        () -> List.of(diskWith(freeBytes.decrementAndGet())), Runnable::run);
+        estimator.update(0);
+        estimator.update(1_000);
+        assertThat(estimator.update(2_000)).isEqualTo("the disk is full");
+    }
+
+    private static DiskSpace diskWith(long usableBytes) {
+        return new DiskSpace(1L << 30, DiskReserve.UNUSABLE_BYTES + usableBytes, 0, 0);
     }
 }

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.operations.diagnostics.status.core;
 
+import dev.weir.common.limits.DiskReserve;
+
 import java.util.List;
 
 /// Decides whose writes to reject when a disk is nearly full, so that one user cannot fill the disk
@@ -15,9 +17,6 @@ public final class DiskSharePolicy {
 
     private static final int RESERVE_DIVISOR = 20;
     private static final long MAX_RESERVE_BYTES = 10L << 30;
-
-    /// The space that a node keeps for metadata and never uses for records, with a margin.
-    private static final long UNUSABLE_BYTES = 72L << 20;
 
     /// An owner with less than a hundredth of a disk is not the reason why it is full.
     private static final int MIN_HOLDING_DIVISOR = 100;
@@ -50,6 +49,6 @@ public final class DiskSharePolicy {
         long reserveBytes = Math.min(MAX_RESERVE_BYTES, disk.totalBytes() / RESERVE_DIVISOR);
         double fraction = (double) heldBytes / disk.totalBytes();
         return heldBytes >= disk.totalBytes() / MIN_HOLDING_DIVISOR
-                && disk.freeBytes() - UNUSABLE_BYTES < fraction * reserveBytes;
+                && disk.freeBytes() - DiskReserve.UNUSABLE_BYTES < fraction * reserveBytes;
     }
 }
