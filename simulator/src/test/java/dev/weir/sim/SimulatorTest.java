@@ -117,6 +117,13 @@ class SimulatorTest {
         assertThat(SimulationScenario.TIERING.run(1671241366, false).violation()).isNull();
     }
 
+    /// In this seed, later batches overtake a transactional one, whose size then makes them exceed
+    /// `retention.bytes`.
+    @Test
+    void retentionCountsABatchThatWasAppendedAfterLaterOnes() {
+        assertThat(SimulationScenario.TIERING.run(2950011663L, false).violation()).isNull();
+    }
+
     /// In this seed, the leader records a lost range while its clock is an hour ahead.
     @Test
     void lostRangeFromAClockJumpDoesNotDelayRetention() {

@@ -37,7 +37,7 @@ final class TieringLedger {
         final String value;
         final long timestampMs;
 
-        /// The bytes that were sent up to and including its batch.
+        /// The bytes that were sent up to and including its batch, and cannot follow it in the log.
         long sentBytes;
 
         /// -1 until it is acknowledged or uploaded.
@@ -89,9 +89,11 @@ final class TieringLedger {
     }
 
     /// Records a batch that may reach the log.
-    void onSent(List<Entry> batch, int sizeBytes) {
+    ///
+    /// @param overtakableBytes the size of the earlier batches that may be appended after it
+    void onSent(List<Entry> batch, int sizeBytes, int overtakableBytes) {
         sentBytes += sizeBytes;
-        batch.forEach(entry -> entry.sentBytes = sentBytes);
+        batch.forEach(entry -> entry.sentBytes = sentBytes - overtakableBytes);
     }
 
     /// Marks the records that a total retention may delete now. The markers of two earlier

@@ -28,6 +28,12 @@ final class TieringWorkload {
     private final int maxTimestampSkewMs;
     private List<TieringLedger.Entry> transaction = List.of();
 
+    /// A transactional batch that has no response yet. The leader appends it only after the
+    /// coordinator has confirmed the transaction, so later batches can overtake it.
+    private record PendingBatch(MistakeProcess leader, int sizeBytes) {}
+
+    private final List<PendingBatch> pending = new ArrayList<>();
+
     TieringWorkload(
             MistakeCluster cluster,
             TieringCounters counters,
@@ -68,14 +74,23 @@ final class TieringWorkload {
                             List.of());
             entries.add(entry);
         }
-        if (hasTransactions && transaction.isEmpty() && engine.chance(500)) {
+        boolean isTransactional = hasTransactions && transaction.isEmpty() && engine.chance(500);
+        if (isTransactional) {
             var identity = cluster.coordinator().identity();
             builder.producer(identity.producerId(), identity.epoch(), 0).transactional();
             transaction = entries;
             entries.forEach(entry -> entry.outcome = TieringLedger.Outcome.OPEN);
         }
         var batch = builder.build();
-        ledger.onSent(entries, batch.remaining());
+        var sent = new PendingBatch(leader, batch.remaining());
+        pending.removeIf(each -> each.leader() != leader);
+        ledger.onSent(
+                entries,
+                sent.sizeBytes(),
+                pending.stream().mapToInt(PendingBatch::sizeBytes).sum());
+        if (isTransactional) {
+            pending.add(sent);
+        }
         var params =
                 new ProduceParams(
                         batch,
@@ -86,6 +101,9 @@ final class TieringWorkload {
                         MistakeCoordinator.TRANSACTIONAL_ID);
         ProduceListener listener =
                 outcome -> {
+                    if (isTransactional) {
+                        pending.remove(sent);
+                    }
                     if (outcome instanceof ProduceOutcome.Accepted(var receipt)
                             && leader.runId() > 0) {
                         onAcknowledged(entries, receipt.baseOffset());
@@ -117,7 +135,7 @@ final class TieringWorkload {
                                         ? TieringLedger.Outcome.COMMITTED
                                         : TieringLedger.Outcome.ABORTED);
         transaction = List.of();
-        ledger.onSent(List.of(), TieringLedger.MARKER_BYTES);
+        ledger.onSent(List.of(), TieringLedger.MARKER_BYTES, 0);
         cluster.coordinator().end(id, commits);
     }
 }
