@@ -169,6 +169,11 @@ final class ClusterInvariantChecker {
         }
     }
 
+    /// Records that a node has closed a failed log, and keeps its files.
+    void onLogClosed(SimNode node, int partition) {
+        partitions[partition].replica(node.id()).onProcessDied();
+    }
+
     /// Records that a node is about to delete the log of a replica that it no longer has.
     void onReplicaDeleted(SimNode node, int partition) {
         var replica = partitions[partition].replica(node.id());

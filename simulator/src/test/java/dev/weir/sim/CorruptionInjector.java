@@ -12,6 +12,8 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.function.Consumer;
 
@@ -32,7 +34,7 @@ final class CorruptionInjector {
     /// One flipped bit.
     ///
     /// @param before the original value of the byte
-    private record Flip(SimNode node, Path file, int position, byte before) {}
+    private record Flip(SimNode node, Path file, int batchPosition, int position, byte before) {}
 
     private record BatchLocation(Path file, int position, int sizeBytes) {}
 
@@ -117,7 +119,7 @@ final class CorruptionInjector {
                                     SimNodeStorage.PATH.relativize(location.file()),
                                     location.position(),
                                     location.sizeBytes()));
-            flips.add(new Flip(node, location.file(), position, before));
+            flips.add(new Flip(node, location.file(), location.position(), position, before));
         }
     }
 
@@ -197,6 +199,16 @@ final class CorruptionInjector {
             }
         }
         return false;
+    }
+
+    /// Returns whether a batch on the node's disk still has more than one flipped bit.
+    boolean hasBatchWithSeveralFlips(int nodeId) {
+        var batches =
+                flips.stream()
+                        .filter(flip -> flip.node().id() == nodeId && isStillCorrupt(flip))
+                        .map(flip -> Map.entry(flip.file(), flip.batchPosition()))
+                        .toList();
+        return Set.copyOf(batches).size() < batches.size();
     }
 
     /// Runs `action` with the node's flipped bits temporarily restored. The checker needs this to

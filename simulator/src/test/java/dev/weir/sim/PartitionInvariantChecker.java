@@ -81,7 +81,11 @@ final class PartitionInvariantChecker {
     void checkAfterEvent(ShadowReplicaLog replica, LocalPartition local, boolean isBroken) {
         var status = local.status();
         var isFailing = checker.simulation().node(replica.nodeId).isDiskFailing();
-        if (status.offlineReason().isPresent() && !isBroken && !isFailing) {
+        // The log must repair or skip a batch with one flipped bit, but may give up at more.
+        var isBeyondRepair =
+                local.fatalCorruption().isPresent()
+                        && checker.corruptionInjector().hasBatchWithSeveralFlips(replica.nodeId);
+        if (status.offlineReason().isPresent() && !isBroken && !isFailing && !isBeyondRepair) {
             fail("BROKEN", "node " + replica.nodeId + " is offline: " + status.offlineReason());
             return;
         }

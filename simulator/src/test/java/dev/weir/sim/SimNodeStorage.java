@@ -75,7 +75,7 @@ final class SimNodeStorage implements PartitionRegistry {
             new TreeMap<>();
     private final Map<TopicIdPartition, LocalPartition> open = new TreeMap<>();
 
-    /// The removed partitions that are closing. Their files are deleted afterwards.
+    /// The partitions that are closing because they were removed or have failed.
     private final Map<TopicIdPartition, LocalPartition> closing = new TreeMap<>();
 
     private final Runnable onFailed;
@@ -84,6 +84,10 @@ final class SimNodeStorage implements PartitionRegistry {
 
     /// The partitions whose logs cannot be opened because of corruption.
     private final Set<TopicIdPartition> offline = new TreeSet<>();
+
+    /// The errors of the logs that have failed while they were open. Each fails the next attempts
+    /// to open its log, until that is quarantined.
+    private final Map<TopicIdPartition, LogException> rejected = new TreeMap<>();
 
     /// The partitions whose logs stay closed until their torn tails have been recorded.
     private final Set<TopicIdPartition> tornTails = new TreeSet<>();
@@ -186,6 +190,9 @@ final class SimNodeStorage implements PartitionRegistry {
         var engine = simulation.engine();
         engine.scheduleOn(node, 40 + engine.nextInt(60), "tick", this::tick);
         open.values().forEach(LocalPartition::tick);
+        for (var partition : List.copyOf(open.values())) {
+            partition.fatalCorruption().ifPresent(cause -> closeAsLost(partition, cause));
+        }
         if (!isFailed) {
             try {
                 directory.journal().checkpoint();
@@ -193,6 +200,34 @@ final class SimNodeStorage implements PartitionRegistry {
                 onLogFailure(e);
             }
         }
+    }
+
+    /// Treats a log that corruption has taken offline like one that cannot be opened, as
+    /// `LogRepairManager` does.
+    private void closeAsLost(LocalPartition partition, LogException corruption) {
+        if (isStopping) {
+            return;
+        }
+        var id = partition.id();
+        rejected.put(id, corruption);
+        open.remove(id);
+        closing.put(id, partition);
+        partition
+                .close()
+                .thenRun(() -> delayedExecutor("lost", 20).execute(() -> onLost(partition)));
+    }
+
+    private void onLost(LocalPartition partition) {
+        var id = partition.id();
+        partition.log().close();
+        simulation.checker().onLogClosed(node, id.partition());
+        if (!rejected.containsKey(id)) {
+            // The replica was removed while it was closing.
+            onClosed(id);
+            return;
+        }
+        closing.remove(id);
+        reopen(id);
     }
 
     private void applyRetention() {
@@ -368,6 +403,7 @@ final class SimNodeStorage implements PartitionRegistry {
     private void remove(TopicIdPartition id) {
         assigned.remove(id);
         offline.remove(id);
+        rejected.remove(id);
         tornTails.remove(id);
         var partition = open.remove(id);
         if (partition != null) {
@@ -381,10 +417,13 @@ final class SimNodeStorage implements PartitionRegistry {
     }
 
     private void onClosed(TopicIdPartition id) {
-
         closing.remove(id);
         simulation.counters().deletedReplicas++;
         delete(id);
+        reopen(id);
+    }
+
+    private void reopen(TopicIdPartition id) {
         var next = assigned.get(id);
         if (next != null && !isStopping) {
             openPartition(next);
@@ -447,6 +486,10 @@ final class SimNodeStorage implements PartitionRegistry {
     private PartitionLog openOrQuarantine(
             ReplicaAssignmentChange.Assigned next, RecoveryMode mode) {
         try {
+            var rejection = rejected.get(next.id());
+            if (rejection != null) {
+                throw rejection;
+            }
             return PartitionLog.open(directory, next.id(), logConfig(next), mode, node.wallMs());
         } catch (LogException e) {
             if (scrubber == null
@@ -455,6 +498,7 @@ final class SimNodeStorage implements PartitionRegistry {
                 throw e;
             }
             directory.quarantineLog(next.id(), node.wallMs());
+            rejected.remove(next.id());
             simulation
                     .engine()
                     .trace("node " + node.id() + " quarantines a log: " + e.getMessage());

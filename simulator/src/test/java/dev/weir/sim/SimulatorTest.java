@@ -89,6 +89,13 @@ class SimulatorTest {
         assertInvariantsHold(SimulationScenario.TIERING, 10);
     }
 
+    /// In this seed, a follower's truncation needs a batch whose base offset and records are both
+    /// corrupt.
+    @Test
+    void logThatFailsItsTruncationIsReplicatedAgain() {
+        assertThat(SimulationScenario.CLUSTER.run(2625958916L, false).violation()).isNull();
+    }
+
     /// In seed 3854, a quorum recovery elects an outdated leader, whose local start then passes the
     /// end of the replica that has the missing records.
     @Test
