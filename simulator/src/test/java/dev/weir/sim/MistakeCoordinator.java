@@ -63,6 +63,9 @@ final class MistakeCoordinator {
         switch (message) {
             case TransactionMessage.Query query ->
                     send(from, new TransactionMessage.QueryResponse(query, verdict(query)), 2);
+            // A provisional acknowledgement does not mean that the marker is stored.
+            case TransactionMessage.Acknowledgement acknowledgement
+                    when acknowledgement.isProvisional() -> {}
             case TransactionMessage.Acknowledgement acknowledgement ->
                     unacknowledged(message.participant())
                             .removeIf(run -> run.sequence() <= acknowledgement.sequence());

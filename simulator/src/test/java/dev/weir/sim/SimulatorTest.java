@@ -96,6 +96,13 @@ class SimulatorTest {
         assertThat(SimulationScenario.CLUSTER.run(2625958916L, false).violation()).isNull();
     }
 
+    /// In this seed, a new leader below the minimum ISR acknowledges a commit provisionally, and
+    /// can store its marker only after further transactions have ended.
+    @Test
+    void commitSurvivesAProvisionalAcknowledgement() {
+        assertThat(SimulationScenario.MISTAKES.run(2924426974L, false).violation()).isNull();
+    }
+
     /// In seed 3854, a quorum recovery elects an outdated leader, whose local start then passes the
     /// end of the replica that has the missing records.
     @Test
