@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.common;
 
-/// What a leader has learned in its epoch by comparing a partition's committed [RemoteLogState]
-/// with the object store (ADR 0066). After a rollback, the state can refer to objects that have
-/// been deleted.
+/// The result of comparing a partition's committed [RemoteLogState] with the object store, in one
+/// leader epoch (ADR 0066). After a rollback, the state can refer to objects that have been
+/// deleted.
 public enum RemoteLogVerification {
     /// The comparison has not finished.
     PENDING,
