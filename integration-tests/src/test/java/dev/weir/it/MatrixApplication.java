@@ -85,7 +85,7 @@ final class MatrixApplication implements AutoCloseable {
     private long deadlineNs;
     private boolean disconnectsBeforeCalls;
 
-    /// @param topic also the client id. It must not be a part of another application's topic.
+    /// @param topic also the client id. It must not be a prefix of another application's topic.
     MatrixApplication(MatrixCell cell, MatrixCluster cluster, MatrixDriver driver, String topic) {
         this.cell = cell;
         this.cluster = cluster;

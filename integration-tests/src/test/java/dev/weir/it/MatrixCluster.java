@@ -161,7 +161,7 @@ abstract class MatrixCluster implements AutoCloseable {
     /// Closes the connections of a client, and returns their number.
     final int disconnect(String clientId) {
         return proxies.values().stream()
-                .mapToInt(proxy -> proxy.closeConnectionsThatSent(clientId))
+                .mapToInt(proxy -> proxy.closeKafkaConnections(clientId))
                 .sum();
     }
 

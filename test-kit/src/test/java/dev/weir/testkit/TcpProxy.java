@@ -38,6 +38,9 @@ public final class TcpProxy implements AutoCloseable {
 
     private static final int PREFIX_BYTES = 256;
 
+    /// The client id follows the size, API key, version, correlation id and its own length.
+    private static final int KAFKA_CLIENT_ID_POSITION = 14;
+
     private final ServerSocket listener;
     private final int targetPort;
     private final int chunkBytes;
@@ -159,14 +162,17 @@ public final class TcpProxy implements AutoCloseable {
         delayNewConnections();
     }
 
-    /// Closes the connections whose client sent `text`, such as a Kafka client id, within its first
-    /// 256 bytes.
+    /// Closes the connections whose first request is a Kafka request, with a client id that starts
+    /// with `clientId`.
     ///
     /// @return the number of closed connections
-    public int closeConnectionsThatSent(String text) {
+    public int closeKafkaConnections(String clientId) {
         var clients =
                 prefixes.entrySet().stream()
-                        .filter(entry -> entry.getValue().contains(text))
+                        .filter(
+                                entry ->
+                                        entry.getValue()
+                                                .startsWith(clientId, KAFKA_CLIENT_ID_POSITION))
                         .map(Map.Entry::getKey)
                         .toList();
         try {
