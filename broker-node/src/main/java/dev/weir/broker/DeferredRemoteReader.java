@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker;
 
-import dev.weir.common.RemoteLogVerification;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.replica.RemoteReader;
 
@@ -28,7 +27,7 @@ final class DeferredRemoteReader implements RemoteReader {
     }
 
     @Override
-    public RemoteLogVerification verification(TopicIdPartition partition, int leaderEpoch) {
-        return delegate.verification(partition, leaderEpoch);
+    public boolean allowsLocalRetention(TopicIdPartition partition, int leaderEpoch) {
+        return delegate.allowsLocalRetention(partition, leaderEpoch);
     }
 }

@@ -388,7 +388,7 @@ public final class ServiceWiring implements AutoCloseable {
                         budgets.remoteReads(),
                         timers,
                         remoteLogs::isStartOffsetKnown,
-                        remoteLogs::verification);
+                        remoteLogs::allowsLocalRetention);
         node.problems().addSource(reads::problem);
         metrics.gauge(
                 NodeMetric.REMOTE_CACHE_BYTES,

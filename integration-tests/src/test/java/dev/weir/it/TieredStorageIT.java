@@ -140,15 +140,19 @@ class TieredStorageIT {
 
     @Test
     @Timeout(value = 10, unit = TimeUnit.MINUTES)
-    void leadersThatAreElectedDuringAnOutageFreeUploadedRecordsOnFullDisks() {
+    void leadersThatAreElectedDuringAnOutageFreeUploadedRecords() {
         setLocalRetention(DISK_BYTES);
         write(400 * MB);
         uploadEverything();
         server.stop();
-        restartAllNodes();
+        for (int id = 1; id <= 2; id++) {
+            cluster.node(id).kill();
+            restart(id);
+        }
         setLocalRetention(1);
 
-        write(freeBytes());
+        // This fits only if the partitions of the restarted nodes are freed too.
+        write(freeBytes() + 150 * MB);
 
         server.start();
         readers.add(BulkReader.grpc(client, writer.new Verifier()));
@@ -343,16 +347,12 @@ class TieredStorageIT {
         report("fault: all nodes and the store are killed");
         var writing = writeFirstHalf();
         server.stop();
-        restartAllNodes();
-        finish("the nodes have accepted the writes without the store", writing);
-        server.start();
-    }
-
-    private void restartAllNodes() {
         cluster.nodes().forEach(ClusterNodeProcess::signalKill);
         cluster.nodes().forEach(ClusterNodeProcess::awaitExit);
         cluster.nodes().forEach(ClusterNodeProcess::start);
         cluster.nodes().forEach(ClusterNodeProcess::awaitReady);
+        finish("the nodes have accepted the writes without the store", writing);
+        server.start();
     }
 
     private void restart(int id) {

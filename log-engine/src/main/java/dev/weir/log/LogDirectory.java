@@ -81,9 +81,6 @@ public final class LogDirectory implements AutoCloseable {
     /// half.
     private static final int UNJOURNALED_FILES = 1_024;
 
-    /// A disk with less space for records than this is nearly full.
-    private static final long NEARLY_FULL_HEADROOM_BYTES = 64L << 20;
-
     private final FailStopDisk failStop;
     private final PooledDisk disk;
     private final Path path;
@@ -920,13 +917,6 @@ public final class LogDirectory implements AutoCloseable {
 
     private boolean admitsPreallocation() {
         return !admission.isNearlyFull();
-    }
-
-    /// Returns whether appends are being rejected for lack of space, or soon will be. Thread-safe;
-    /// does not block.
-    public boolean isNearlyFull() {
-        return admission.isNearlyFull()
-                || disk.headroomBytes(WritePriority.NORMAL) < NEARLY_FULL_HEADROOM_BYTES;
     }
 
     SegmentCountLimit segmentCount() {

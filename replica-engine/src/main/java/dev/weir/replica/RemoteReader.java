@@ -2,7 +2,6 @@
 package dev.weir.replica;
 
 import dev.weir.common.RemoteLogState;
-import dev.weir.common.RemoteLogVerification;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.common.limits.ResourceOwner;
 import dev.weir.log.producer.AbortedTransaction;
@@ -92,9 +91,9 @@ public interface RemoteReader {
         return true;
     }
 
-    /// Returns what the leader of this epoch knows about the remote log. Local retention depends on
-    /// it, so the default keeps the records. Must not block.
-    default RemoteLogVerification verification(TopicIdPartition partition, int leaderEpoch) {
-        return RemoteLogVerification.PENDING;
+    /// Returns whether the leader of this epoch may rely on the remote log to keep the records that
+    /// local retention removes. The default keeps them on the disk.
+    default boolean allowsLocalRetention(TopicIdPartition partition, int leaderEpoch) {
+        return false;
     }
 }

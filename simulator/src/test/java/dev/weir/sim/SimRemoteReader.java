@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.sim;
 
-import dev.weir.common.RemoteLogVerification;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.remote.log.RemoteLogWriter;
 import dev.weir.replica.RemoteReader;
@@ -26,9 +25,9 @@ final class SimRemoteReader implements RemoteReader {
     }
 
     @Override
-    public RemoteLogVerification verification(TopicIdPartition partition, int leaderEpoch) {
-        return writer != null && writerEpoch == leaderEpoch
-                ? writer.status().verification()
-                : RemoteLogVerification.PENDING;
+    public boolean allowsLocalRetention(TopicIdPartition partition, int leaderEpoch) {
+        return writer != null
+                && writerEpoch == leaderEpoch
+                && writer.allowsLocalRetention(false, 0);
     }
 }

@@ -2,7 +2,6 @@
 package dev.weir.remote.core;
 
 import dev.weir.common.RemoteLogState;
-import dev.weir.common.RemoteLogVerification;
 import dev.weir.remote.core.AdoptionRule.Verdict;
 import dev.weir.remote.format.DataEntry;
 import dev.weir.remote.format.Manifest;
@@ -28,9 +27,6 @@ public final class RemoteLogPlanner {
 
     /// Bounds the effect of a jump of the wall clock.
     private static final long MAX_CHECK_INTERVAL_MS = 10 * 60_000;
-
-    /// A verification that has failed this many times in a row indicates an outage.
-    private static final int FAILURES_BEFORE_UNAVAILABLE = 3;
 
     /// The difference between the committed manifest and the next one.
     ///
@@ -244,6 +240,19 @@ public final class RemoteLogPlanner {
         hasLeftovers = false;
     }
 
+    /// Returns whether the leader may remove uploaded records from its disk. After a rollback, the
+    /// committed state can refer to deleted objects, so that the disk has the only copy (ADR 0066).
+    ///
+    /// @param wasVerified whether an earlier leader has verified the committed state, and no
+    ///   rollback can have followed. That result is used while the store does not answer.
+    public boolean allowsLocalRetention(boolean wasVerified, long nowMs) {
+        return switch (verification) {
+            case VERIFIED -> true;
+            case PENDING -> wasVerified && nowMs - electedMs >= limits.verificationTimeoutMs();
+            case CONFLICT -> false;
+        };
+    }
+
     /// Returns the version that this leader found or last adopted.
     public long firstVersion() {
         return firstVersion;
@@ -351,11 +360,6 @@ public final class RemoteLogPlanner {
                     error.or(() -> status().conflict())
                             .map(reason -> JobFailure.after(updateFailure, reason, limits, nowMs))
                             .orElse(null);
-        }
-        if (verification == RemoteLogVerification.PENDING
-                && updateFailure != null
-                && updateFailure.count() >= FAILURES_BEFORE_UNAVAILABLE) {
-            verification = RemoteLogVerification.UNAVAILABLE;
         }
     }
 }

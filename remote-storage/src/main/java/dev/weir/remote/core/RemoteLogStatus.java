@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.remote.core;
 
-import dev.weir.common.RemoteLogVerification;
-
 import java.util.Optional;
 
 /// The problems that a leader has with one remote log.

@@ -97,6 +97,11 @@ public final class RemoteLogWriter {
         return planner.isUploadDue(facts);
     }
 
+    /// See [RemoteLogPlanner#allowsLocalRetention].
+    public synchronized boolean allowsLocalRetention(boolean wasVerified, long nowMs) {
+        return planner.allowsLocalRetention(wasVerified, nowMs);
+    }
+
     public synchronized RemoteLogStatus status() {
         return planner.status();
     }

@@ -7,7 +7,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.common.RecoveredLeaderEpochs;
 import dev.weir.common.RemoteLogState;
-import dev.weir.common.RemoteLogVerification;
 import dev.weir.remote.core.RetentionLimit;
 import dev.weir.remote.format.DataEntry;
 import dev.weir.remote.format.ObjectId;
@@ -211,19 +210,19 @@ class AdoptionTest {
     }
 
     @Test
-    void verificationIsUnavailableOnlyAfterRepeatedFailures() {
+    void localRetentionWaitsThroughAnOutageUnlessAnEarlierLeaderHasVerified() {
         partition.upload(5);
         partition.store.setAvailable(false);
         partition.elect();
-        partition.runJobs();
-        assertThat(partition.writer.status().verification())
-                .isEqualTo(RemoteLogVerification.PENDING);
+        partition.advance(29_000);
+        assertThat(partition.allowsLocalRetention(true)).isFalse();
+        partition.advance(1_000);
+        assertThat(partition.allowsLocalRetention(true)).isTrue();
         partition.advance(LONG_MS);
-        assertThat(partition.writer.status().verification())
-                .isEqualTo(RemoteLogVerification.UNAVAILABLE);
+        assertThat(partition.allowsLocalRetention(false)).isFalse();
         partition.store.setAvailable(true);
         partition.advance(LONG_MS);
-        assertThat(partition.writer.status().isVerified()).isTrue();
+        assertThat(partition.allowsLocalRetention(false)).isTrue();
     }
 
     @Test
@@ -234,8 +233,7 @@ class AdoptionTest {
         partition.runJobs();
         partition.store.setAvailable(false);
         partition.advance(LONG_MS);
-        assertThat(partition.writer.status().verification())
-                .isEqualTo(RemoteLogVerification.CONFLICT);
+        assertThat(partition.allowsLocalRetention(true)).isFalse();
     }
 
     @Test

@@ -4,7 +4,6 @@ package dev.weir.remote.log;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.common.RemoteLogState;
-import dev.weir.common.RemoteLogVerification;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.record.Compression;
 import dev.weir.record.RecordBatch;
@@ -15,6 +14,7 @@ import dev.weir.remote.core.RemoteLogFacts;
 import dev.weir.remote.core.RemoteLogLimits;
 import dev.weir.remote.core.RemoteLogSettings;
 import dev.weir.remote.core.RemoteLogStatus;
+import dev.weir.remote.core.RemoteLogVerification;
 import dev.weir.remote.core.RetentionLimit;
 import dev.weir.remote.format.Chunk;
 import dev.weir.remote.format.ChunkIndex;
@@ -163,6 +163,10 @@ final class TieredPartition {
 
     void elect() {
         writer = new RemoteLogWriter(KEYS, ++epoch, LIMITS, random, facts());
+    }
+
+    boolean allowsLocalRetention(boolean wasVerified) {
+        return writer.allowsLocalRetention(wasVerified, nowMs);
     }
 
     RemoteLogFacts facts() {

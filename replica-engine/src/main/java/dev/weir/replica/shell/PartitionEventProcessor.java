@@ -537,9 +537,7 @@ final class PartitionEventProcessor implements MailboxHandler<PartitionMailboxMe
     private RetentionScope retentionScope(ReplicaStateSnapshot state) {
         var remote = context.ports().remoteReader();
         return RetentionEnforcer.scopeOf(
-                state,
-                remote.verification(log.partition(), state.role().leaderEpoch()),
-                log.directory().isNearlyFull() || replica.isBlockedByFullFollowers());
+                state, remote.allowsLocalRetention(log.partition(), state.role().leaderEpoch()));
     }
 
     /// A tiered log can receive more records between two periodic checks than its disk holds, so a

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica.shell;
 
-import dev.weir.common.RemoteLogVerification;
 import dev.weir.log.LogStartCheckpoint;
 import dev.weir.log.PartitionLog;
 import dev.weir.log.error.LogException;
@@ -44,19 +43,8 @@ final class RetentionEnforcer {
     /// Returns what retention may delete from the local log. The records below the remote start
     /// have expired. If the log diverges from the remote log, none of its records is uploaded.
     ///
-    /// After a rollback of the metadata, the local log can have the only copy of records that count
-    /// as uploaded. The local retention therefore waits until the leader has verified the remote
-    /// log. During an outage of the store, it waits only until space is short (ADR 0066).
-    ///
-    /// @param needsSpace whether the leader's disk is nearly full, or full followers block writes
-    static RetentionScope scopeOf(
-            ReplicaStateSnapshot state, RemoteLogVerification verification, boolean needsSpace) {
-        boolean usesLocalRetention =
-                switch (verification) {
-                    case VERIFIED -> true;
-                    case UNAVAILABLE -> needsSpace;
-                    case PENDING, CONFLICT -> false;
-                };
+    /// @param usesLocalRetention see [dev.weir.replica.RemoteReader#allowsLocalRetention]
+    static RetentionScope scopeOf(ReplicaStateSnapshot state, boolean usesLocalRetention) {
         var remote = state.remote();
         return remote.isEmpty()
                 ? RetentionScope.untiered(state.deletedEndOffset())
@@ -69,7 +57,7 @@ final class RetentionEnforcer {
     /// Returns the scope that deletes the most. The time of the next cleanup is computed from it,
     /// because an idle partition is not notified when its verification ends.
     static RetentionScope widestScopeOf(ReplicaStateSnapshot state) {
-        return scopeOf(state, RemoteLogVerification.VERIFIED, false);
+        return scopeOf(state, true);
     }
 
     /// Returns whether a checkpoint is being written.

@@ -4,7 +4,6 @@ package dev.weir.replica.shell;
 import dev.weir.common.DeletionBoundary;
 import dev.weir.common.IsrMember;
 import dev.weir.common.RemoteLogState;
-import dev.weir.common.RemoteLogVerification;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.log.LogConfig;
 import dev.weir.log.ReadResult;
@@ -88,7 +87,7 @@ public final class InMemoryReplicaCluster {
     public int partitionEpoch;
     DeletionBoundary deletion = DeletionBoundary.NONE;
     RemoteLogState remote = RemoteLogState.NONE;
-    RemoteLogVerification verification = RemoteLogVerification.VERIFIED;
+    boolean allowsLocalRetention = true;
     public List<Integer> isr = new ArrayList<>();
     List<Integer> elr = List.of();
 
@@ -150,8 +149,8 @@ public final class InMemoryReplicaCluster {
         }
 
         @Override
-        public RemoteLogVerification verification(TopicIdPartition partition, int epoch) {
-            return verification;
+        public boolean allowsLocalRetention(TopicIdPartition partition, int epoch) {
+            return allowsLocalRetention;
         }
     }
 

@@ -5,13 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.common.DeletionBoundary;
 import dev.weir.common.RemoteLogState;
-import dev.weir.common.RemoteLogVerification;
-import dev.weir.common.TopicIdPartition;
-import dev.weir.log.DiskAdmission;
 import dev.weir.log.LogConfig;
 import dev.weir.log.LogStartCheckpoint;
 import dev.weir.log.PartitionLog;
-import dev.weir.log.disk.WritePriority;
 import dev.weir.log.retention.RetentionPolicy;
 import dev.weir.log.sim.SimulatedDisk;
 import dev.weir.replica.FetchOutcome;
@@ -26,7 +22,6 @@ import dev.weir.replica.core.ProduceOutcome;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 import java.util.ArrayList;
@@ -64,16 +59,15 @@ class TieredReplicaTest {
                 .isEqualTo(Long.MAX_VALUE);
     }
 
-    @ParameterizedTest
-    @EnumSource(names = {"PENDING", "UNAVAILABLE", "CONFLICT"})
-    void localRetentionWaitsUntilTheRemoteLogIsVerified(RemoteLogVerification verification) {
-        cluster.verification = verification;
+    @Test
+    void localRetentionWaitsUntilTheRemoteLogIsVerified() {
+        cluster.allowsLocalRetention = false;
         write("a", "b");
         commit(0, 2, 1);
         expire();
         assertLocalRecords("a", "b");
 
-        cluster.verification = RemoteLogVerification.VERIFIED;
+        cluster.allowsLocalRetention = true;
         expire();
 
         assertLocalRecords();
@@ -81,29 +75,13 @@ class TieredReplicaTest {
 
     @Test
     void totalRetentionRemovesUploadedRecordsDuringAConflict() {
-        cluster.verification = RemoteLogVerification.CONFLICT;
+        cluster.allowsLocalRetention = false;
         write("a", "b", "c");
         commit(0, 1, 1);
 
         retainOnly(1);
 
         assertLocalRecords("b", "c");
-    }
-
-    @ParameterizedTest
-    @EnumSource(names = {"PENDING", "CONFLICT"})
-    void nearlyFullDiskIsFreedWithoutAVerificationOnlyDuringAnOutage(RemoteLogVerification other) {
-        cluster.verification = other;
-        write("a", "b");
-        commit(0, 1, 1);
-        cluster.leader().directory.setAdmission(new NearlyFullDisk());
-        expire();
-        assertLocalRecords("a", "b");
-
-        cluster.verification = RemoteLogVerification.UNAVAILABLE;
-        expire();
-
-        assertLocalRecords("b");
     }
 
     @Test
@@ -122,8 +100,8 @@ class TieredReplicaTest {
     }
 
     @Test
-    void fullFollowersAreFreedDuringAnOutage() {
-        cluster.verification = RemoteLogVerification.UNAVAILABLE;
+    void fullFollowersAreFreedOnlyOfVerifiedRecords() {
+        cluster.allowsLocalRetention = false;
         cluster.minInsync = 2;
         write("a");
         commit(0, 1, 1);
@@ -132,7 +110,10 @@ class TieredReplicaTest {
         write("b");
         cluster.elect(1, 1);
         cluster.advanceTime(1_000);
+        expire();
+        assertThat(cluster.leader().records()).containsExactly("a", "b");
 
+        cluster.allowsLocalRetention = true;
         expire();
 
         assertThat(cluster.leader().records()).containsExactly("b");
@@ -496,17 +477,5 @@ class TieredReplicaTest {
     private void assertLocalRecords(String... values) {
         assertThat(cluster.nodes.values())
                 .allSatisfy(node -> assertThat(node.records()).containsExactly(values));
-    }
-
-    private static final class NearlyFullDisk implements DiskAdmission {
-        @Override
-        public boolean admitsAppend(TopicIdPartition log, long bytes, WritePriority priority) {
-            return true;
-        }
-
-        @Override
-        public boolean isNearlyFull() {
-            return true;
-        }
     }
 }

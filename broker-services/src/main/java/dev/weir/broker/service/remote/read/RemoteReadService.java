@@ -6,7 +6,6 @@ import dev.weir.broker.foundation.problem.core.HealthCode;
 import dev.weir.broker.foundation.problem.core.NodeProblem;
 import dev.weir.broker.foundation.problem.core.Severity;
 import dev.weir.broker.service.remote.RemoteStorage;
-import dev.weir.common.RemoteLogVerification;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.common.config.TieringConfigKeys;
 import dev.weir.common.limits.ResourceOwner;
@@ -35,20 +34,14 @@ public final class RemoteReadService implements RemoteReader, AutoCloseable {
     private final Supplier<ConfigResolver> configs;
     private final RemoteReadBudgets budgets;
     private final Scheduler timers;
-    private final StartOffsetCheck startOffsets;
-    private final VerificationSource verifications;
+    private final LeaderCondition isStartOffsetKnown;
+    private final LeaderCondition allowsLocalRetention;
     private volatile @Nullable RemoteLogReader reader;
 
-    /// Answers [RemoteReader#isStartOffsetKnown].
+    /// A condition that the node's upload service evaluates for a leader epoch.
     @FunctionalInterface
-    public interface StartOffsetCheck {
-        boolean isKnown(TopicIdPartition partition, int leaderEpoch);
-    }
-
-    /// Answers [RemoteReader#verification].
-    @FunctionalInterface
-    public interface VerificationSource {
-        RemoteLogVerification of(TopicIdPartition partition, int leaderEpoch);
+    public interface LeaderCondition {
+        boolean test(TopicIdPartition partition, int leaderEpoch);
     }
 
     /// @param configs returns this node's settings in the newest image
@@ -57,10 +50,10 @@ public final class RemoteReadService implements RemoteReader, AutoCloseable {
             Supplier<ConfigResolver> configs,
             RemoteReadBudgets budgets,
             Scheduler timers,
-            StartOffsetCheck startOffsets,
-            VerificationSource verifications) {
-        this.startOffsets = startOffsets;
-        this.verifications = verifications;
+            LeaderCondition isStartOffsetKnown,
+            LeaderCondition allowsLocalRetention) {
+        this.isStartOffsetKnown = isStartOffsetKnown;
+        this.allowsLocalRetention = allowsLocalRetention;
         this.storage = storage;
         this.configs = configs;
         this.budgets = budgets;
@@ -74,12 +67,12 @@ public final class RemoteReadService implements RemoteReader, AutoCloseable {
 
     @Override
     public boolean isStartOffsetKnown(TopicIdPartition partition, int leaderEpoch) {
-        return startOffsets.isKnown(partition, leaderEpoch);
+        return isStartOffsetKnown.test(partition, leaderEpoch);
     }
 
     @Override
-    public RemoteLogVerification verification(TopicIdPartition partition, int leaderEpoch) {
-        return verifications.of(partition, leaderEpoch);
+    public boolean allowsLocalRetention(TopicIdPartition partition, int leaderEpoch) {
+        return allowsLocalRetention.test(partition, leaderEpoch);
     }
 
     private synchronized RemoteLogReader reader() {

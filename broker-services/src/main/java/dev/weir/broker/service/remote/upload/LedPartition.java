@@ -2,7 +2,6 @@
 package dev.weir.broker.service.remote.upload;
 
 import dev.weir.broker.service.remote.UploadLane;
-import dev.weir.common.RemoteLogVerification;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.common.limits.ResourceOwner;
 import dev.weir.metadata.controller.core.RemoteLogCommit;
@@ -60,6 +59,7 @@ final class LedPartition {
     private final TopicIdPartition id;
     private final int leaderEpoch;
     private final HeartbeatPoller heartbeat;
+    private final VerifiedRemoteLogs verified;
     private final UploadDependencies node;
     private final CopyRateLimiter rate;
     private final JobSlot jobs;
@@ -81,10 +81,12 @@ final class LedPartition {
             UploadDependencies node,
             CopyRateLimiter rate,
             HeartbeatPoller heartbeat,
+            VerifiedRemoteLogs verified,
             Runnable onJobEnded) {
         this.id = id;
         this.leaderEpoch = leaderEpoch;
         this.heartbeat = heartbeat;
+        this.verified = verified;
         this.node = node;
         this.rate = rate;
         jobs = new JobSlot(lane -> node.storage().uploadExecutor(owner, lane), onJobEnded);
@@ -109,10 +111,12 @@ final class LedPartition {
         return isStartOffsetKnown;
     }
 
-    /// Returns the result of the last comparison with the store. Thread-safe.
-    RemoteLogVerification verification() {
+    /// See [RemoteLogWriter#allowsLocalRetention]. Thread-safe.
+    boolean allowsLocalRetention() {
         var current = writer;
-        return current == null ? RemoteLogVerification.PENDING : current.status().verification();
+        return current != null
+                && current.allowsLocalRetention(
+                        verified.contains(node.metadata().image(), id), node.clock().monotonicMs());
     }
 
     /// Starts the job that is due, if none is running. A failure affects only this partition.
@@ -193,6 +197,7 @@ final class LedPartition {
                         .filter(_ -> seen.isCurrent())
                         .map(next -> new RemoteLogCommit(id, leaderEpoch, version, next));
         var status = current.status();
+        verified.onVerification(id, version, status.verification());
         boolean isWaiting =
                 !status.isVerified() || (current.isUploadDue(facts) && !isHeld(current, seen));
         var stall =

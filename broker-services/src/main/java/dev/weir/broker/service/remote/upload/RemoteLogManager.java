@@ -4,7 +4,6 @@ package dev.weir.broker.service.remote.upload;
 import dev.weir.broker.foundation.problem.core.HealthCode;
 import dev.weir.broker.foundation.problem.core.NodeProblem;
 import dev.weir.broker.foundation.problem.core.Severity;
-import dev.weir.common.RemoteLogVerification;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.common.config.TieringConfigKeys;
 import dev.weir.diskspace.DiskSpace;
@@ -62,6 +61,7 @@ final class RemoteLogManager implements ImageListener {
     private final TombstonePurger purger;
     private final HeartbeatPoller heartbeat;
     private final DiskFillEstimator disks;
+    private final VerifiedRemoteLogs verified;
 
     private final Set<TopicIdPartition> changed = ConcurrentHashMap.newKeySet();
     private final AtomicBoolean needsScan = new AtomicBoolean(true);
@@ -85,6 +85,7 @@ final class RemoteLogManager implements ImageListener {
         commits = new CommitSender(node.nodeId(), node.metadata().gateway());
         heartbeat = new HeartbeatPoller(node);
         purger = new TombstonePurger(node, heartbeat);
+        verified = new VerifiedRemoteLogs(node.nodeId(), node.incarnation());
         var threads = new NamedThreadFactory("remote-disk-space");
         disks =
                 new DiskFillEstimator(
@@ -100,6 +101,7 @@ final class RemoteLogManager implements ImageListener {
 
     @Override
     public void onDelta(ClusterImage image, ImageDelta delta) {
+        verified.onBatch(image, delta.records());
         if (!delta.changedConfigs().isEmpty()
                 || !delta.deletedTopics().isEmpty()
                 || delta.records().stream().anyMatch(RemoteLogTombstoneRemoved.class::isInstance)
@@ -118,11 +120,9 @@ final class RemoteLogManager implements ImageListener {
         return find(id, leaderEpoch).filter(LedPartition::isStartOffsetKnown).isPresent();
     }
 
-    /// See [LedPartition#verification].
-    RemoteLogVerification verification(TopicIdPartition id, int leaderEpoch) {
-        return find(id, leaderEpoch)
-                .map(LedPartition::verification)
-                .orElse(RemoteLogVerification.PENDING);
+    /// See [LedPartition#allowsLocalRetention].
+    boolean allowsLocalRetention(TopicIdPartition id, int leaderEpoch) {
+        return find(id, leaderEpoch).filter(LedPartition::allowsLocalRetention).isPresent();
     }
 
     private Optional<LedPartition> find(TopicIdPartition id, int leaderEpoch) {
@@ -249,6 +249,7 @@ final class RemoteLogManager implements ImageListener {
     private void scan() {
         var configs = node.configs();
         rate.setRate(configs.forBroker(TieringConfigKeys.COPY_BYTES_PER_SECOND).number());
+        verified.retainReplicas(configs.image());
         changed.addAll(entries.keySet());
         hasTieredTopics = false;
         for (var topic : configs.image().topics().all()) {
@@ -293,6 +294,7 @@ final class RemoteLogManager implements ImageListener {
                                     node,
                                     rate,
                                     heartbeat,
+                                    verified,
                                     () -> onChanged(id)),
                             TierSizes.ZERO,
                             Long.MIN_VALUE));

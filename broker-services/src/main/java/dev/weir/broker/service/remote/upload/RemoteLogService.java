@@ -3,7 +3,6 @@ package dev.weir.broker.service.remote.upload;
 
 import dev.weir.broker.foundation.problem.core.HealthCode;
 import dev.weir.broker.foundation.problem.core.NodeProblem;
-import dev.weir.common.RemoteLogVerification;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.mailbox.NamedThreadFactory;
 import dev.weir.metadata.config.RemoteStorageConfig;
@@ -107,12 +106,10 @@ public final class RemoteLogService implements ImageListener, AutoCloseable {
                 || (current != null && current.isStartOffsetKnown(id, leaderEpoch));
     }
 
-    /// See [dev.weir.replica.RemoteReader#verification].
-    public RemoteLogVerification verification(TopicIdPartition id, int leaderEpoch) {
+    /// See [dev.weir.replica.RemoteReader#allowsLocalRetention].
+    public boolean allowsLocalRetention(TopicIdPartition id, int leaderEpoch) {
         var current = manager;
-        return current == null
-                ? RemoteLogVerification.PENDING
-                : current.verification(id, leaderEpoch);
+        return current != null && current.allowsLocalRetention(id, leaderEpoch);
     }
 
     /// Returns the totals of the tiered partitions that this node leads.

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-package dev.weir.common;
+package dev.weir.remote.core;
+
+import dev.weir.common.RemoteLogState;
 
 /// The result of comparing a partition's committed [RemoteLogState] with the object store, in one
 /// leader epoch (ADR 0066). After a rollback, the state can refer to objects that have been
@@ -7,9 +9,6 @@ package dev.weir.common;
 public enum RemoteLogVerification {
     /// The comparison has not finished.
     PENDING,
-
-    /// The comparison has failed repeatedly, usually because of an outage of the store.
-    UNAVAILABLE,
 
     /// The store has the committed manifest, and no newer history.
     VERIFIED,
