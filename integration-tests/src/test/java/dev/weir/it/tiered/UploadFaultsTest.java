@@ -199,6 +199,33 @@ class UploadFaultsTest {
     }
 
     @Test
+    void missingObjectsAreUploadedAgainWithTheirAbortedTransactions() throws Exception {
+        try (var tiered = TieredCluster.onDirectory(directory, 1)) {
+            tiered.createTopic(TOPIC, 1);
+            configureTopic(tiered, "local.retention.ms", "3600000");
+            try (var producer = tiered.producer(Map.of("transactional.id", "writer"))) {
+                producer.initTransactions();
+                producer.beginTransaction();
+                for (int i = 0; i < 6; i++) {
+                    producer.send(new ProducerRecord<>(TOPIC, "x".repeat(400_000))).get();
+                }
+                producer.abortTransaction();
+            }
+            tiered.produce(TOPIC, List.of("a"));
+            await("an upload").until(() -> tiered.offset(TOPIC, 0, OffsetSpec.latestTiered()) == 7);
+            var store = new StoreLocation.Directory(directory.resolve("bucket")).open();
+            var uploaded = keys(store, "/data/");
+
+            tiered.cluster.member(1).restart(() -> uploaded.forEach(store::delete));
+
+            await("the repair").until(() -> keys(store, "/data/").equals(uploaded));
+            configureTopic(tiered, "local.retention.ms", "1");
+            tiered.awaitOnlyRemote(TOPIC, 0, 8);
+            assertThat(tiered.readKafka(TOPIC, 1)).containsExactly("a");
+        }
+    }
+
+    @Test
     void nodeFromAnOldSnapshotChangesNothingUntilTheOperatorDecides() throws Exception {
         try (var tiered = TieredCluster.onDirectory(directory, 1)) {
             var node = tiered.cluster.member(1);

@@ -9,7 +9,7 @@ public enum RemoteLogJob {
     UPDATE,
     /// Deletes the objects that this leader's commits have dropped.
     DELETE,
-    /// Verifies again, and then lists all objects to delete orphans and to find missing ones.
+    /// Verifies again, and then lists all objects to delete orphans and to repair missing ones.
     COLLECT;
 
     /// Returns whether uploads continue while this job fails.

@@ -61,6 +61,7 @@ public final class RemoteLogPlanner {
     private long version;
     private RemoteLogVerification verification = RemoteLogVerification.PENDING;
     private boolean hasLeftovers;
+    private boolean isRepairing;
     private boolean wasCleanupLast;
     private @Nullable Head head;
     private @Nullable Change change;
@@ -242,12 +243,13 @@ public final class RemoteLogPlanner {
 
     /// Returns whether the leader may remove uploaded records from its disk. After a rollback, the
     /// committed state can refer to deleted objects, so that the disk has the only copy (ADR 0066).
+    /// The same is true while missing objects are being repaired.
     ///
     /// @param wasVerified whether an earlier leader has verified the committed state, and no
     ///   rollback can have followed. That result is used while the store does not answer.
     public boolean allowsLocalRetention(boolean wasVerified, long nowMs) {
         return switch (verification) {
-            case VERIFIED -> true;
+            case VERIFIED -> !isRepairing;
             case PENDING -> wasVerified && nowMs - electedMs >= limits.verificationTimeoutMs();
             case CONFLICT -> false;
         };
@@ -332,15 +334,29 @@ public final class RemoteLogPlanner {
         proposal = new Proposal(RemoteLogState.empty(version + 1), null, Optional.empty(), false);
     }
 
+    /// Records that a collection has found a missing object whose offsets the local log has.
+    public void onRepairStarted() {
+        isRepairing = true;
+    }
+
     /// Records a complete collection.
     ///
     /// @param foundLeftovers whether there are objects for the next version
+    /// @param hasDeferredRepairs whether the next collection must repair further objects
     public void onCollected(
-            int objectCount, boolean foundLeftovers, Optional<LostOffsets> unreadable, long nowMs) {
+            int objectCount,
+            boolean foundLeftovers,
+            boolean hasDeferredRepairs,
+            Optional<LostOffsets> unreadable,
+            long nowMs) {
         hasLeftovers = foundLeftovers;
         lost = unreadable;
         cleanup.onCollected(
                 objectCount, unreadable.filter(LostOffsets::isRecoverable).isPresent(), nowMs);
+        isRepairing = hasDeferredRepairs;
+        if (isRepairing) {
+            cleanup.collectSoon(nowMs);
+        }
     }
 
     /// Records a failed request, which may leave an orphan.

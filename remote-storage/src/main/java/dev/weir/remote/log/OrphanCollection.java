@@ -5,6 +5,7 @@ import dev.weir.remote.core.GarbageRule;
 import dev.weir.remote.core.LostOffsets;
 import dev.weir.remote.core.RemoteLogFacts;
 import dev.weir.remote.core.RemoteLogLimits;
+import dev.weir.remote.format.DataEntry;
 import dev.weir.remote.format.Manifest;
 import dev.weir.remote.format.ManifestRange;
 import dev.weir.remote.format.ObjectKind;
@@ -16,8 +17,8 @@ import java.util.Optional;
 import java.util.function.Predicate;
 import java.util.stream.LongStream;
 
-/// One pass over a partition's objects, which deletes garbage and finds missing objects. It deletes
-/// nothing if a page is unreadable. Not thread-safe.
+/// One pass over a partition's objects, which deletes garbage and repairs or reports missing
+/// objects. It deletes nothing if a page is unreadable. Not thread-safe.
 ///
 /// A partition can have more objects than a node can keep track of. Their hashes are therefore
 /// divided into slots, and a pass handles the manifests and a range of slots.
@@ -33,10 +34,15 @@ final class OrphanCollection {
     /// The combined result of the passes so far.
     ///
     /// @param listedObjects about how many objects they have listed
+    /// @param hasDeferredRepairs whether they have left missing objects that the local log has
     record Progress(
-            int nextSlot, int listedObjects, boolean hasLeftovers, Optional<LostOffsets> lost) {
+            int nextSlot,
+            int listedObjects,
+            boolean hasLeftovers,
+            boolean hasDeferredRepairs,
+            Optional<LostOffsets> lost) {
 
-        static final Progress NONE = new Progress(0, 0, false, Optional.empty());
+        static final Progress NONE = new Progress(0, 0, false, false, Optional.empty());
 
         boolean isComplete() {
             return nextSlot >= SLOTS;
@@ -48,10 +54,12 @@ final class OrphanCollection {
     private final int endSlot;
     private final RemoteLogFacts facts;
     private final PartitionObjects objects;
+    private final ObjectRepair repair;
     private final List<ManifestRange> ranges;
 
     private Optional<LostOffsets> lost = Optional.empty();
     private boolean hasLeftovers;
+    private boolean hasDeferredRepairs;
     private int objectCount;
     private int deletions;
 
@@ -59,11 +67,13 @@ final class OrphanCollection {
     OrphanCollection(
             RemoteLogFacts facts,
             PartitionObjects objects,
+            ObjectRepair repair,
             Optional<Manifest> committed,
             RemoteLogLimits limits,
             Progress earlier) {
         this.facts = facts;
         this.objects = objects;
+        this.repair = repair;
         ranges = committed.map(Manifest::ranges).orElse(List.of());
         this.earlier = earlier;
         long pagedObjects =
@@ -109,6 +119,7 @@ final class OrphanCollection {
                 nextSlot,
                 Math.clamp((long) earlier.listedObjects() + objectCount, 0, Integer.MAX_VALUE),
                 hasLeftovers,
+                hasDeferredRepairs || earlier.hasDeferredRepairs(),
                 lost);
     }
 
@@ -145,11 +156,19 @@ final class OrphanCollection {
                 if (name.isEmpty() && earlier.nextSlot() == 0) {
                     addLost(entry, "no replica had an intact copy to upload", false);
                 } else if (name.isPresent() && !exists.test(name.get())) {
-                    addLost(entry, objects.key(name.get()) + " is missing", true);
+                    onMissing(entry, name.get());
                 }
             }
         }
         return arePagesIntact;
+    }
+
+    private void onMissing(DataEntry entry, ObjectName name) {
+        switch (repair.repair(entry)) {
+            case REPAIRED -> {}
+            case DEFERRED -> hasDeferredRepairs = true;
+            case IMPOSSIBLE -> addLost(entry, objects.key(name) + " is missing", true);
+        }
     }
 
     private void addLost(ManifestRange range, String reason, boolean isRecoverable) {

@@ -201,7 +201,16 @@ public final class RemoteLogWriter {
     private void collect(RemoteLogFacts facts, PartitionObjects objects, LocalLog log) {
         var committed = committed(facts, objects);
         if (verify(facts, objects, log, committed)) {
-            var progress = new OrphanCollection(facts, objects, committed, limits, collected).run();
+            var repair =
+                    new ObjectRepair(
+                            facts,
+                            objects,
+                            log,
+                            limits.chunkBytes(),
+                            () -> report(RemoteLogPlanner::onRepairStarted));
+            var progress =
+                    new OrphanCollection(facts, objects, repair, committed, limits, collected)
+                            .run();
             collected = progress.isComplete() ? OrphanCollection.Progress.NONE : progress;
             if (progress.isComplete()) {
                 report(
@@ -209,6 +218,7 @@ public final class RemoteLogWriter {
                                 state.onCollected(
                                         progress.listedObjects(),
                                         progress.hasLeftovers(),
+                                        progress.hasDeferredRepairs(),
                                         progress.lost(),
                                         facts.nowMs()));
             }

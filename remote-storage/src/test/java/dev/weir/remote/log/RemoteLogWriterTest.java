@@ -12,6 +12,7 @@ import dev.weir.remote.core.LostOffsets;
 import dev.weir.remote.core.RetentionLimit;
 import dev.weir.remote.format.ObjectId;
 import dev.weir.remote.format.ObjectKind;
+import dev.weir.remote.store.ObjectStoreException;
 import dev.weir.remote.store.S3FaultProxy;
 import dev.weir.remote.store.S3Server;
 import dev.weir.remote.store.StoreOperation;
@@ -22,6 +23,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 
@@ -395,6 +397,7 @@ class RemoteLogWriterTest {
         var key = KEYS.key(ObjectKind.DATA, partition.entries().get(1).id());
         var bytes = partition.store.get(key, Integer.MAX_VALUE);
         partition.store.delete(key);
+        partition.localStart = 10;
         partition.elect();
         partition.advance(INTERVAL_MS);
         assertThat(partition.writer.status().lost())
@@ -402,6 +405,65 @@ class RemoteLogWriterTest {
         partition.store.put(key, bytes);
         partition.advance(MINUTE_MS);
         partition.assertStoresExactly(0, 20);
+    }
+
+    @Test
+    void missingObjectsAreUploadedAgainBeforeLocalRetentionContinues() {
+        partition.upload(20);
+        partition.advance(MINUTE_MS);
+        var uploaded = new TreeMap<>(partition.store.objects());
+        deleteDataObjects();
+        partition.isTurnOver = true;
+        partition.elect();
+
+        partition.advance(5_000);
+        assertThat(partition.store.objects()).hasSize(uploaded.size() - 3);
+        assertThat(partition.allowsLocalRetention(true)).isFalse();
+
+        partition.advance(15_000);
+        assertThat(partition.store.objects()).containsExactlyInAnyOrderEntriesOf(uploaded);
+        assertThat(partition.allowsLocalRetention(false)).isTrue();
+        assertThat(partition.reservedBytes).isZero();
+        partition.assertStoresExactly(0, 20);
+    }
+
+    @Test
+    void localRetentionWaitsWhileARepairFails() {
+        partition.upload(5);
+        deleteDataObjects();
+        partition.store.beforeRequest(
+                (operation, key) -> {
+                    if (operation == StoreOperation.PUT) {
+                        throw new ObjectStoreException.Unavailable(operation, key, "injected");
+                    }
+                });
+
+        partition.advance(MINUTE_MS);
+
+        assertThat(partition.allowsLocalRetention(true)).isFalse();
+        assertThat(partition.writer.status().cleanupFailure()).isPresent();
+    }
+
+    @Test
+    void objectIsNotRepairedFromCorruptOrDifferentBatches() {
+        partition.upload(15);
+        deleteDataObjects();
+        partition.corruptOffsets.add(2L);
+        partition.truncate(10);
+        partition.append(5, partition.nowMs + 1);
+
+        partition.advance(MINUTE_MS);
+
+        var lost = partition.writer.status().lost().orElseThrow();
+        assertThat(lost.startOffset()).isZero();
+        assertThat(lost.rangeCount()).isEqualTo(2);
+        assertThat(partition.allowsLocalRetention(false)).isTrue();
+    }
+
+    private void deleteDataObjects() {
+        partition
+                .entries()
+                .forEach(entry -> partition.store.delete(KEYS.key(ObjectKind.DATA, entry.id())));
     }
 
     @Test
