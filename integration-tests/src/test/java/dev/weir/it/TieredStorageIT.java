@@ -145,14 +145,11 @@ class TieredStorageIT {
         write(400 * MB);
         uploadEverything();
         server.stop();
-        for (int id = 1; id <= 2; id++) {
-            cluster.node(id).kill();
-            restart(id);
-        }
+        cluster.node(cluster.leader(client, TOPIC, 0)).kill();
         setLocalRetention(1);
 
-        // This fits only if the partitions of the restarted nodes are freed too.
-        write(freeBytes() + 150 * MB);
+        // This fits only if the partition with the new leader is freed too.
+        write(freeBytes() + 260 * MB);
 
         server.start();
         readers.add(BulkReader.grpc(client, writer.new Verifier()));

@@ -8,7 +8,7 @@ import dev.weir.replica.RemoteReader;
 import org.jspecify.annotations.Nullable;
 
 /// Tells the replica of a process's only tiered partition what its [TieringLeader] has verified.
-/// Remote reads fail.
+/// Remote reads fail, and the leader never stops waiting for its own checks.
 final class SimRemoteReader implements RemoteReader {
 
     private int writerEpoch;

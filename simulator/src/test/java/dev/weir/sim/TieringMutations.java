@@ -135,8 +135,8 @@ final class TieringMutations {
                                     "an unreadable page does not stop a collection",
                                     "OBJECT_MISSING",
                                     "log/OrphanCollection",
-                                    "if (!arePagesIntact)",
-                                    "if (false)")
+                                    "mayDelete = arePagesIntact &&",
+                                    "mayDelete =")
                             .withLikelySeed(12),
                     inRemote(
                                     "an unreadable manifest does not stop a collection",

@@ -14,7 +14,7 @@ import java.util.List;
 /// or a failure, collections therefore repeat at growing intervals, up to a day. Not thread-safe.
 final class CleanupSchedule {
 
-    private static final long MAX_INTERVAL_MS = 24 * 60 * 60 * 1_000L;
+    static final long MAX_INTERVAL_MS = 24 * 60 * 60 * 1_000L;
     private static final int INTERVAL_FACTOR = 8;
 
     /// Further objects are left to a collection.

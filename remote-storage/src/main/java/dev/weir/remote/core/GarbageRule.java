@@ -57,8 +57,10 @@ public final class GarbageRule {
         return listed.cardinality() == referenced.length;
     }
 
-    /// Returns whether [#onListed] has received a referenced object.
+    /// Returns whether [#onListed] has received a referenced object. Any other object counts as
+    /// listed.
     public boolean isListed(ObjectName name) {
-        return listed.get(Arrays.binarySearch(referenced, hash(name)));
+        int index = Arrays.binarySearch(referenced, hash(name));
+        return index < 0 || listed.get(index);
     }
 }

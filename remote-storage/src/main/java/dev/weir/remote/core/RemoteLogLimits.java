@@ -38,7 +38,8 @@ public record RemoteLogLimits(
         return 12 * delayMs;
     }
 
-    /// Returns how long a new leader waits for its verification before it assumes an outage.
+    /// Returns how long a new leader waits for its checks of the store before it applies local
+    /// retention on other evidence.
     public long verificationTimeoutMs() {
         return 6 * delayMs;
     }

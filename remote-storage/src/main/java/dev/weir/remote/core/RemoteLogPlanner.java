@@ -14,6 +14,7 @@ import org.jspecify.annotations.Nullable;
 
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.stream.LongStream;
 
 /// Decides, for one partition and one leader epoch, which [RemoteLogJob] runs next and which state
@@ -61,6 +62,7 @@ public final class RemoteLogPlanner {
     private long version;
     private RemoteLogVerification verification = RemoteLogVerification.PENDING;
     private boolean hasLeftovers;
+    private OptionalLong searchedMs;
     private boolean isRepairing;
     private boolean wasCleanupLast;
     private @Nullable Head head;
@@ -78,6 +80,7 @@ public final class RemoteLogPlanner {
         electedMs = facts.nowMs();
         version = facts.remote().version();
         firstVersion = version;
+        searchedMs = facts.remote().isEmpty() ? OptionalLong.of(electedMs) : OptionalLong.empty();
     }
 
     /// Returns the job that is due. Must not be called while one runs.
@@ -241,18 +244,30 @@ public final class RemoteLogPlanner {
         hasLeftovers = false;
     }
 
-    /// Returns whether the leader may remove uploaded records from its disk. After a rollback, the
-    /// committed state can refer to deleted objects, so that the disk has the only copy (ADR 0066).
-    /// The same is true while missing objects are being repaired.
+    /// Returns whether the leader may remove uploaded records from its disk, which has the only
+    /// copy if their objects are missing.
     ///
-    /// @param wasVerified whether an earlier leader has verified the committed state, and no
-    ///   rollback can have followed. That result is used while the store does not answer.
-    public boolean allowsLocalRetention(boolean wasVerified, long nowMs) {
-        return switch (verification) {
-            case VERIFIED -> !isRepairing;
-            case PENDING -> wasVerified && nowMs - electedMs >= limits.verificationTimeoutMs();
-            case CONFLICT -> false;
-        };
+    /// After a rollback, the committed state can refer to deleted objects, so it must be verified
+    /// (ADR 0066). The leader also waits for repairs, and for a limited time for its first search
+    /// for missing objects.
+    ///
+    /// @param canUseEarlierResult whether the store is failing, and an earlier leader has verified
+    ///   the committed state since the last rollback
+    public boolean allowsLocalRetention(boolean canUseEarlierResult, long nowMs) {
+        boolean hasTimedOut = nowMs - electedMs >= limits.verificationTimeoutMs();
+        return !isRepairing
+                && switch (verification) {
+                    case VERIFIED -> searchedMs.isPresent() || hasTimedOut;
+                    case PENDING -> canUseEarlierResult && hasTimedOut;
+                    case CONFLICT -> false;
+                };
+    }
+
+    /// Returns whether a collection must look for missing objects even if it may delete nothing.
+    public boolean isSearchDue(long nowMs) {
+        return isRepairing
+                || searchedMs.isEmpty()
+                || nowMs - searchedMs.getAsLong() >= CleanupSchedule.MAX_INTERVAL_MS;
     }
 
     /// Returns the version that this leader found or last adopted.
@@ -281,7 +296,8 @@ public final class RemoteLogPlanner {
                 Optional.ofNullable(conflict).map(Verdict.Conflict::reason),
                 Optional.ofNullable(updateFailure),
                 Optional.ofNullable(cleanupFailure),
-                lost);
+                lost,
+                isRepairing);
     }
 
     /// Records the result of comparing the store with the committed state.
@@ -334,26 +350,23 @@ public final class RemoteLogPlanner {
         proposal = new Proposal(RemoteLogState.empty(version + 1), null, Optional.empty(), false);
     }
 
-    /// Records that a collection has found a missing object whose offsets the local log has.
-    public void onRepairStarted() {
-        isRepairing = true;
+    /// Records a complete search for missing objects, which is part of a collection.
+    ///
+    /// @param hasDeferredRepairs whether the local log has some of the missing objects
+    public void onSearched(
+            Optional<LostOffsets> unreadable, boolean hasDeferredRepairs, long nowMs) {
+        searchedMs = OptionalLong.of(nowMs);
+        lost = unreadable;
+        isRepairing = hasDeferredRepairs;
     }
 
-    /// Records a complete collection.
+    /// Records a complete collection without a failure, after [#onSearched].
     ///
     /// @param foundLeftovers whether there are objects for the next version
-    /// @param hasDeferredRepairs whether the next collection must repair further objects
-    public void onCollected(
-            int objectCount,
-            boolean foundLeftovers,
-            boolean hasDeferredRepairs,
-            Optional<LostOffsets> unreadable,
-            long nowMs) {
+    public void onCollected(int objectCount, boolean foundLeftovers, long nowMs) {
         hasLeftovers = foundLeftovers;
-        lost = unreadable;
         cleanup.onCollected(
-                objectCount, unreadable.filter(LostOffsets::isRecoverable).isPresent(), nowMs);
-        isRepairing = hasDeferredRepairs;
+                objectCount, lost.filter(LostOffsets::isRecoverable).isPresent(), nowMs);
         if (isRepairing) {
             cleanup.collectSoon(nowMs);
         }

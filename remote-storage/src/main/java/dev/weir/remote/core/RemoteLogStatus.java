@@ -8,12 +8,14 @@ import java.util.Optional;
 /// @param conflict why the leader may change nothing
 /// @param updateFailure the failure that holds up uploads and retention
 /// @param cleanupFailure the failure that holds up the deletion of objects
+/// @param isRepairing whether local retention waits for the upload of missing objects
 public record RemoteLogStatus(
         RemoteLogVerification verification,
         Optional<String> conflict,
         Optional<JobFailure> updateFailure,
         Optional<JobFailure> cleanupFailure,
-        Optional<LostOffsets> lost) {
+        Optional<LostOffsets> lost,
+        boolean isRepairing) {
 
     /// Returns whether the committed state is known to be the newest in the store.
     public boolean isVerified() {

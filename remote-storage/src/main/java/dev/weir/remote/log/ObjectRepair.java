@@ -5,6 +5,7 @@ import dev.weir.remote.core.RemoteLogFacts;
 import dev.weir.remote.format.DataEntry;
 import dev.weir.remote.format.DataObject;
 import dev.weir.remote.format.DataObjectBuilder;
+import dev.weir.remote.store.ObjectStoreException;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -22,10 +23,10 @@ final class ObjectRepair {
     enum Outcome {
         REPAIRED,
 
-        /// The local log has the offsets, but the job's turn is over.
+        /// The local log has the offsets, but the job's turn is over or a repair has failed.
         DEFERRED,
 
-        /// The local log lacks some of the batches, or cannot read them.
+        /// Some batches have left the local log, or are corrupt on all replicas.
         IMPOSSIBLE
     }
 
@@ -33,37 +34,30 @@ final class ObjectRepair {
     private final PartitionObjects objects;
     private final LocalLog log;
     private final int chunkBytes;
-    private final Runnable onStart;
-    private boolean hasRepaired;
+    private int attempts;
+    private Optional<RuntimeException> failure = Optional.empty();
 
-    /// @param onStart called before the local log is read for an object
-    ObjectRepair(
-            RemoteLogFacts facts,
-            PartitionObjects objects,
-            LocalLog log,
-            int chunkBytes,
-            Runnable onStart) {
+    ObjectRepair(RemoteLogFacts facts, PartitionObjects objects, LocalLog log, int chunkBytes) {
         this.facts = facts;
         this.objects = objects;
         this.log = log;
         this.chunkBytes = chunkBytes;
-        this.onStart = onStart;
     }
 
-    /// Uploads a missing object. The first one ignores the rate limit, so that uploads cannot
-    /// starve the repair.
+    /// Uploads a missing object.
     ///
-    /// @throws dev.weir.remote.store.ObjectStoreException if the upload fails
-    Outcome repair(DataEntry entry) {
+    /// @param minAttempts the job makes this many attempts regardless of its turn and of the rate
+    ///   limit, so that other work cannot starve the repair
+    Outcome repair(DataEntry entry, int minAttempts) {
         var local = facts.local();
         if (local.diverges()
                 || entry.startOffset() < Math.max(local.startOffset(), local.deletedEndOffset())) {
             return Outcome.IMPOSSIBLE;
         }
-        if (hasRepaired && log.shouldYield()) {
+        if (failure.isPresent() || (attempts >= minAttempts && log.shouldYield())) {
             return Outcome.DEFERRED;
         }
-        onStart.run();
+        attempts++;
         try {
             log.reserve(entry.sizeBytes());
             var object = rebuild(entry).orElse(null);
@@ -71,10 +65,12 @@ final class ObjectRepair {
                 return Outcome.IMPOSSIBLE;
             }
             objects.put(object);
+        } catch (ObjectStoreException | JobException e) {
+            failure = Optional.of(e);
+            return Outcome.DEFERRED;
         } finally {
             log.release();
         }
-        hasRepaired = true;
         LOG.warn(
                 "Uploaded {} again from the local log, because the object store had lost it. Check"
                         + " whether a lifecycle rule of the bucket deletes objects",
@@ -82,16 +78,26 @@ final class ObjectRepair {
         return Outcome.REPAIRED;
     }
 
+    /// Returns the error of the store or of the local log that has ended this job's repairs.
+    Optional<RuntimeException> failure() {
+        return failure;
+    }
+
     /// Returns empty unless the local batches give exactly the object that the entry describes.
     private Optional<DataObject> rebuild(DataEntry entry) {
         var builder = new DataObjectBuilder(entry.startOffset(), chunkBytes);
         while (builder.sizeBytes() < entry.sizeBytes()) {
             int maxBytes = (int) Math.min(chunkBytes, entry.sizeBytes() - builder.sizeBytes());
-            if (log.read(builder.endOffset(), maxBytes) instanceof LocalLog.Read.Batches batches
-                    && batches.bytes().hasRemaining()) {
-                builder.add(batches.bytes(), batches.aborted());
-            } else {
-                return Optional.empty();
+            switch (log.read(builder.endOffset(), maxBytes)) {
+                case LocalLog.Read.Batches(var bytes, var aborted) when bytes.hasRemaining() ->
+                        builder.add(bytes, aborted);
+                case LocalLog.Read.Batches _ ->
+                        throw new JobException(
+                                "the leader cannot read offset " + builder.endOffset() + " yet");
+                case LocalLog.Read.Unavailable(var reason) -> throw new JobException(reason);
+                case LocalLog.Read.Corrupt _ -> {
+                    return Optional.empty();
+                }
             }
         }
         return Optional.of(builder.build(entry.id(), entry.uploadTimeMs()))

@@ -11,14 +11,16 @@ import dev.weir.remote.format.ManifestRange;
 import dev.weir.remote.format.ObjectKind;
 import dev.weir.remote.format.ObjectName;
 import dev.weir.remote.format.PageSummary;
+import dev.weir.remote.store.ObjectStoreException;
 
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;
 import java.util.stream.LongStream;
 
-/// One pass over a partition's objects, which deletes garbage and repairs or reports missing
-/// objects. It deletes nothing if a page is unreadable. Not thread-safe.
+/// One pass over a partition's objects, which deletes garbage, and repairs or reports missing
+/// objects. It deletes nothing if a page is unreadable, or after a failure, but still looks for
+/// missing objects. Not thread-safe.
 ///
 /// A partition can have more objects than a node can keep track of. Their hashes are therefore
 /// divided into slots, and a pass handles the manifests and a range of slots.
@@ -31,21 +33,38 @@ final class OrphanCollection {
     private static final int SLOT_BITS = 16;
     private static final int SLOTS = 1 << SLOT_BITS;
 
+    /// A pass repairs at least one object, plus one for every thousand that it has to list.
+    private static final int OBJECTS_PER_REPAIR = 1_000;
+
     /// The combined result of the passes so far.
     ///
     /// @param listedObjects about how many objects they have listed
-    /// @param hasDeferredRepairs whether they have left missing objects that the local log has
+    /// @param lost includes the objects whose repair is deferred
+    /// @param failure the first deletion or repair that has failed
     record Progress(
             int nextSlot,
             int listedObjects,
             boolean hasLeftovers,
             boolean hasDeferredRepairs,
-            Optional<LostOffsets> lost) {
+            Optional<LostOffsets> lost,
+            Optional<RuntimeException> failure) {
 
-        static final Progress NONE = new Progress(0, 0, false, false, Optional.empty());
+        static final Progress NONE =
+                new Progress(0, 0, false, false, Optional.empty(), Optional.empty());
 
         boolean isComplete() {
             return nextSlot >= SLOTS;
+        }
+
+        /// Returns a progress whose later passes delete nothing.
+        Progress failed(RuntimeException cause) {
+            return new Progress(
+                    nextSlot,
+                    listedObjects,
+                    hasLeftovers,
+                    hasDeferredRepairs,
+                    lost,
+                    failure.or(() -> Optional.of(cause)));
         }
     }
 
@@ -58,6 +77,8 @@ final class OrphanCollection {
     private final List<ManifestRange> ranges;
 
     private Optional<LostOffsets> lost = Optional.empty();
+    private Optional<RuntimeException> failure;
+    private boolean mayDelete;
     private boolean hasLeftovers;
     private boolean hasDeferredRepairs;
     private int objectCount;
@@ -76,6 +97,7 @@ final class OrphanCollection {
         this.repair = repair;
         ranges = committed.map(Manifest::ranges).orElse(List.of());
         this.earlier = earlier;
+        failure = earlier.failure();
         long pagedObjects =
                 (long) committed.map(each -> each.pages().size()).orElse(0) * limits.pageEntries();
         passes = Math.clamp(Math.ceilDiv(pagedObjects, limits.objectsPerPass()), 1, SLOTS);
@@ -100,9 +122,7 @@ final class OrphanCollection {
         var rule = new GarbageRule(facts, references.build());
         objects.chargeHeap(2L * Long.BYTES * rule.referenceCount());
         objectCount = rule.referenceCount() * passes;
-        if (!arePagesIntact) {
-            return progress(SLOTS);
-        }
+        mayDelete = arePagesIntact && failure.isEmpty();
         // Manifests go first, so that no adoption or restore finds one whose objects are gone.
         if (!objects.listWhile(ObjectKind.MANIFEST, name -> visit(rule, name))
                 || !objects.listWhile(name -> visit(rule, name))) {
@@ -120,7 +140,8 @@ final class OrphanCollection {
                 Math.clamp((long) earlier.listedObjects() + objectCount, 0, Integer.MAX_VALUE),
                 hasLeftovers,
                 hasDeferredRepairs || earlier.hasDeferredRepairs(),
-                lost);
+                lost,
+                failure.or(repair::failure));
     }
 
     private boolean isInPass(ObjectName name) {
@@ -130,10 +151,15 @@ final class OrphanCollection {
     }
 
     private boolean visit(GarbageRule rule, ObjectName name) {
-        hasLeftovers |= name.id().version() == facts.remote().version() + 1;
-        if (isInPass(name) && rule.onListed(name)) {
-            objects.delete(name);
-            deletions++;
+        hasLeftovers |= mayDelete && name.id().version() == facts.remote().version() + 1;
+        if (isInPass(name) && rule.onListed(name) && mayDelete) {
+            try {
+                objects.delete(name);
+                deletions++;
+            } catch (ObjectStoreException e) {
+                failure = Optional.of(e);
+                mayDelete = false;
+            }
         }
         return deletions < MIN_DELETIONS + objectCount / 100;
     }
@@ -149,7 +175,9 @@ final class OrphanCollection {
             if (range instanceof PageSummary page
                     && (entries.isEmpty() || !exists.test(page.object()))) {
                 arePagesIntact = false;
-                addLost(page, objects.key(page.object()) + " is missing or corrupt", true);
+                if (isInPass(page.object())) {
+                    addLost(page, objects.key(page.object()) + " is missing or corrupt", true);
+                }
             }
             for (var entry : entries) {
                 var name = entry.object();
@@ -164,10 +192,10 @@ final class OrphanCollection {
     }
 
     private void onMissing(DataEntry entry, ObjectName name) {
-        switch (repair.repair(entry)) {
-            case REPAIRED -> {}
-            case DEFERRED -> hasDeferredRepairs = true;
-            case IMPOSSIBLE -> addLost(entry, objects.key(name) + " is missing", true);
+        var outcome = repair.repair(entry, 1 + objectCount / OBJECTS_PER_REPAIR);
+        hasDeferredRepairs |= outcome == ObjectRepair.Outcome.DEFERRED;
+        if (outcome != ObjectRepair.Outcome.REPAIRED) {
+            addLost(entry, objects.key(name) + " is missing", true);
         }
     }
 

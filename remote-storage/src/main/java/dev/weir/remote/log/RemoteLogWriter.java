@@ -7,6 +7,7 @@ import dev.weir.common.RemoteLogState;
 import dev.weir.remote.core.AdoptionRule;
 import dev.weir.remote.core.AdoptionRule.Verdict;
 import dev.weir.remote.core.RemoteLogFacts;
+import dev.weir.remote.core.RemoteLogJob;
 import dev.weir.remote.core.RemoteLogLimits;
 import dev.weir.remote.core.RemoteLogPlanner;
 import dev.weir.remote.core.RemoteLogPlanner.Change;
@@ -98,8 +99,8 @@ public final class RemoteLogWriter {
     }
 
     /// See [RemoteLogPlanner#allowsLocalRetention].
-    public synchronized boolean allowsLocalRetention(boolean wasVerified, long nowMs) {
-        return planner.allowsLocalRetention(wasVerified, nowMs);
+    public synchronized boolean allowsLocalRetention(boolean canUseEarlierResult, long nowMs) {
+        return planner.allowsLocalRetention(canUseEarlierResult, nowMs);
     }
 
     public synchronized RemoteLogStatus status() {
@@ -137,7 +138,12 @@ public final class RemoteLogWriter {
             } else {
                 var marker = job.isCleanup() ? conflictMarker.get() : Optional.<String>empty();
                 if (marker.isPresent()) {
-                    throw new JobException(marker.get());
+                    var failure = new JobException(marker.get());
+                    if (job != RemoteLogJob.COLLECT
+                            || !query(state -> state.isSearchDue(facts.nowMs()))) {
+                        throw failure;
+                    }
+                    collected = collected.failed(failure);
                 }
                 switch (job) {
                     case VERIFY -> verify(facts, objects, log, committed(facts, objects));
@@ -201,13 +207,7 @@ public final class RemoteLogWriter {
     private void collect(RemoteLogFacts facts, PartitionObjects objects, LocalLog log) {
         var committed = committed(facts, objects);
         if (verify(facts, objects, log, committed)) {
-            var repair =
-                    new ObjectRepair(
-                            facts,
-                            objects,
-                            log,
-                            limits.chunkBytes(),
-                            () -> report(RemoteLogPlanner::onRepairStarted));
+            var repair = new ObjectRepair(facts, objects, log, limits.chunkBytes());
             var progress =
                     new OrphanCollection(facts, objects, repair, committed, limits, collected)
                             .run();
@@ -215,11 +215,20 @@ public final class RemoteLogWriter {
             if (progress.isComplete()) {
                 report(
                         state ->
+                                state.onSearched(
+                                        progress.lost(),
+                                        progress.hasDeferredRepairs(),
+                                        facts.nowMs()));
+            }
+            if (progress.failure().isPresent()) {
+                throw progress.failure().get();
+            }
+            if (progress.isComplete()) {
+                report(
+                        state ->
                                 state.onCollected(
                                         progress.listedObjects(),
                                         progress.hasLeftovers(),
-                                        progress.hasDeferredRepairs(),
-                                        progress.lost(),
                                         facts.nowMs()));
             }
         }

@@ -18,6 +18,8 @@ import dev.weir.remote.store.S3Server;
 import dev.weir.remote.store.StoreOperation;
 
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 import java.util.ArrayList;
 import java.util.List;
@@ -415,8 +417,11 @@ class RemoteLogWriterTest {
         deleteDataObjects();
         partition.isTurnOver = true;
         partition.elect();
+        partition.settle();
+        assertThat(partition.allowsLocalRetention(true)).isFalse();
 
         partition.advance(5_000);
+        assertThat(partition.writer.status().lost()).isPresent();
         assertThat(partition.store.objects()).hasSize(uploaded.size() - 3);
         assertThat(partition.allowsLocalRetention(true)).isFalse();
 
@@ -442,6 +447,48 @@ class RemoteLogWriterTest {
 
         assertThat(partition.allowsLocalRetention(true)).isFalse();
         assertThat(partition.writer.status().cleanupFailure()).isPresent();
+        assertThat(partition.writer.status().lost()).isPresent();
+
+        partition.store.beforeRequest((_, _) -> {});
+        partition.advance(MINUTE_MS);
+        assertThat(partition.allowsLocalRetention(false)).isTrue();
+        partition.assertStoresExactly(0, 5);
+    }
+
+    @Test
+    void localRetentionWaitsWhileARepairCannotReadTheLog() {
+        partition.upload(5);
+        deleteDataObjects();
+        partition.isLogUnavailable = true;
+        partition.advance(MINUTE_MS);
+        assertThat(partition.allowsLocalRetention(true)).isFalse();
+
+        partition.isLogUnavailable = false;
+        partition.advance(MINUTE_MS);
+        partition.assertStoresExactly(0, 5);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"conflict marker", "denied deletion", "missing page"})
+    void objectIsRepairedWhileNothingCanBeDeleted(String obstacle) {
+        partition.upload(25);
+        partition.advance(MINUTE_MS);
+        var key = KEYS.key(ObjectKind.DATA, partition.entries().getLast().id());
+        var orphan = KEYS.key(ObjectKind.DATA, new ObjectId(1, 0, 0));
+        partition.store.delete(key);
+        partition.store.put(orphan, new byte[1]);
+        switch (obstacle) {
+            case "conflict marker" -> partition.conflictMarker = Optional.of("a marker");
+            case "denied deletion" -> partition.fail(StoreOperation.DELETE, _ -> true);
+            default ->
+                    partition.store.delete(
+                            KEYS.key(partition.manifest().pages().getFirst().object()));
+        }
+
+        partition.advance(25 * INTERVAL_MS);
+
+        assertThat(partition.store.objects()).containsKeys(key, orphan);
+        assertThat(partition.allowsLocalRetention(false)).isTrue();
     }
 
     @Test
@@ -506,6 +553,7 @@ class RemoteLogWriterTest {
         for (int i = 10; i < 30; i++) {
             partition.store.delete(TieredPartition.KEYS.key(ObjectKind.DATA, entries.get(i).id()));
         }
+        partition.localStart = 1_500;
         var kept = Set.copyOf(partition.store.objects().keySet());
         for (int i = 0; i < 50; i++) {
             partition.store.put(

@@ -79,6 +79,7 @@ final class TieredPartition {
     Optional<String> conflictMarker = Optional.empty();
     long reservedBytes;
     boolean isTurnOver;
+    boolean isLogUnavailable;
     boolean isThrottled;
     boolean mayExpire = true;
     boolean isUploading = true;
@@ -111,6 +112,9 @@ final class TieredPartition {
                 @Override
                 public Read read(long offset, int maxBytes) {
                     assertThat(offset).isGreaterThanOrEqualTo(localStart);
+                    if (isLogUnavailable) {
+                        return new Read.Unavailable("injected");
+                    }
                     var next = batches.ceilingEntry(offset);
                     return corruptOffsets.contains(offset)
                             ? new Read.Corrupt(offset + 1)
@@ -165,8 +169,8 @@ final class TieredPartition {
         writer = new RemoteLogWriter(KEYS, ++epoch, LIMITS, random, facts());
     }
 
-    boolean allowsLocalRetention(boolean wasVerified) {
-        return writer.allowsLocalRetention(wasVerified, nowMs);
+    boolean allowsLocalRetention(boolean canUseEarlierResult) {
+        return writer.allowsLocalRetention(canUseEarlierResult, nowMs);
     }
 
     RemoteLogFacts facts() {
@@ -291,6 +295,7 @@ final class TieredPartition {
                                 Optional.empty(),
                                 Optional.empty(),
                                 Optional.empty(),
-                                Optional.empty()));
+                                Optional.empty(),
+                                false));
     }
 }

@@ -8,6 +8,7 @@ import dev.weir.metadata.controller.core.RemoteLogCommit;
 import dev.weir.remote.core.RemoteLogFacts;
 import dev.weir.remote.format.PartitionKeys;
 import dev.weir.remote.log.RemoteLogWriter;
+import dev.weir.remote.store.StoreOperation;
 import dev.weir.replica.Partition;
 import dev.weir.replica.TierStatus;
 
@@ -63,6 +64,7 @@ final class LedPartition {
     private final UploadDependencies node;
     private final CopyRateLimiter rate;
     private final JobSlot jobs;
+    private final long failedReadsAtElection;
     private final UploadProgress progress = new UploadProgress();
 
     private volatile @Nullable RemoteLogWriter writer;
@@ -89,6 +91,7 @@ final class LedPartition {
         this.verified = verified;
         this.node = node;
         this.rate = rate;
+        failedReadsAtElection = failedReads();
         jobs = new JobSlot(lane -> node.storage().uploadExecutor(owner, lane), onJobEnded);
     }
 
@@ -116,7 +119,15 @@ final class LedPartition {
         var current = writer;
         return current != null
                 && current.allowsLocalRetention(
-                        verified.contains(node.metadata().image(), id), node.clock().monotonicMs());
+                        failedReads() > failedReadsAtElection
+                                && verified.contains(node.metadata().image(), id),
+                        node.clock().monotonicMs());
+    }
+
+    /// Counts the whole node's, because a store that hangs keeps most verifications in the queue.
+    private long failedReads() {
+        var store = node.storage().store();
+        return store.failures(StoreOperation.GET) + store.failures(StoreOperation.LIST);
     }
 
     /// Starts the job that is due, if none is running. A failure affects only this partition.
@@ -155,7 +166,7 @@ final class LedPartition {
                 topics.partition(id).map(state -> state.remoteLog().sizeBytes()).orElse(0L);
         return new Check(
                 new PartitionReport(
-                        name, stuck, Optional.empty(), Optional.empty(), Optional.empty()),
+                        name, stuck, Optional.empty(), Optional.empty(), Optional.empty(), false),
                 new TierSizes(0, remoteBytes, 0),
                 Optional.empty(),
                 node.clock().monotonicMs() + POLL_MS);
@@ -197,7 +208,7 @@ final class LedPartition {
                         .filter(_ -> seen.isCurrent())
                         .map(next -> new RemoteLogCommit(id, leaderEpoch, version, next));
         var status = current.status();
-        verified.onVerification(id, version, status.verification());
+        verified.onStatus(id, version, status);
         boolean isWaiting =
                 !status.isVerified() || (current.isUploadDue(facts) && !isHeld(current, seen));
         var stall =

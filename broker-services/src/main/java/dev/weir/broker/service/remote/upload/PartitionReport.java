@@ -12,13 +12,15 @@ import java.util.Optional;
 /// @param name the topic's name and the partition's number
 /// @param stuck why uploads make no progress
 /// @param conflict why the leader may not change the remote log
-/// @param cleanupError why objects cannot be deleted
+/// @param cleanupError why objects cannot be deleted or repaired
+/// @param isRepairing whether local retention waits for the upload of missing objects
 record PartitionReport(
         String name,
         Optional<String> stuck,
         Optional<String> conflict,
         Optional<String> cleanupError,
-        Optional<LostOffsets> lost) {
+        Optional<LostOffsets> lost,
+        boolean isRepairing) {
 
     /// Stores fail single requests routinely, and a deposed leader briefly sees a conflict.
     private static final long MIN_FAILURE_MS = 5_000;
@@ -32,7 +34,8 @@ record PartitionReport(
                 error.or(() -> stall),
                 status.conflict().filter(_ -> error.isPresent()),
                 lasting(status.cleanupFailure(), nowMs),
-                status.lost());
+                status.lost(),
+                status.isRepairing());
     }
 
     /// Returns the reason of a failure that has lasted long enough to be reported.

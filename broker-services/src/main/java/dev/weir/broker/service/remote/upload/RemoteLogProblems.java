@@ -59,7 +59,15 @@ final class RemoteLogProblems {
                                                     + " Records stay on the disks until uploads"
                                                     + " resume, which needs no restart."));
         var lost =
-                describe(reports, each -> each.lost().map(RemoteLogProblems::describe))
+                describe(
+                                reports,
+                                each ->
+                                        each.lost()
+                                                .map(
+                                                        offsets ->
+                                                                describe(
+                                                                        offsets,
+                                                                        each.isRepairing())))
                         .map(
                                 text ->
                                         new NodeProblem(
@@ -110,14 +118,18 @@ final class RemoteLogProblems {
                 .map(first -> first.name() + others + ": " + reason.apply(first).orElseThrow());
     }
 
-    private static String describe(LostOffsets lost) {
-        return "offsets %d to %d cannot be read because %s%s"
+    private static String describe(LostOffsets lost, boolean isRepairing) {
+        return "offsets %d to %d cannot be read because %s%s%s"
                 .formatted(
                         lost.startOffset(),
                         lost.endOffset() - 1,
                         lost.reason(),
                         lost.rangeCount() > 1
                                 ? " (the first of " + lost.rangeCount() + " ranges)"
+                                : "",
+                        isRepairing
+                                ? "; local retention waits until the leader has uploaded the"
+                                        + " objects that its disk still has"
                                 : "");
     }
 }

@@ -5,6 +5,7 @@ import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.record.MetadataRecord;
 import dev.weir.metadata.record.RemoteLogChanged;
+import dev.weir.remote.core.RemoteLogStatus;
 import dev.weir.remote.core.RemoteLogVerification;
 
 import java.util.List;
@@ -15,8 +16,9 @@ import java.util.concurrent.ConcurrentHashMap;
 /// The versions of this node's remote logs that a leader has verified while this process was
 /// running. A node that is elected during an outage of the store relies on them (ADR 0066).
 ///
-/// A rollback can make a version invalid, but no process survives one. The versions are therefore
-/// kept only in memory, and the metadata that a node replays at start-up does not count.
+/// A rollback can make a version invalid, but it stops every process that has seen the lost
+/// metadata. The versions are therefore kept only in memory, and the metadata that a node replays
+/// at start-up does not count.
 ///
 /// Thread-safe; never blocks.
 final class VerifiedRemoteLogs {
@@ -30,8 +32,8 @@ final class VerifiedRemoteLogs {
         this.incarnation = incarnation;
     }
 
-    /// Records the commits of a metadata batch. A leader commits a manifest only after it has
-    /// verified the remote log.
+    /// Records the commits of a metadata batch. A manifest is committed only by a leader that has
+    /// verified the remote log, or by a restore that has just read it.
     ///
     /// @param image the image after the batch
     void onBatch(ClusterImage image, List<MetadataRecord> records) {
@@ -49,11 +51,11 @@ final class VerifiedRemoteLogs {
     }
 
     /// Records what this node has found as the leader.
-    void onVerification(TopicIdPartition id, long version, RemoteLogVerification result) {
-        switch (result) {
-            case VERIFIED -> versions.merge(id, version, Math::max);
-            case CONFLICT -> versions.remove(id);
-            case PENDING -> {}
+    void onStatus(TopicIdPartition id, long version, RemoteLogStatus status) {
+        if (status.isRepairing() || status.verification() == RemoteLogVerification.CONFLICT) {
+            versions.remove(id);
+        } else if (status.isVerified()) {
+            versions.merge(id, version, Math::max);
         }
     }
 

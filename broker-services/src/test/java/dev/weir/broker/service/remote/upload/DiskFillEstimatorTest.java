@@ -40,7 +40,8 @@ class DiskFillEstimatorTest {
                         Optional.of("the store is down"),
                         Optional.empty(),
                         Optional.empty(),
-                        Optional.empty());
+                        Optional.empty(),
+                        false);
 
         var problems =
                 RemoteLogProblems.of(

@@ -13,12 +13,16 @@ import dev.weir.metadata.record.PartitionCreated;
 import dev.weir.metadata.record.PartitionState;
 import dev.weir.metadata.record.RemoteLogChanged;
 import dev.weir.metadata.record.TopicCreated;
+import dev.weir.remote.core.RemoteLogStatus;
 import dev.weir.remote.core.RemoteLogVerification;
 
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 import java.util.List;
+import java.util.Optional;
 import java.util.UUID;
 
 class VerifiedRemoteLogsTest {
@@ -59,14 +63,16 @@ class VerifiedRemoteLogsTest {
         assertThat(verified.contains(image.with(List.of(commit(2))), ID)).isFalse();
     }
 
-    @Test
-    void ownVerificationCountsUntilAConflict() {
+    @ParameterizedTest
+    @CsvSource({"CONFLICT, false", "VERIFIED, true"})
+    void ownVerificationCountsUntilAConflictOrARepair(
+            RemoteLogVerification later, boolean isRepairing) {
         apply(commit(1));
-        verified.onVerification(ID, 1, RemoteLogVerification.VERIFIED);
-        verified.onVerification(ID, 1, RemoteLogVerification.PENDING);
+        verified.onStatus(ID, 1, status(RemoteLogVerification.VERIFIED, false));
+        verified.onStatus(ID, 1, status(RemoteLogVerification.PENDING, false));
         assertThat(verified.contains(image, ID)).isTrue();
 
-        verified.onVerification(ID, 1, RemoteLogVerification.CONFLICT);
+        verified.onStatus(ID, 1, status(later, isRepairing));
         assertThat(verified.contains(image, ID)).isFalse();
     }
 
@@ -79,6 +85,16 @@ class VerifiedRemoteLogsTest {
 
         verified.retainReplicas(ClusterImage.EMPTY);
         assertThat(verified.contains(image, ID)).isFalse();
+    }
+
+    private static RemoteLogStatus status(RemoteLogVerification verification, boolean isRepairing) {
+        return new RemoteLogStatus(
+                verification,
+                Optional.empty(),
+                Optional.empty(),
+                Optional.empty(),
+                Optional.empty(),
+                isRepairing);
     }
 
     private static RemoteLogChanged commit(long version) {
