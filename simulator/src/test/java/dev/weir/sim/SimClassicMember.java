@@ -38,6 +38,9 @@ final class SimClassicMember implements SimulationEngine.Process {
     private String memberId = "";
     private int generation;
 
+    /// Whether the member has received its assignment, which can be empty.
+    private boolean isAssigned;
+
     /// Increases with each join, sync or offset fetch, so that responses to earlier requests are
     /// ignored.
     private long attempt;
@@ -85,7 +88,7 @@ final class SimClassicMember implements SimulationEngine.Process {
             simulation.counters().crashes++;
             runId = 0;
             pausedUntilMs = 0;
-            positions.clear();
+            revoke();
             engine.schedule(engine.nextInt(2_000), "start", this::start);
         }
     }
@@ -99,8 +102,13 @@ final class SimClassicMember implements SimulationEngine.Process {
         engine.resume(this);
     }
 
-    private void join() {
+    private void revoke() {
+        isAssigned = false;
         positions.clear();
+    }
+
+    private void join() {
+        revoke();
         long currentAttempt = ++attempt;
         var self =
                 new ClassicMember(
@@ -166,7 +174,7 @@ final class SimClassicMember implements SimulationEngine.Process {
     }
 
     private void rejoinLater(ClassicGroupError reason) {
-        positions.clear();
+        revoke();
         if (reason == ClassicGroupError.UNKNOWN_MEMBER) {
             memberId = "";
         }
@@ -245,6 +253,7 @@ final class SimClassicMember implements SimulationEngine.Process {
                             var known = offsets.get(ClassicGroupSimulation.partition(partition));
                             positions.put((int) partition, known == null ? 0 : known.offset());
                         }
+                        isAssigned = true;
                         attempt++;
                     }
                 });
@@ -277,7 +286,7 @@ final class SimClassicMember implements SimulationEngine.Process {
         engine.scheduleOn(this, 60 + engine.nextInt(100), "work", this::work);
         long currentAttempt = attempt;
         var identity = identity();
-        if (!positions.isEmpty()) {
+        if (isAssigned) {
             positions.replaceAll((_, position) -> position + 1 + engine.nextInt(9));
             var offsets = new TreeMap<TopicIdPartition, CommittedOffset>();
             positions.forEach(

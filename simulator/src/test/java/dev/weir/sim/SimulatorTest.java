@@ -144,6 +144,12 @@ class SimulatorTest {
         assertThat(SimulationScenario.TIERING.run(551401596, false).violation()).isNull();
     }
 
+    /// In this seed, a generation has more members than partitions.
+    @Test
+    void classicMemberWithoutPartitionsFollowsRebalances() {
+        assertThat(SimulationScenario.CLASSIC.run(2723837253L, false).violation()).isNull();
+    }
+
     @Test
     void adjacentScrambledSeedsShareNoRandomNumbers() {
         var numbers =
