@@ -144,6 +144,12 @@ class SimulatorTest {
         assertThat(SimulationScenario.TIERING.run(551401596, false).violation()).isNull();
     }
 
+    /// In this seed, the response for the first page is corrupt during the last upload.
+    @Test
+    void unreadablePageDelaysRetentionOnlyUntilTheNextCollection() {
+        assertThat(SimulationScenario.TIERING.run(105617, false).violation()).isNull();
+    }
+
     /// In this seed, a generation has more members than partitions.
     @Test
     void classicMemberWithoutPartitionsFollowsRebalances() {

@@ -9,6 +9,7 @@ import dev.weir.remote.format.ManifestRange;
 import dev.weir.remote.format.ManifestTopic;
 import dev.weir.remote.format.ObjectId;
 import dev.weir.remote.format.ObjectName;
+import dev.weir.remote.format.PageSummary;
 
 import org.jspecify.annotations.Nullable;
 
@@ -223,7 +224,7 @@ public final class RemoteLogPlanner {
                 && !remote.isEmpty()
                 && remote.version() == proposed.state().version()
                 && remote.manifestRandom() == proposed.state().manifestRandom()) {
-            head = proposed.head();
+            Optional.ofNullable(proposed.head()).ifPresent(next -> onHead(next, facts.nowMs()));
             proposed.dropped()
                     .ifPresentOrElse(
                             names -> cleanup.onDropped(names, facts.nowMs()),
@@ -319,9 +320,19 @@ public final class RemoteLogPlanner {
         verification = RemoteLogVerification.CONFLICT;
     }
 
-    /// Records the head of the committed manifest.
-    public void onHead(Head committed) {
+    /// Records the head of the committed manifest. If its page was unreadable, the head is read
+    /// again after the next collection, because the first object could otherwise outlive its
+    /// retention.
+    public void onHead(Head committed, long nowMs) {
         head = committed;
+        // Collections are already frequent while objects are missing.
+        if (isHeadAPage() && lost.filter(LostOffsets::isRecoverable).isEmpty()) {
+            cleanup.collectSoon(nowMs);
+        }
+    }
+
+    private boolean isHeadAPage() {
+        return head != null && head.first() instanceof PageSummary;
     }
 
     /// Records the end of the uploaded batches, and whether these were all that `facts` has.
@@ -358,6 +369,9 @@ public final class RemoteLogPlanner {
         searchedMs = OptionalLong.of(nowMs);
         lost = unreadable;
         isRepairing = hasDeferredRepairs;
+        if (isHeadAPage()) {
+            head = null;
+        }
     }
 
     /// Records a complete collection without a failure, after [#onSearched].

@@ -288,7 +288,7 @@ public final class RemoteLogWriter {
                             oldest(objects, committed.get()),
                             facts.hiddenEndOffset(),
                             RemoteLogSettings.retentionOf(committed.get()));
-            report(state -> state.onHead(head));
+            report(state -> state.onHead(head, facts.nowMs()));
         }
     }
 
