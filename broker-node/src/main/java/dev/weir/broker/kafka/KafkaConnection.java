@@ -111,7 +111,10 @@ final class KafkaConnection extends ChannelDuplexHandler implements OpenStreamRe
     /// The monotonic time until which a shutdown waits for the next request, or [#NO_RETRY].
     private volatile long retryDeadlineMs = NO_RETRY;
 
-    /// Whether the connection stops with its next request.
+    /// Whether [#stop] was called. The event loop can read a request before it runs that task.
+    private volatile boolean isStopRequested;
+
+    /// Whether the connection stays open until its next request.
     private boolean isAwaitingRetry;
 
     private boolean isOpen;
@@ -462,7 +465,7 @@ final class KafkaConnection extends ChannelDuplexHandler implements OpenStreamRe
         var slot = responses.add();
         if (retryDeadlineMs != NO_RETRY) {
             retryDeadlineMs = NO_RETRY;
-            if (isAwaitingRetry) {
+            if (isStopRequested) {
                 stopNow();
             }
         }
@@ -496,6 +499,7 @@ final class KafkaConnection extends ChannelDuplexHandler implements OpenStreamRe
 
     @Override
     public void stop() {
+        isStopRequested = true;
         execute(this::stopAfterRetry);
     }
 
