@@ -24,7 +24,6 @@ final class UploadWiring {
                 new RemoteLogService(
                         new UploadDependencies(
                                 node.config().nodeId(),
-                                data.startupState().incarnation(),
                                 Map.copyOf(node.config().dynamicDefaults()),
                                 dependencies.metadata(),
                                 data.partitions(),

@@ -140,25 +140,33 @@ class TieredStorageIT {
 
     @Test
     @Timeout(value = 10, unit = TimeUnit.MINUTES)
-    void leadersThatAreElectedDuringAnOutageFreeUploadedRecords() {
-        setLocalRetention(DISK_BYTES);
+    void fullDisksOfNewLeadersAreFreedByTheOperatorOrWhenTheStoreReturns() {
+        configureTopic("local.retention.bytes", DISK_BYTES);
         write(400 * MB);
         uploadEverything();
         server.stop();
-        cluster.node(cluster.leader(client, TOPIC, 0)).kill();
-        setLocalRetention(1);
+        restartAllNodes();
+        configureTopic("local.retention.bytes", 1);
+        var writing = startWriting(freeBytes() + 200 * MB);
+        awaitProgress("the disks are full", () -> freeBytes() < 80 * MB);
+        awaitProgress("health explains it", () -> findings().contains("retention is suspended"));
+        assertThat(writing).isNotDone();
 
-        // This fits only if the partition with the new leader is freed too.
-        write(freeBytes() + 260 * MB);
+        configureTopic("unclean.local.retention.enable", true);
+        finish("the uploaded records have made room", writing);
+        configureTopic("unclean.local.retention.enable", false);
 
+        writing = startWriting(freeBytes() + 100 * MB);
+        awaitProgress("the disks are full again", () -> freeBytes() < 80 * MB);
         server.start();
+        finish("the writes have continued", writing);
         readers.add(BulkReader.grpc(client, writer.new Verifier()));
         readEverything();
     }
 
-    private void setLocalRetention(long bytes) {
-        var settings = Map.of("local.retention.bytes", Long.toString(bytes));
-        awaitCluster("the local retention is set")
+    private void configureTopic(String key, Object value) {
+        var settings = Map.of(key, value.toString());
+        awaitCluster(key + " is set")
                 .untilAsserted(
                         () ->
                                 client.admin()
@@ -344,12 +352,16 @@ class TieredStorageIT {
         report("fault: all nodes and the store are killed");
         var writing = writeFirstHalf();
         server.stop();
+        restartAllNodes();
+        finish("the nodes have accepted the writes without the store", writing);
+        server.start();
+    }
+
+    private void restartAllNodes() {
         cluster.nodes().forEach(ClusterNodeProcess::signalKill);
         cluster.nodes().forEach(ClusterNodeProcess::awaitExit);
         cluster.nodes().forEach(ClusterNodeProcess::start);
         cluster.nodes().forEach(ClusterNodeProcess::awaitReady);
-        finish("the nodes have accepted the writes without the store", writing);
-        server.start();
     }
 
     private void restart(int id) {

@@ -8,7 +8,7 @@ import dev.weir.replica.RemoteReader;
 import org.jspecify.annotations.Nullable;
 
 /// Tells the replica of a process's only tiered partition what its [TieringLeader] has verified.
-/// Remote reads fail, and the leader never stops waiting for its own checks.
+/// Remote reads fail.
 final class SimRemoteReader implements RemoteReader {
 
     private int writerEpoch;
@@ -28,6 +28,6 @@ final class SimRemoteReader implements RemoteReader {
     public boolean allowsLocalRetention(TopicIdPartition partition, int leaderEpoch) {
         return writer != null
                 && writerEpoch == leaderEpoch
-                && writer.allowsLocalRetention(false, 0);
+                && writer.status().allowsLocalRetention();
     }
 }

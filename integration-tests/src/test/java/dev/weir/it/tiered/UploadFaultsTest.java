@@ -144,18 +144,7 @@ class UploadFaultsTest {
             tiered.createTopic(TOPIC, 1);
             upload(tiered, "a");
             holdUpload(tiered, proxy, "b");
-            int deposed =
-                    tiered.kafka
-                            .describeTopics(List.of(TOPIC))
-                            .allTopicNames()
-                            .get()
-                            .values()
-                            .iterator()
-                            .next()
-                            .partitions()
-                            .getFirst()
-                            .leader()
-                            .id();
+            int deposed = leader(tiered);
             await("a backlog").until(() -> metric(tiered, deposed, BACKLOG) > 0);
             var others = tiered.cluster.runningIds().stream().filter(id -> id != deposed).toList();
             tiered.kafka
@@ -195,6 +184,63 @@ class UploadFaultsTest {
             assertThat(keys(store, "/data/")).isEmpty();
             tiered.configure(Map.of("remote.log.manager.copy.max.bytes.per.second", "1000000"));
             tiered.awaitOnlyRemote(TOPIC, 0, 2);
+        }
+    }
+
+    @Test
+    void newLeaderKeepsTheRecordsOfObjectsThatItsPredecessorFoundMissing() throws Exception {
+        var location = S3Server.shared().newLocation();
+        try (var proxy = new S3FaultProxy(S3Server.shared());
+                var tiered = TieredCluster.onS3(directory, 3, proxy.endpoint());
+                var store = location.open()) {
+            tiered.configure(Map.of("remote.storage.url", location.url()));
+            tiered.createTopic(TOPIC, 1);
+            configureTopic(tiered, "local.retention.ms", "3600000");
+            tiered.produce(TOPIC, List.of("a"));
+            await("an upload").until(() -> tiered.offset(TOPIC, 0, OffsetSpec.latestTiered()) == 0);
+            int oldLeader = leader(tiered);
+            proxy.setRule(StoreOperation.PUT, Action.DENY);
+            keys(store, "/data/").forEach(store::delete);
+            // The failed upload makes the leader search for missing objects.
+            tiered.produce(TOPIC, List.of("b"));
+            assertThat(awaitProblem(tiered, HealthCode.REMOTE_RECORDS_LOST))
+                    .contains("offsets 0 to 0", "its local retention is suspended");
+
+            proxy.setRule(_ -> Action.DENY);
+            tiered.cluster.stop(oldLeader);
+            configureTopic(tiered, "local.retention.ms", "1");
+            assertThat(awaitProblem(tiered, HealthCode.REMOTE_UPLOAD_STUCK))
+                    .contains("its local retention is suspended");
+            assertThat(tiered.offset(TOPIC, 0, OffsetSpec.earliestLocal())).isZero();
+
+            proxy.heal();
+            tiered.awaitOnlyRemote(TOPIC, 0, 2);
+            assertThat(tiered.readKafka(TOPIC, 2)).containsExactly("a", "b");
+        }
+    }
+
+    @Test
+    void uncleanLocalRetentionIgnoresAnOutageButNotAConflict() throws Exception {
+        var location = S3Server.shared().newLocation();
+        try (var proxy = new S3FaultProxy(S3Server.shared());
+                var tiered = TieredCluster.onS3(directory, 1, proxy.endpoint());
+                var store = location.open()) {
+            tiered.configure(Map.of("remote.storage.url", location.url()));
+            tiered.createTopic(TOPIC, 1);
+            configureTopic(tiered, "local.retention.ms", "3600000");
+            configureTopic(tiered, "unclean.local.retention.enable", "true");
+            tiered.produce(TOPIC, List.of("a"));
+            await("an upload").until(() -> tiered.offset(TOPIC, 0, OffsetSpec.latestTiered()) == 0);
+
+            tiered.cluster
+                    .member(1)
+                    .restart(() -> keys(store, "/manifest/").forEach(store::delete));
+            assertThat(awaitProblem(tiered, HealthCode.REMOTE_LOG_CONFLICT))
+                    .contains("its local retention is suspended");
+
+            tiered.cluster.member(1).restart(() -> proxy.setRule(_ -> Action.DENY));
+            configureTopic(tiered, "local.retention.ms", "1");
+            tiered.awaitOnlyRemote(TOPIC, 0, 1);
         }
     }
 
@@ -543,6 +589,11 @@ class UploadFaultsTest {
         }
         copy(directory.resolve("snapshot"), metadata);
         CliRunResult.of("recover-quorum --after-rollback --execute --config " + file).succeeded();
+    }
+
+    private static int leader(TieredCluster tiered) throws Exception {
+        var topic = tiered.kafka.describeTopics(List.of(TOPIC)).allTopicNames().get().get(TOPIC);
+        return topic.partitions().getFirst().leader().id();
     }
 
     private static void upload(TieredCluster tiered, String value) throws Exception {

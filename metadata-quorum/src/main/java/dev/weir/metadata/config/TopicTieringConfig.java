@@ -58,6 +58,13 @@ public record TopicTieringConfig(
                 configs.of(new ConfigScope.Topic(topicId)).get(TieringConfigKeys.ENABLE.name()));
     }
 
+    /// Returns whether the topic has `unclean.local.retention.enable=true`.
+    public static boolean allowsUncleanLocalRetention(ConfigsImage configs, UUID topicId) {
+        return Boolean.parseBoolean(
+                configs.of(new ConfigScope.Topic(topicId))
+                        .get(TieringConfigKeys.UNCLEAN_LOCAL_RETENTION.name()));
+    }
+
     /// Returns whether leaders upload the topic's new records.
     public boolean isUploading() {
         return isEnabled && !isCopyDisabled;

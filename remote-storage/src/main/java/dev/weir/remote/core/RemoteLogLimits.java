@@ -38,12 +38,6 @@ public record RemoteLogLimits(
         return 12 * delayMs;
     }
 
-    /// Returns how long a new leader waits for its checks of the store before it applies local
-    /// retention on other evidence.
-    public long verificationTimeoutMs() {
-        return 6 * delayMs;
-    }
-
     /// Returns the delay after a number of consecutive failures, which is at least 1.
     public long backoffMs(int failures) {
         return Math.min(2 * delayMs, Math.max(1, delayMs / 20) << Math.min(failures - 1, 10));

@@ -64,7 +64,7 @@ public final class RemoteLogPlanner {
     private RemoteLogVerification verification = RemoteLogVerification.PENDING;
     private boolean hasLeftovers;
     private OptionalLong searchedMs;
-    private boolean isRepairing;
+    private boolean lacksLocalRecords;
     private boolean wasCleanupLast;
     private @Nullable Head head;
     private @Nullable Change change;
@@ -90,7 +90,7 @@ public final class RemoteLogPlanner {
             onNewVersion(facts);
         }
         long nowMs = facts.nowMs();
-        if (facts.settings().tombstoneVersion() < tombstoneVersion) {
+        if (searchedMs.isEmpty() || facts.settings().tombstoneVersion() < tombstoneVersion) {
             cleanup.collectSoon(nowMs);
         }
         tombstoneVersion = facts.settings().tombstoneVersion();
@@ -245,28 +245,19 @@ public final class RemoteLogPlanner {
         hasLeftovers = false;
     }
 
-    /// Returns whether the leader may remove uploaded records from its disk, which has the only
-    /// copy if their objects are missing.
+    /// Returns whether the leader may remove uploaded records from its disk.
     ///
-    /// After a rollback, the committed state can refer to deleted objects, so it must be verified
-    /// (ADR 0066). The leader also waits for repairs, and for a limited time for its first search
-    /// for missing objects.
-    ///
-    /// @param canUseEarlierResult whether the store is failing, and an earlier leader has verified
-    ///   the committed state since the last rollback
-    public boolean allowsLocalRetention(boolean canUseEarlierResult, long nowMs) {
-        boolean hasTimedOut = nowMs - electedMs >= limits.verificationTimeoutMs();
-        return !isRepairing
-                && switch (verification) {
-                    case VERIFIED -> searchedMs.isPresent() || hasTimedOut;
-                    case PENDING -> canUseEarlierResult && hasTimedOut;
-                    case CONFLICT -> false;
-                };
+    /// The disk has the only copy of a record whose object was deleted, by mistake or in a history
+    /// that a rollback has lost. The leader must therefore have found the objects of its local
+    /// records itself. An earlier leader's result does not count, because that leader may have
+    /// found a missing object later (ADR 0066).
+    private boolean allowsLocalRetention() {
+        return isVerified() && searchedMs.isPresent() && !lacksLocalRecords;
     }
 
     /// Returns whether a collection must look for missing objects even if it may delete nothing.
     public boolean isSearchDue(long nowMs) {
-        return isRepairing
+        return lacksLocalRecords
                 || searchedMs.isEmpty()
                 || nowMs - searchedMs.getAsLong() >= CleanupSchedule.MAX_INTERVAL_MS;
     }
@@ -298,7 +289,7 @@ public final class RemoteLogPlanner {
                 Optional.ofNullable(updateFailure),
                 Optional.ofNullable(cleanupFailure),
                 lost,
-                isRepairing);
+                allowsLocalRetention());
     }
 
     /// Records the result of comparing the store with the committed state.
@@ -310,6 +301,9 @@ public final class RemoteLogPlanner {
                     case Verdict.Adopt _ -> RemoteLogVerification.PENDING;
                 };
         conflict = verdict instanceof Verdict.Conflict found ? found : null;
+        if (conflict != null) {
+            searchedMs = OptionalLong.empty();
+        }
         if (verdict instanceof Verdict.Adopt(var manifest)) {
             proposal = new Proposal(manifest.toState(), null, Optional.empty(), true);
         }
@@ -318,6 +312,7 @@ public final class RemoteLogPlanner {
     /// Records that the committed manifest has disappeared, so that the leader verifies again.
     public void onManifestUnreadable() {
         verification = RemoteLogVerification.CONFLICT;
+        searchedMs = OptionalLong.empty();
     }
 
     /// Records the head of the committed manifest. If its page was unreadable, the head is read
@@ -361,14 +356,18 @@ public final class RemoteLogPlanner {
         proposal = new Proposal(RemoteLogState.empty(version + 1), null, Optional.empty(), false);
     }
 
+    /// Records that a running search has not found the object of some local records.
+    public void onLocalRecordsMissing() {
+        lacksLocalRecords = true;
+    }
+
     /// Records a complete search for missing objects, which is part of a collection.
     ///
-    /// @param hasDeferredRepairs whether the local log has some of the missing objects
-    public void onSearched(
-            Optional<LostOffsets> unreadable, boolean hasDeferredRepairs, long nowMs) {
+    /// @param hasLocalCopies whether the local log has some of the unreadable records
+    public void onSearched(Optional<LostOffsets> unreadable, boolean hasLocalCopies, long nowMs) {
         searchedMs = OptionalLong.of(nowMs);
         lost = unreadable;
-        isRepairing = hasDeferredRepairs;
+        lacksLocalRecords = hasLocalCopies;
         if (isHeadAPage()) {
             head = null;
         }
@@ -377,11 +376,13 @@ public final class RemoteLogPlanner {
     /// Records a complete collection without a failure, after [#onSearched].
     ///
     /// @param foundLeftovers whether there are objects for the next version
-    public void onCollected(int objectCount, boolean foundLeftovers, long nowMs) {
+    /// @param hasDeferredRepairs whether the next collection can upload more missing objects
+    public void onCollected(
+            int objectCount, boolean foundLeftovers, boolean hasDeferredRepairs, long nowMs) {
         hasLeftovers = foundLeftovers;
         cleanup.onCollected(
                 objectCount, lost.filter(LostOffsets::isRecoverable).isPresent(), nowMs);
-        if (isRepairing) {
+        if (hasDeferredRepairs) {
             cleanup.collectSoon(nowMs);
         }
     }

@@ -39,6 +39,7 @@ final class OrphanCollection {
     /// The combined result of the passes so far.
     ///
     /// @param listedObjects about how many objects they have listed
+    /// @param hasLocalCopies whether the local log has some of the lost offsets
     /// @param lost includes the objects whose repair is deferred
     /// @param failure the first deletion or repair that has failed
     record Progress(
@@ -46,11 +47,12 @@ final class OrphanCollection {
             int listedObjects,
             boolean hasLeftovers,
             boolean hasDeferredRepairs,
+            boolean hasLocalCopies,
             Optional<LostOffsets> lost,
             Optional<RuntimeException> failure) {
 
         static final Progress NONE =
-                new Progress(0, 0, false, false, Optional.empty(), Optional.empty());
+                new Progress(0, 0, false, false, false, Optional.empty(), Optional.empty());
 
         boolean isComplete() {
             return nextSlot >= SLOTS;
@@ -63,6 +65,7 @@ final class OrphanCollection {
                     listedObjects,
                     hasLeftovers,
                     hasDeferredRepairs,
+                    hasLocalCopies,
                     lost,
                     failure.or(() -> Optional.of(cause)));
         }
@@ -81,6 +84,7 @@ final class OrphanCollection {
     private boolean mayDelete;
     private boolean hasLeftovers;
     private boolean hasDeferredRepairs;
+    private boolean hasLocalCopies;
     private int objectCount;
     private int deletions;
 
@@ -105,7 +109,10 @@ final class OrphanCollection {
     }
 
     /// Another pass must follow unless the result is complete.
-    Progress run() {
+    ///
+    /// @param onLocalRecordsMissing called as soon as an object is missing whose records the local
+    ///   log has, because the pass may take long or fail
+    Progress run(Runnable onLocalRecordsMissing) {
         var references = LongStream.builder();
         if (!facts.remote().isEmpty()) {
             references.add(
@@ -118,7 +125,8 @@ final class OrphanCollection {
                                 references.add(GarbageRule.hash(name));
                             }
                             return true;
-                        });
+                        },
+                        onLocalRecordsMissing);
         var rule = new GarbageRule(facts, references.build());
         objects.chargeHeap(2L * Long.BYTES * rule.referenceCount());
         objectCount = rule.referenceCount() * passes;
@@ -129,7 +137,7 @@ final class OrphanCollection {
             return earlier;
         }
         if (!rule.areAllListed()) {
-            scan(name -> !isInPass(name) || rule.isListed(name));
+            scan(name -> !isInPass(name) || rule.isListed(name), onLocalRecordsMissing);
         }
         return progress(endSlot);
     }
@@ -140,6 +148,7 @@ final class OrphanCollection {
                 Math.clamp((long) earlier.listedObjects() + objectCount, 0, Integer.MAX_VALUE),
                 hasLeftovers,
                 hasDeferredRepairs || earlier.hasDeferredRepairs(),
+                hasLocalCopies,
                 lost,
                 failure.or(repair::failure));
     }
@@ -167,14 +176,18 @@ final class OrphanCollection {
     /// Passes each referenced page and data object to `exists`, and determines the lost offsets.
     ///
     /// @return whether all pages are readable
-    private boolean scan(Predicate<ObjectName> exists) {
+    private boolean scan(Predicate<ObjectName> exists, Runnable onLocalRecordsMissing) {
         lost = earlier.lost();
+        hasLocalCopies = earlier.hasLocalCopies();
         boolean arePagesIntact = true;
         for (var range : ranges) {
             var entries = objects.entries(range);
             if (range instanceof PageSummary page
                     && (entries.isEmpty() || !exists.test(page.object()))) {
                 arePagesIntact = false;
+                if (isLocal(page)) {
+                    onLocalRecordsMissing.run();
+                }
                 if (isInPass(page.object())) {
                     addLost(page, objects.key(page.object()) + " is missing or corrupt", true);
                 }
@@ -184,6 +197,9 @@ final class OrphanCollection {
                 if (name.isEmpty() && earlier.nextSlot() == 0) {
                     addLost(entry, "no replica had an intact copy to upload", false);
                 } else if (name.isPresent() && !exists.test(name.get())) {
+                    if (isLocal(entry)) {
+                        onLocalRecordsMissing.run();
+                    }
                     onMissing(entry, name.get());
                 }
             }
@@ -199,7 +215,13 @@ final class OrphanCollection {
         }
     }
 
+    /// Returns whether the local log has at least one readable offset of a range.
+    private boolean isLocal(ManifestRange range) {
+        return range.endOffset() > Math.max(facts.local().startOffset(), facts.hiddenEndOffset());
+    }
+
     private void addLost(ManifestRange range, String reason, boolean isRecoverable) {
+        hasLocalCopies |= isRecoverable && isLocal(range);
         var next =
                 new LostOffsets(range.startOffset(), range.endOffset(), reason, 1, isRecoverable);
         lost = Optional.of(lost.map(found -> found.plus(next)).orElse(next));

@@ -98,11 +98,6 @@ public final class RemoteLogWriter {
         return planner.isUploadDue(facts);
     }
 
-    /// See [RemoteLogPlanner#allowsLocalRetention].
-    public synchronized boolean allowsLocalRetention(boolean canUseEarlierResult, long nowMs) {
-        return planner.allowsLocalRetention(canUseEarlierResult, nowMs);
-    }
-
     public synchronized RemoteLogStatus status() {
         return planner.status();
     }
@@ -146,7 +141,11 @@ public final class RemoteLogWriter {
                     collected = collected.failed(failure);
                 }
                 switch (job) {
-                    case VERIFY -> verify(facts, objects, log, committed(facts, objects));
+                    case VERIFY -> {
+                        // The passes before a conflict say nothing about the objects after it.
+                        collected = OrphanCollection.Progress.NONE;
+                        verify(facts, objects, log, committed(facts, objects));
+                    }
                     case UPDATE -> update(facts, objects, log);
                     case DELETE ->
                             query(state -> state.takeDropped(facts.nowMs()))
@@ -210,15 +209,13 @@ public final class RemoteLogWriter {
             var repair = new ObjectRepair(facts, objects, log, limits.chunkBytes());
             var progress =
                     new OrphanCollection(facts, objects, repair, committed, limits, collected)
-                            .run();
+                            .run(() -> report(RemoteLogPlanner::onLocalRecordsMissing));
             collected = progress.isComplete() ? OrphanCollection.Progress.NONE : progress;
             if (progress.isComplete()) {
                 report(
                         state ->
                                 state.onSearched(
-                                        progress.lost(),
-                                        progress.hasDeferredRepairs(),
-                                        facts.nowMs()));
+                                        progress.lost(), progress.hasLocalCopies(), facts.nowMs()));
             }
             if (progress.failure().isPresent()) {
                 throw progress.failure().get();
@@ -229,6 +226,7 @@ public final class RemoteLogWriter {
                                 state.onCollected(
                                         progress.listedObjects(),
                                         progress.hasLeftovers(),
+                                        progress.hasDeferredRepairs(),
                                         facts.nowMs()));
             }
         }

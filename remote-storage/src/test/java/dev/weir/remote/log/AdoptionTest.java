@@ -210,19 +210,40 @@ class AdoptionTest {
     }
 
     @Test
-    void localRetentionWaitsThroughAnOutageUnlessAnEarlierLeaderHasVerified() {
+    void localRetentionContinuesDuringAnOutageOnlyUnderTheSameLeader() {
         partition.upload(5);
         partition.store.setAvailable(false);
-        partition.elect();
-        partition.advance(29_000);
-        assertThat(partition.allowsLocalRetention(true)).isFalse();
-        partition.advance(1_000);
-        assertThat(partition.allowsLocalRetention(true)).isTrue();
         partition.advance(LONG_MS);
-        assertThat(partition.allowsLocalRetention(false)).isFalse();
+        assertThat(partition.allowsLocalRetention()).isTrue();
+
+        partition.elect();
+        partition.advance(LONG_MS);
+        assertThat(partition.allowsLocalRetention()).isFalse();
+
         partition.store.setAvailable(true);
         partition.advance(LONG_MS);
-        assertThat(partition.allowsLocalRetention(false)).isTrue();
+        assertThat(partition.allowsLocalRetention()).isTrue();
+    }
+
+    @Test
+    void localRetentionWaitsForANewSearchAfterAConflict() {
+        partition.upload(5);
+        partition.advance(LONG_MS);
+        var manifest = KEYS.key(ObjectKind.MANIFEST, partition.manifest().id());
+        var data = KEYS.key(ObjectKind.DATA, partition.entries().getFirst().id());
+        var bytes = partition.store.objects().get(manifest);
+        partition.store.delete(manifest);
+        partition.store.delete(data);
+        partition.append(5);
+        partition.runJobs();
+
+        partition.store.put(manifest, bytes);
+        for (int i = 0; i < 60 && !partition.allowsLocalRetention(); i++) {
+            partition.advance(1_000);
+        }
+
+        assertThat(partition.allowsLocalRetention()).isTrue();
+        assertThat(partition.store.objects()).containsKey(data);
     }
 
     @Test
@@ -233,7 +254,7 @@ class AdoptionTest {
         partition.runJobs();
         partition.store.setAvailable(false);
         partition.advance(LONG_MS);
-        assertThat(partition.allowsLocalRetention(true)).isFalse();
+        assertThat(partition.allowsLocalRetention()).isFalse();
     }
 
     @Test

@@ -19,6 +19,7 @@ import dev.weir.remote.store.StoreOperation;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 import java.util.ArrayList;
@@ -418,16 +419,16 @@ class RemoteLogWriterTest {
         partition.isTurnOver = true;
         partition.elect();
         partition.settle();
-        assertThat(partition.allowsLocalRetention(true)).isFalse();
+        assertThat(partition.allowsLocalRetention()).isFalse();
 
         partition.advance(5_000);
         assertThat(partition.writer.status().lost()).isPresent();
         assertThat(partition.store.objects()).hasSize(uploaded.size() - 3);
-        assertThat(partition.allowsLocalRetention(true)).isFalse();
+        assertThat(partition.allowsLocalRetention()).isFalse();
 
         partition.advance(15_000);
         assertThat(partition.store.objects()).containsExactlyInAnyOrderEntriesOf(uploaded);
-        assertThat(partition.allowsLocalRetention(false)).isTrue();
+        assertThat(partition.allowsLocalRetention()).isTrue();
         assertThat(partition.reservedBytes).isZero();
         partition.assertStoresExactly(0, 20);
     }
@@ -445,13 +446,13 @@ class RemoteLogWriterTest {
 
         partition.advance(MINUTE_MS);
 
-        assertThat(partition.allowsLocalRetention(true)).isFalse();
+        assertThat(partition.allowsLocalRetention()).isFalse();
         assertThat(partition.writer.status().cleanupFailure()).isPresent();
         assertThat(partition.writer.status().lost()).isPresent();
 
         partition.store.beforeRequest((_, _) -> {});
         partition.advance(MINUTE_MS);
-        assertThat(partition.allowsLocalRetention(false)).isTrue();
+        assertThat(partition.allowsLocalRetention()).isTrue();
         partition.assertStoresExactly(0, 5);
     }
 
@@ -461,7 +462,7 @@ class RemoteLogWriterTest {
         deleteDataObjects();
         partition.isLogUnavailable = true;
         partition.advance(MINUTE_MS);
-        assertThat(partition.allowsLocalRetention(true)).isFalse();
+        assertThat(partition.allowsLocalRetention()).isFalse();
 
         partition.isLogUnavailable = false;
         partition.advance(MINUTE_MS);
@@ -488,7 +489,7 @@ class RemoteLogWriterTest {
         partition.advance(25 * INTERVAL_MS);
 
         assertThat(partition.store.objects()).containsKeys(key, orphan);
-        assertThat(partition.allowsLocalRetention(false)).isTrue();
+        assertThat(partition.allowsLocalRetention()).isEqualTo(!obstacle.equals("missing page"));
     }
 
     @Test
@@ -504,7 +505,55 @@ class RemoteLogWriterTest {
         var lost = partition.writer.status().lost().orElseThrow();
         assertThat(lost.startOffset()).isZero();
         assertThat(lost.rangeCount()).isEqualTo(2);
-        assertThat(partition.allowsLocalRetention(false)).isTrue();
+        assertThat(partition.allowsLocalRetention()).isFalse();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"4, 0, false", "5, 0, true", "0, 5, true"})
+    void localRetentionWaitsWhileTheDiskHasPartOfAMissingObject(
+            long localStart, long deletedEnd, boolean isAllowed) {
+        partition.upload(10);
+        partition.store.delete(KEYS.key(ObjectKind.DATA, partition.entries().getFirst().id()));
+        partition.localStart = 2;
+        partition.advance(MINUTE_MS);
+        assertThat(partition.allowsLocalRetention()).isFalse();
+
+        partition.localStart = Math.max(2, localStart);
+        partition.deletedEnd = deletedEnd;
+        partition.advance(MINUTE_MS);
+
+        assertThat(partition.allowsLocalRetention()).isEqualTo(isAllowed);
+    }
+
+    @Test
+    void newLeaderKeepsLocalRecordsUntilItHasListedTheirObjects() {
+        partition.upload(5);
+        partition.elect();
+        partition.settle();
+        assertThat(partition.writer.status().isVerified()).isTrue();
+
+        partition.store.setAvailable(false);
+        partition.advance(25 * INTERVAL_MS);
+
+        assertThat(partition.allowsLocalRetention()).isFalse();
+    }
+
+    @Test
+    void localRetentionStopsBeforeASearchHasEnded() {
+        partition.upload(5);
+        deleteDataObjects();
+        var allowedDuringRepair = new ArrayList<Boolean>();
+        partition.store.beforeRequest(
+                (operation, _) -> {
+                    if (operation == StoreOperation.PUT) {
+                        allowedDuringRepair.add(partition.allowsLocalRetention());
+                    }
+                });
+
+        partition.advance(MINUTE_MS);
+
+        assertThat(allowedDuringRepair).containsExactly(false);
+        assertThat(partition.allowsLocalRetention()).isTrue();
     }
 
     private void deleteDataObjects() {

@@ -169,8 +169,8 @@ final class TieredPartition {
         writer = new RemoteLogWriter(KEYS, ++epoch, LIMITS, random, facts());
     }
 
-    boolean allowsLocalRetention(boolean canUseEarlierResult) {
-        return writer.allowsLocalRetention(canUseEarlierResult, nowMs);
+    boolean allowsLocalRetention() {
+        return writer.status().allowsLocalRetention();
     }
 
     RemoteLogFacts facts() {
@@ -296,6 +296,6 @@ final class TieredPartition {
                                 Optional.empty(),
                                 Optional.empty(),
                                 Optional.empty(),
-                                false));
+                                true));
     }
 }

@@ -5,7 +5,8 @@ import java.util.List;
 import java.util.Set;
 
 /// Defines the dynamic configuration keys of tiered storage. The topic keys are those of KIP-405
-/// and KIP-950, and the rate limits those of KIP-956. [ConfigKeys] includes them.
+/// and KIP-950, except for [#UNCLEAN_LOCAL_RETENTION], and the rate limits those of KIP-956.
+/// [ConfigKeys] includes them.
 public final class TieringConfigKeys {
 
     /// The value of a local retention limit that stands for the topic's total limit.
@@ -33,6 +34,15 @@ public final class TieringConfigKeys {
                     "remote.log.delete.on.disable",
                     "Must be `true` to turn `remote.storage.enable` off, which deletes the records"
                             + " that are only in the object store.");
+
+    /// Whether local retention may remove records that the store is not known to have.
+    public static final ConfigKey UNCLEAN_LOCAL_RETENTION =
+            topicFlag(
+                    "unclean.local.retention.enable",
+                    "Whether local retention continues although the leader could not check the"
+                        + " object store, or found objects missing. This frees disk space during an"
+                        + " outage, but loses the records whose objects were deleted. It has no"
+                        + " effect during a `REMOTE_LOG_CONFLICT`.");
 
     /// The time limit of the local tier.
     public static final ConfigKey LOCAL_RETENTION_MS = localRetention("ms");
@@ -107,6 +117,7 @@ public final class TieringConfigKeys {
                     DELETE_ON_DISABLE,
                     LOCAL_RETENTION_MS,
                     LOCAL_RETENTION_BYTES,
+                    UNCLEAN_LOCAL_RETENTION,
                     URL,
                     ENDPOINT,
                     REGION,
@@ -131,15 +142,17 @@ public final class TieringConfigKeys {
     }
 
     /// Returns whether a setting needs nodes that support tiered storage. Earlier versions accepted
-    /// the topic keys, which have no effect until tiering is enabled.
+    /// Kafka's topic keys, which have no effect until tiering is enabled.
     public static boolean requiresTiering(String name, String value) {
         return name.equals(ENABLE.name())
                 ? Boolean.parseBoolean(value)
-                : ALL.stream()
-                        .anyMatch(
-                                key ->
-                                        key.name().equals(name)
-                                                && !key.levels().contains(ConfigKey.Level.TOPIC));
+                : name.equals(UNCLEAN_LOCAL_RETENTION.name())
+                        || ALL.stream()
+                                .anyMatch(
+                                        key ->
+                                                key.name().equals(name)
+                                                        && !key.levels()
+                                                                .contains(ConfigKey.Level.TOPIC));
     }
 
     private static ConfigKey topicFlag(String name, String doc) {

@@ -4,11 +4,13 @@ package dev.weir.broker.service.remote.upload;
 import dev.weir.broker.service.remote.UploadLane;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.common.limits.ResourceOwner;
+import dev.weir.metadata.config.TopicTieringConfig;
 import dev.weir.metadata.controller.core.RemoteLogCommit;
 import dev.weir.remote.core.RemoteLogFacts;
+import dev.weir.remote.core.RemoteLogStatus;
+import dev.weir.remote.core.RemoteLogVerification;
 import dev.weir.remote.format.PartitionKeys;
 import dev.weir.remote.log.RemoteLogWriter;
-import dev.weir.remote.store.StoreOperation;
 import dev.weir.replica.Partition;
 import dev.weir.replica.TierStatus;
 
@@ -60,11 +62,9 @@ final class LedPartition {
     private final TopicIdPartition id;
     private final int leaderEpoch;
     private final HeartbeatPoller heartbeat;
-    private final VerifiedRemoteLogs verified;
     private final UploadDependencies node;
     private final CopyRateLimiter rate;
     private final JobSlot jobs;
-    private final long failedReadsAtElection;
     private final UploadProgress progress = new UploadProgress();
 
     private volatile @Nullable RemoteLogWriter writer;
@@ -83,15 +83,12 @@ final class LedPartition {
             UploadDependencies node,
             CopyRateLimiter rate,
             HeartbeatPoller heartbeat,
-            VerifiedRemoteLogs verified,
             Runnable onJobEnded) {
         this.id = id;
         this.leaderEpoch = leaderEpoch;
         this.heartbeat = heartbeat;
-        this.verified = verified;
         this.node = node;
         this.rate = rate;
-        failedReadsAtElection = failedReads();
         jobs = new JobSlot(lane -> node.storage().uploadExecutor(owner, lane), onJobEnded);
     }
 
@@ -114,20 +111,19 @@ final class LedPartition {
         return isStartOffsetKnown;
     }
 
-    /// See [RemoteLogWriter#allowsLocalRetention]. Thread-safe.
+    /// Returns whether the replica may remove uploaded records from its disk. That needs
+    /// [RemoteLogStatus#allowsLocalRetention], or the operator's consent and no known conflict.
+    /// Thread-safe.
     boolean allowsLocalRetention() {
         var current = writer;
-        return current != null
-                && current.allowsLocalRetention(
-                        failedReads() > failedReadsAtElection
-                                && verified.contains(node.metadata().image(), id),
-                        node.clock().monotonicMs());
-    }
-
-    /// Counts the whole node's, because a store that hangs keeps most verifications in the queue.
-    private long failedReads() {
-        var store = node.storage().store();
-        return store.failures(StoreOperation.GET) + store.failures(StoreOperation.LIST);
+        if (current == null) {
+            return false;
+        }
+        var status = current.status();
+        return status.allowsLocalRetention()
+                || (status.verification() != RemoteLogVerification.CONFLICT
+                        && TopicTieringConfig.allowsUncleanLocalRetention(
+                                node.metadata().image().configs(), id.topicId()));
     }
 
     /// Starts the job that is due, if none is running. A failure affects only this partition.
@@ -208,7 +204,6 @@ final class LedPartition {
                         .filter(_ -> seen.isCurrent())
                         .map(next -> new RemoteLogCommit(id, leaderEpoch, version, next));
         var status = current.status();
-        verified.onStatus(id, version, status);
         boolean isWaiting =
                 !status.isVerified() || (current.isUploadDue(facts) && !isHeld(current, seen));
         var stall =
@@ -227,9 +222,10 @@ final class LedPartition {
             // turns.
             nextMs = Math.min(nextMs, (Math.floorDiv(nowMs, POLL_MS) + 1) * POLL_MS);
         }
+        boolean isSuspended = !facts.remote().isEmpty() && !allowsLocalRetention();
         var name = facts.settings().topic().name() + "-" + id.partition();
         return new Check(
-                PartitionReport.of(name, status, stall, nowMs),
+                PartitionReport.of(name, status, stall, isSuspended, nowMs),
                 new TierSizes(
                         seen.replica().openLogBytes(),
                         facts.remote().sizeBytes(),

@@ -13,21 +13,25 @@ import java.util.Optional;
 /// @param stuck why uploads make no progress
 /// @param conflict why the leader may not change the remote log
 /// @param cleanupError why objects cannot be deleted or repaired
-/// @param isRepairing whether local retention waits for the upload of missing objects
+/// @param isLocalRetentionSuspended whether uploaded records stay on the disks
 record PartitionReport(
         String name,
         Optional<String> stuck,
         Optional<String> conflict,
         Optional<String> cleanupError,
         Optional<LostOffsets> lost,
-        boolean isRepairing) {
+        boolean isLocalRetentionSuspended) {
 
     /// Stores fail single requests routinely, and a deposed leader briefly sees a conflict.
     private static final long MIN_FAILURE_MS = 5_000;
 
     /// @param stall the result of [UploadProgress#update]
     static PartitionReport of(
-            String name, RemoteLogStatus status, Optional<String> stall, long nowMs) {
+            String name,
+            RemoteLogStatus status,
+            Optional<String> stall,
+            boolean isLocalRetentionSuspended,
+            long nowMs) {
         var error = lasting(status.updateFailure(), nowMs);
         return new PartitionReport(
                 name,
@@ -35,7 +39,7 @@ record PartitionReport(
                 status.conflict().filter(_ -> error.isPresent()),
                 lasting(status.cleanupFailure(), nowMs),
                 status.lost(),
-                status.isRepairing());
+                isLocalRetentionSuspended);
     }
 
     /// Returns the reason of a failure that has lasted long enough to be reported.

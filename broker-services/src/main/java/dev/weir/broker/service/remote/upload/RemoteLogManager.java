@@ -61,7 +61,6 @@ final class RemoteLogManager implements ImageListener {
     private final TombstonePurger purger;
     private final HeartbeatPoller heartbeat;
     private final DiskFillEstimator disks;
-    private final VerifiedRemoteLogs verified;
 
     private final Set<TopicIdPartition> changed = ConcurrentHashMap.newKeySet();
     private final AtomicBoolean needsScan = new AtomicBoolean(true);
@@ -85,7 +84,6 @@ final class RemoteLogManager implements ImageListener {
         commits = new CommitSender(node.nodeId(), node.metadata().gateway());
         heartbeat = new HeartbeatPoller(node);
         purger = new TombstonePurger(node, heartbeat);
-        verified = new VerifiedRemoteLogs(node.nodeId(), node.incarnation());
         var threads = new NamedThreadFactory("remote-disk-space");
         disks =
                 new DiskFillEstimator(
@@ -101,7 +99,6 @@ final class RemoteLogManager implements ImageListener {
 
     @Override
     public void onDelta(ClusterImage image, ImageDelta delta) {
-        verified.onBatch(image, delta.records());
         if (!delta.changedConfigs().isEmpty()
                 || !delta.deletedTopics().isEmpty()
                 || delta.records().stream().anyMatch(RemoteLogTombstoneRemoved.class::isInstance)
@@ -249,7 +246,6 @@ final class RemoteLogManager implements ImageListener {
     private void scan() {
         var configs = node.configs();
         rate.setRate(configs.forBroker(TieringConfigKeys.COPY_BYTES_PER_SECOND).number());
-        verified.retainReplicas(configs.image());
         changed.addAll(entries.keySet());
         hasTieredTopics = false;
         for (var topic : configs.image().topics().all()) {
@@ -294,7 +290,6 @@ final class RemoteLogManager implements ImageListener {
                                     node,
                                     rate,
                                     heartbeat,
-                                    verified,
                                     () -> onChanged(id)),
                             TierSizes.ZERO,
                             Long.MIN_VALUE));

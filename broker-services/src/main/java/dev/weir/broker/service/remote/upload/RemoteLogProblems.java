@@ -41,7 +41,7 @@ final class RemoteLogProblems {
                                                 "the object store contradicts the metadata of "
                                                         + text
                                                         + backlog,
-                                                "Uploads, deletions of objects and local retention"
+                                                "Uploads and deletions of objects"
                                                         + " have stopped. If this cluster runs from"
                                                         + " copied disks, stop it. Otherwise follow"
                                                         + " WeirRemoteLogConflict in"
@@ -57,17 +57,11 @@ final class RemoteLogProblems {
                                                 "Check the object store, the node's credentials and"
                                                     + " remote.log.manager.copy.max.bytes.per.second."
                                                     + " Records stay on the disks until uploads"
-                                                    + " resume, which needs no restart."));
+                                                    + " resume, which needs no restart. To gain"
+                                                    + " time, see WeirRemoteUploadStuck in"
+                                                    + " docs/guides/runbook.md."));
         var lost =
-                describe(
-                                reports,
-                                each ->
-                                        each.lost()
-                                                .map(
-                                                        offsets ->
-                                                                describe(
-                                                                        offsets,
-                                                                        each.isRepairing())))
+                describe(reports, each -> each.lost().map(RemoteLogProblems::describe))
                         .map(
                                 text ->
                                         new NodeProblem(
@@ -77,7 +71,9 @@ final class RemoteLogProblems {
                                                 "Put missing objects back, and check the bucket's"
                                                     + " lifecycle rules. Otherwise move consumers"
                                                     + " past these offsets. The finding ends when"
-                                                    + " the offsets expire or are deleted."));
+                                                    + " the offsets expire or are deleted. See"
+                                                    + " WeirRemoteRecordsLost in"
+                                                    + " docs/guides/runbook.md."));
         var cleanup =
                 describe(reports, PartitionReport::cleanupError)
                         .or(() -> purgeError)
@@ -115,21 +111,25 @@ final class RemoteLogProblems {
         var others = affected.size() > 1 ? " (and " + (affected.size() - 1) + " more)" : "";
         return affected.stream()
                 .min(Comparator.comparing(PartitionReport::name))
-                .map(first -> first.name() + others + ": " + reason.apply(first).orElseThrow());
+                .map(
+                        first ->
+                                first.name()
+                                        + others
+                                        + ": "
+                                        + reason.apply(first).orElseThrow()
+                                        + (first.isLocalRetentionSuspended()
+                                                ? "; its local retention is suspended"
+                                                : ""));
     }
 
-    private static String describe(LostOffsets lost, boolean isRepairing) {
-        return "offsets %d to %d cannot be read because %s%s%s"
+    private static String describe(LostOffsets lost) {
+        return "offsets %d to %d cannot be read because %s%s"
                 .formatted(
                         lost.startOffset(),
                         lost.endOffset() - 1,
                         lost.reason(),
                         lost.rangeCount() > 1
                                 ? " (the first of " + lost.rangeCount() + " ranges)"
-                                : "",
-                        isRepairing
-                                ? "; local retention waits until the leader has uploaded the"
-                                        + " objects that its disk still has"
                                 : "");
     }
 }

@@ -12,18 +12,15 @@ import dev.weir.replica.storage.PartitionRegistry;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
-import java.util.UUID;
 
 /// The components of a node that its uploads use. All are thread-safe.
 ///
-/// @param incarnation the id with which this process registers
 /// @param fileConfigs the values of dynamic keys in the node's configuration file
 /// @param memory limits the off-heap copies of the batches that are being uploaded
 /// @param heap counts the manifests, pages and listings of running jobs. The number of threads
 ///   bounds them, so other users of the heap wait instead of the jobs.
 public record UploadDependencies(
         int nodeId,
-        UUID incarnation,
         Map<String, String> fileConfigs,
         MetadataSource metadata,
         PartitionRegistry partitions,

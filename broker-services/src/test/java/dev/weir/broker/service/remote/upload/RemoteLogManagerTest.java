@@ -177,7 +177,7 @@ class RemoteLogManagerTest {
         var disks = List.of(Path.of("."));
         var node =
                 new UploadDependencies(
-                        1, ID, Map.of(), metadata, replicas, disks, storage, memory, memory, clock);
+                        1, Map.of(), metadata, replicas, disks, storage, memory, memory, clock);
         manager =
                 new RemoteLogManager(
                         node,

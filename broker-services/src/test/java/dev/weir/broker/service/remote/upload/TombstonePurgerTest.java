@@ -194,7 +194,6 @@ class TombstonePurgerTest {
         var memory = new MemoryBudget(1 << 20);
         return new UploadDependencies(
                 1,
-                new UUID(0, 0),
                 Map.of(),
                 metadata,
                 new EmptyPartitionRegistry(),
