@@ -387,8 +387,7 @@ public final class ServiceWiring implements AutoCloseable {
                         () -> configs.resolver(dependencies.metadata().image()),
                         budgets.remoteReads(),
                         timers,
-                        remoteLogs::isStartOffsetKnown,
-                        remoteLogs::allowsLocalRetention);
+                        remoteLogs);
         node.problems().addSource(reads::problem);
         metrics.gauge(
                 NodeMetric.REMOTE_CACHE_BYTES,

@@ -28,6 +28,6 @@ final class SimRemoteReader implements RemoteReader {
     public boolean allowsLocalRetention(TopicIdPartition partition, int leaderEpoch) {
         return writer != null
                 && writerEpoch == leaderEpoch
-                && writer.status().allowsLocalRetention();
+                && writer.status().areLocalRecordsStored();
     }
 }

@@ -4,6 +4,7 @@ package dev.weir.it.tiered;
 import static dev.weir.testkit.Await.await;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
@@ -204,18 +205,44 @@ class UploadFaultsTest {
             // The failed upload makes the leader search for missing objects.
             tiered.produce(TOPIC, List.of("b"));
             assertThat(awaitProblem(tiered, HealthCode.REMOTE_RECORDS_LOST))
-                    .contains("offsets 0 to 0", "its local retention is suspended");
+                    .contains("offsets 0 to 0", "local retention is suspended for orders-0");
 
             proxy.setRule(_ -> Action.DENY);
             tiered.cluster.stop(oldLeader);
             configureTopic(tiered, "local.retention.ms", "1");
             assertThat(awaitProblem(tiered, HealthCode.REMOTE_UPLOAD_STUCK))
-                    .contains("its local retention is suspended");
+                    .contains("local retention is suspended for orders-0");
             assertThat(tiered.offset(TOPIC, 0, OffsetSpec.earliestLocal())).isZero();
 
             proxy.heal();
             tiered.awaitOnlyRemote(TOPIC, 0, 2);
             assertThat(tiered.readKafka(TOPIC, 2)).containsExactly("a", "b");
+        }
+    }
+
+    @Test
+    void failedReadMakesTheLeaderRepairTheObjectsOfItsLocalRecords() throws Exception {
+        try (var tiered = TieredCluster.onDirectory(directory, 1)) {
+            tiered.createTopic(TOPIC, 1);
+            upload(tiered, "a");
+            configureTopic(tiered, "local.retention.ms", "3600000");
+            tiered.produce(TOPIC, List.of("b"));
+            var store = new StoreLocation.Directory(directory.resolve("bucket")).open();
+            await("two data objects and one manifest")
+                    .until(
+                            () ->
+                                    keys(store, "").size() == 3
+                                            && tiered.offset(TOPIC, 0, OffsetSpec.latestTiered())
+                                                    == 1);
+            var objects = keys(store, "/data/");
+            objects.forEach(store::delete);
+
+            assertThatThrownBy(() -> tiered.readGrpc(TOPIC, 1)).hasMessageContaining("missing");
+
+            // The next scheduled search is about 40 s after the first.
+            await("the repair")
+                    .atMost(Duration.ofSeconds(20))
+                    .until(() -> keys(store, "/data/").contains(objects.getLast()));
         }
     }
 
@@ -235,12 +262,17 @@ class UploadFaultsTest {
             tiered.cluster
                     .member(1)
                     .restart(() -> keys(store, "/manifest/").forEach(store::delete));
-            assertThat(awaitProblem(tiered, HealthCode.REMOTE_LOG_CONFLICT))
-                    .contains("its local retention is suspended");
+            configureTopic(tiered, "local.retention.ms", "1");
+            awaitProblem(tiered, HealthCode.REMOTE_LOG_CONFLICT);
+            await("the records stay beyond the delay of the setting")
+                    .during(Duration.ofSeconds(30))
+                    .atMost(Duration.ofMinutes(2))
+                    .until(() -> tiered.offset(TOPIC, 0, OffsetSpec.earliestLocal()) == 0);
 
             tiered.cluster.member(1).restart(() -> proxy.setRule(_ -> Action.DENY));
-            configureTopic(tiered, "local.retention.ms", "1");
-            tiered.awaitOnlyRemote(TOPIC, 0, 1);
+            await("the records have left the disk")
+                    .atMost(Duration.ofMinutes(2))
+                    .until(() -> tiered.offset(TOPIC, 0, OffsetSpec.earliestLocal()) == 1);
         }
     }
 

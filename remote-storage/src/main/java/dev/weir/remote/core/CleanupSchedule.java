@@ -43,7 +43,11 @@ final class CleanupSchedule {
     }
 
     void collectSoon(long nowMs) {
-        collectionMs = Math.min(collectionMs, nowMs + minIntervalMs);
+        collectBy(nowMs + minIntervalMs);
+    }
+
+    void collectBy(long deadlineMs) {
+        collectionMs = Math.min(collectionMs, deadlineMs);
     }
 
     void onDropped(List<ObjectName> names, long nowMs) {

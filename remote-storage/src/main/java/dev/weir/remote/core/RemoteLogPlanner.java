@@ -30,6 +30,9 @@ public final class RemoteLogPlanner {
     /// Bounds the effect of a jump of the wall clock.
     private static final long MAX_CHECK_INTERVAL_MS = 10 * 60_000;
 
+    /// The shortest time between two searches that failed reads ask for.
+    private static final long READ_SEARCH_INTERVAL_MS = 10 * 60_000;
+
     /// The difference between the committed manifest and the next one.
     ///
     /// @param id the next manifest
@@ -64,7 +67,8 @@ public final class RemoteLogPlanner {
     private RemoteLogVerification verification = RemoteLogVerification.PENDING;
     private boolean hasLeftovers;
     private OptionalLong searchedMs;
-    private boolean lacksLocalRecords;
+    private long nextReadSearchMs = Long.MIN_VALUE;
+    private boolean hasOnlyCopy;
     private boolean wasCleanupLast;
     private @Nullable Head head;
     private @Nullable Change change;
@@ -90,7 +94,10 @@ public final class RemoteLogPlanner {
             onNewVersion(facts);
         }
         long nowMs = facts.nowMs();
-        if (searchedMs.isEmpty() || facts.settings().tombstoneVersion() < tombstoneVersion) {
+        if (searchedMs.isEmpty()) {
+            cleanup.collectBy(nowMs + limits.delayMs());
+        }
+        if (facts.settings().tombstoneVersion() < tombstoneVersion) {
             cleanup.collectSoon(nowMs);
         }
         tombstoneVersion = facts.settings().tombstoneVersion();
@@ -98,6 +105,14 @@ public final class RemoteLogPlanner {
             return Optional.empty();
         }
         boolean mayUpdate = retryMs(updateFailure) <= nowMs;
+        // A manifest that cannot be written must not hold up the search for missing objects.
+        if (isVerified()
+                && change != null
+                && isSearchDue(nowMs)
+                && !wasCleanupLast
+                && Math.max(retryMs(cleanupFailure), cleanup.collectionMs()) <= nowMs) {
+            return Optional.of(RemoteLogJob.COLLECT);
+        }
         if (!isVerified() || change != null) {
             return mayUpdate
                     ? Optional.of(isVerified() ? RemoteLogJob.UPDATE : RemoteLogJob.VERIFY)
@@ -245,19 +260,20 @@ public final class RemoteLogPlanner {
         hasLeftovers = false;
     }
 
-    /// Returns whether the leader may remove uploaded records from its disk.
+    /// Returns whether the store is known to have the uploaded records of the local log, which
+    /// local retention requires.
     ///
     /// The disk has the only copy of a record whose object was deleted, by mistake or in a history
     /// that a rollback has lost. The leader must therefore have found the objects of its local
     /// records itself. An earlier leader's result does not count, because that leader may have
     /// found a missing object later (ADR 0066).
-    private boolean allowsLocalRetention() {
-        return isVerified() && searchedMs.isPresent() && !lacksLocalRecords;
+    private boolean areLocalRecordsStored() {
+        return isVerified() && searchedMs.isPresent() && !hasOnlyCopy;
     }
 
     /// Returns whether a collection must look for missing objects even if it may delete nothing.
     public boolean isSearchDue(long nowMs) {
-        return lacksLocalRecords
+        return hasOnlyCopy
                 || searchedMs.isEmpty()
                 || nowMs - searchedMs.getAsLong() >= CleanupSchedule.MAX_INTERVAL_MS;
     }
@@ -289,7 +305,7 @@ public final class RemoteLogPlanner {
                 Optional.ofNullable(updateFailure),
                 Optional.ofNullable(cleanupFailure),
                 lost,
-                allowsLocalRetention());
+                areLocalRecordsStored());
     }
 
     /// Records the result of comparing the store with the committed state.
@@ -301,7 +317,7 @@ public final class RemoteLogPlanner {
                     case Verdict.Adopt _ -> RemoteLogVerification.PENDING;
                 };
         conflict = verdict instanceof Verdict.Conflict found ? found : null;
-        if (conflict != null) {
+        if (!isVerified()) {
             searchedMs = OptionalLong.empty();
         }
         if (verdict instanceof Verdict.Adopt(var manifest)) {
@@ -356,18 +372,28 @@ public final class RemoteLogPlanner {
         proposal = new Proposal(RemoteLogState.empty(version + 1), null, Optional.empty(), false);
     }
 
+    /// Records that a reader has found an object missing or corrupt. Objects of local records may
+    /// be missing too, so the leader searches again unless it knows of the damage.
+    public void onObjectUnreadable(long nowMs) {
+        // A search does not find corrupt objects, and their readers keep retrying.
+        if (lost.filter(LostOffsets::isRecoverable).isEmpty() && nowMs >= nextReadSearchMs) {
+            nextReadSearchMs = nowMs + READ_SEARCH_INTERVAL_MS;
+            searchedMs = OptionalLong.empty();
+        }
+    }
+
     /// Records that a running search has not found the object of some local records.
-    public void onLocalRecordsMissing() {
-        lacksLocalRecords = true;
+    public void onOnlyCopyFound() {
+        hasOnlyCopy = true;
     }
 
     /// Records a complete search for missing objects, which is part of a collection.
     ///
-    /// @param hasLocalCopies whether the local log has some of the unreadable records
-    public void onSearched(Optional<LostOffsets> unreadable, boolean hasLocalCopies, long nowMs) {
+    /// @param foundOnlyCopy whether the local log has some of the unreadable records
+    public void onSearched(Optional<LostOffsets> unreadable, boolean foundOnlyCopy, long nowMs) {
         searchedMs = OptionalLong.of(nowMs);
         lost = unreadable;
-        lacksLocalRecords = hasLocalCopies;
+        hasOnlyCopy = foundOnlyCopy;
         if (isHeadAPage()) {
             head = null;
         }
@@ -376,13 +402,15 @@ public final class RemoteLogPlanner {
     /// Records a complete collection without a failure, after [#onSearched].
     ///
     /// @param foundLeftovers whether there are objects for the next version
-    /// @param hasDeferredRepairs whether the next collection can upload more missing objects
+    /// @param hasDeferredWork whether the next collection can repair or delete more objects
     public void onCollected(
-            int objectCount, boolean foundLeftovers, boolean hasDeferredRepairs, long nowMs) {
+            int objectCount, boolean foundLeftovers, boolean hasDeferredWork, long nowMs) {
         hasLeftovers = foundLeftovers;
         cleanup.onCollected(
-                objectCount, lost.filter(LostOffsets::isRecoverable).isPresent(), nowMs);
-        if (hasDeferredRepairs) {
+                objectCount,
+                hasOnlyCopy || lost.filter(LostOffsets::isRecoverable).isPresent(),
+                nowMs);
+        if (hasDeferredWork) {
             cleanup.collectSoon(nowMs);
         }
     }

@@ -39,15 +39,16 @@ final class OrphanCollection {
     /// The combined result of the passes so far.
     ///
     /// @param listedObjects about how many objects they have listed
-    /// @param hasLocalCopies whether the local log has some of the lost offsets
+    /// @param hasDeferredWork whether repairs or deletions were left to the next collection
+    /// @param hasOnlyCopy whether the local log has some of the lost offsets
     /// @param lost includes the objects whose repair is deferred
     /// @param failure the first deletion or repair that has failed
     record Progress(
             int nextSlot,
             int listedObjects,
             boolean hasLeftovers,
-            boolean hasDeferredRepairs,
-            boolean hasLocalCopies,
+            boolean hasDeferredWork,
+            boolean hasOnlyCopy,
             Optional<LostOffsets> lost,
             Optional<RuntimeException> failure) {
 
@@ -64,8 +65,8 @@ final class OrphanCollection {
                     nextSlot,
                     listedObjects,
                     hasLeftovers,
-                    hasDeferredRepairs,
-                    hasLocalCopies,
+                    hasDeferredWork,
+                    hasOnlyCopy,
                     lost,
                     failure.or(() -> Optional.of(cause)));
         }
@@ -83,8 +84,8 @@ final class OrphanCollection {
     private Optional<RuntimeException> failure;
     private boolean mayDelete;
     private boolean hasLeftovers;
-    private boolean hasDeferredRepairs;
-    private boolean hasLocalCopies;
+    private boolean hasDeferredWork;
+    private boolean hasOnlyCopy;
     private int objectCount;
     private int deletions;
 
@@ -110,9 +111,10 @@ final class OrphanCollection {
 
     /// Another pass must follow unless the result is complete.
     ///
-    /// @param onLocalRecordsMissing called as soon as an object is missing whose records the local
-    ///   log has, because the pass may take long or fail
-    Progress run(Runnable onLocalRecordsMissing) {
+    /// @param isSearchDue whether the pass must continue after its last deletion
+    /// @param onOnlyCopyFound called as soon as an object is missing whose records the local log
+    ///   has, because the pass may take long or fail
+    Progress run(boolean isSearchDue, Runnable onOnlyCopyFound) {
         var references = LongStream.builder();
         if (!facts.remote().isEmpty()) {
             references.add(
@@ -126,18 +128,18 @@ final class OrphanCollection {
                             }
                             return true;
                         },
-                        onLocalRecordsMissing);
+                        onOnlyCopyFound);
         var rule = new GarbageRule(facts, references.build());
         objects.chargeHeap(2L * Long.BYTES * rule.referenceCount());
         objectCount = rule.referenceCount() * passes;
         mayDelete = arePagesIntact && failure.isEmpty();
+        Predicate<ObjectName> visitor = name -> visit(rule, name) || isSearchDue;
         // Manifests go first, so that no adoption or restore finds one whose objects are gone.
-        if (!objects.listWhile(ObjectKind.MANIFEST, name -> visit(rule, name))
-                || !objects.listWhile(name -> visit(rule, name))) {
+        if (!objects.listWhile(ObjectKind.MANIFEST, visitor) || !objects.listWhile(visitor)) {
             return earlier;
         }
         if (!rule.areAllListed()) {
-            scan(name -> !isInPass(name) || rule.isListed(name), onLocalRecordsMissing);
+            scan(name -> !isInPass(name) || rule.isListed(name), onOnlyCopyFound);
         }
         return progress(endSlot);
     }
@@ -147,8 +149,8 @@ final class OrphanCollection {
                 nextSlot,
                 Math.clamp((long) earlier.listedObjects() + objectCount, 0, Integer.MAX_VALUE),
                 hasLeftovers,
-                hasDeferredRepairs || earlier.hasDeferredRepairs(),
-                hasLocalCopies,
+                hasDeferredWork || earlier.hasDeferredWork(),
+                hasOnlyCopy,
                 lost,
                 failure.or(repair::failure));
     }
@@ -159,6 +161,7 @@ final class OrphanCollection {
         return name.kind() == ObjectKind.MANIFEST || (slot >= earlier.nextSlot() && slot < endSlot);
     }
 
+    /// Returns whether the pass has deletions left.
     private boolean visit(GarbageRule rule, ObjectName name) {
         hasLeftovers |= mayDelete && name.id().version() == facts.remote().version() + 1;
         if (isInPass(name) && rule.onListed(name) && mayDelete) {
@@ -170,15 +173,20 @@ final class OrphanCollection {
                 mayDelete = false;
             }
         }
-        return deletions < MIN_DELETIONS + objectCount / 100;
+        if (deletions < MIN_DELETIONS + objectCount / 100) {
+            return true;
+        }
+        mayDelete = false;
+        hasDeferredWork = true;
+        return false;
     }
 
     /// Passes each referenced page and data object to `exists`, and determines the lost offsets.
     ///
     /// @return whether all pages are readable
-    private boolean scan(Predicate<ObjectName> exists, Runnable onLocalRecordsMissing) {
+    private boolean scan(Predicate<ObjectName> exists, Runnable onOnlyCopyFound) {
         lost = earlier.lost();
-        hasLocalCopies = earlier.hasLocalCopies();
+        hasOnlyCopy = earlier.hasOnlyCopy();
         boolean arePagesIntact = true;
         for (var range : ranges) {
             var entries = objects.entries(range);
@@ -186,7 +194,8 @@ final class OrphanCollection {
                     && (entries.isEmpty() || !exists.test(page.object()))) {
                 arePagesIntact = false;
                 if (isLocal(page)) {
-                    onLocalRecordsMissing.run();
+                    hasOnlyCopy = true;
+                    onOnlyCopyFound.run();
                 }
                 if (isInPass(page.object())) {
                     addLost(page, objects.key(page.object()) + " is missing or corrupt", true);
@@ -198,7 +207,7 @@ final class OrphanCollection {
                     addLost(entry, "no replica had an intact copy to upload", false);
                 } else if (name.isPresent() && !exists.test(name.get())) {
                     if (isLocal(entry)) {
-                        onLocalRecordsMissing.run();
+                        onOnlyCopyFound.run();
                     }
                     onMissing(entry, name.get());
                 }
@@ -209,8 +218,9 @@ final class OrphanCollection {
 
     private void onMissing(DataEntry entry, ObjectName name) {
         var outcome = repair.repair(entry, 1 + objectCount / OBJECTS_PER_REPAIR);
-        hasDeferredRepairs |= outcome == ObjectRepair.Outcome.DEFERRED;
+        hasDeferredWork |= outcome == ObjectRepair.Outcome.DEFERRED;
         if (outcome != ObjectRepair.Outcome.REPAIRED) {
+            hasOnlyCopy |= isLocal(entry);
             addLost(entry, objects.key(name) + " is missing", true);
         }
     }
@@ -221,7 +231,6 @@ final class OrphanCollection {
     }
 
     private void addLost(ManifestRange range, String reason, boolean isRecoverable) {
-        hasLocalCopies |= isRecoverable && isLocal(range);
         var next =
                 new LostOffsets(range.startOffset(), range.endOffset(), reason, 1, isRecoverable);
         lost = Optional.of(lost.map(found -> found.plus(next)).orElse(next));

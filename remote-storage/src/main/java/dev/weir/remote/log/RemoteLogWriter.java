@@ -98,6 +98,11 @@ public final class RemoteLogWriter {
         return planner.isUploadDue(facts);
     }
 
+    /// See [RemoteLogPlanner#onObjectUnreadable].
+    public synchronized void onObjectUnreadable(long nowMs) {
+        planner.onObjectUnreadable(nowMs);
+    }
+
     public synchronized RemoteLogStatus status() {
         return planner.status();
     }
@@ -131,9 +136,12 @@ public final class RemoteLogWriter {
             if (conflict.isPresent()) {
                 report(state -> state.onVerdict(conflict.get()));
             } else {
-                var marker = job.isCleanup() ? conflictMarker.get() : Optional.<String>empty();
-                if (marker.isPresent()) {
-                    var failure = new JobException(marker.get());
+                var obstacle =
+                        job.isCleanup()
+                                ? conflictMarker.get().or(this::findUnwrittenManifest)
+                                : Optional.<String>empty();
+                if (obstacle.isPresent()) {
+                    var failure = new JobException(obstacle.get());
                     if (job != RemoteLogJob.COLLECT
                             || !query(state -> state.isSearchDue(facts.nowMs()))) {
                         throw failure;
@@ -163,6 +171,11 @@ public final class RemoteLogWriter {
             }
         }
         return error;
+    }
+
+    private Optional<String> findUnwrittenManifest() {
+        return query(RemoteLogPlanner::change)
+                .map(change -> "deletions wait until manifest " + change.id() + " is written");
     }
 
     private synchronized void onFailure(RuntimeException failure, RemoteLogFacts facts) {
@@ -209,13 +222,15 @@ public final class RemoteLogWriter {
             var repair = new ObjectRepair(facts, objects, log, limits.chunkBytes());
             var progress =
                     new OrphanCollection(facts, objects, repair, committed, limits, collected)
-                            .run(() -> report(RemoteLogPlanner::onLocalRecordsMissing));
+                            .run(
+                                    query(state -> state.isSearchDue(facts.nowMs())),
+                                    () -> report(RemoteLogPlanner::onOnlyCopyFound));
             collected = progress.isComplete() ? OrphanCollection.Progress.NONE : progress;
             if (progress.isComplete()) {
                 report(
                         state ->
                                 state.onSearched(
-                                        progress.lost(), progress.hasLocalCopies(), facts.nowMs()));
+                                        progress.lost(), progress.hasOnlyCopy(), facts.nowMs()));
             }
             if (progress.failure().isPresent()) {
                 throw progress.failure().get();
@@ -226,7 +241,7 @@ public final class RemoteLogWriter {
                                 state.onCollected(
                                         progress.listedObjects(),
                                         progress.hasLeftovers(),
-                                        progress.hasDeferredRepairs(),
+                                        progress.hasDeferredWork(),
                                         facts.nowMs()));
             }
         }

@@ -539,6 +539,60 @@ class RemoteLogWriterTest {
     }
 
     @Test
+    void failedReadSuspendsLocalRetentionUntilTheNextSearch() {
+        partition.upload(10);
+        partition.advance(25 * INTERVAL_MS);
+        deleteDataObjects();
+
+        partition.writer.onObjectUnreadable(partition.nowMs);
+        assertThat(partition.allowsLocalRetention()).isFalse();
+        partition.advance(5_000);
+        partition.assertStoresExactly(0, 10);
+
+        partition.writer.onObjectUnreadable(partition.nowMs);
+        assertThat(partition.allowsLocalRetention()).as("after a repeated failure").isTrue();
+    }
+
+    @Test
+    void firstSearchDoesNotWaitForTheDeletionOfGarbage() {
+        partition.upload(5);
+        for (int i = 0; i < 500; i++) {
+            partition.store.put(KEYS.key(ObjectKind.DATA, new ObjectId(1, 0, i)), new byte[1]);
+        }
+        partition.elect();
+
+        partition.advance(5_000);
+        assertThat(partition.allowsLocalRetention()).isTrue();
+        assertThat(partition.store.objects()).hasSize(402);
+
+        partition.advance(MINUTE_MS);
+        partition.assertStoresExactly(0, 5);
+    }
+
+    @Test
+    void firstSearchDoesNotWaitForAManifestThatCannotBeWritten() {
+        partition.upload(10);
+        var orphan = KEYS.key(ObjectKind.DATA, new ObjectId(1, 0, 0));
+        partition.store.put(orphan, new byte[1]);
+        partition.store.beforeRequest(
+                (operation, key) -> {
+                    if (operation == StoreOperation.PUT) {
+                        throw new ObjectStoreException.Unavailable(operation, key, "injected");
+                    }
+                });
+        partition.deletedEnd = 5;
+        partition.elect();
+
+        partition.advance(MINUTE_MS);
+        assertThat(partition.allowsLocalRetention()).isTrue();
+        assertThat(partition.store.objects()).containsKey(orphan);
+
+        partition.store.beforeRequest((_, _) -> {});
+        partition.advance(MINUTE_MS);
+        partition.assertStoresExactly(5, 10);
+    }
+
+    @Test
     void localRetentionStopsBeforeASearchHasEnded() {
         partition.upload(5);
         deleteDataObjects();

@@ -170,7 +170,7 @@ final class TieredPartition {
     }
 
     boolean allowsLocalRetention() {
-        return writer.status().allowsLocalRetention();
+        return writer.status().areLocalRecordsStored();
     }
 
     RemoteLogFacts facts() {

@@ -39,10 +39,10 @@ public final class TieringConfigKeys {
     public static final ConfigKey UNCLEAN_LOCAL_RETENTION =
             topicFlag(
                     "unclean.local.retention.enable",
-                    "Whether local retention continues although the leader could not check the"
-                        + " object store, or found objects missing. This frees disk space during an"
-                        + " outage, but loses the records whose objects were deleted. It has no"
-                        + " effect during a `REMOTE_LOG_CONFLICT`.");
+                    "Whether local retention continues after 30 s if the leader cannot check the"
+                        + " object store, or has found objects missing. This frees disk space"
+                        + " during an outage, but loses the records whose objects were deleted. It"
+                        + " has no effect while the leader reports a `REMOTE_LOG_CONFLICT`.");
 
     /// The time limit of the local tier.
     public static final ConfigKey LOCAL_RETENTION_MS = localRetention("ms");

@@ -21,4 +21,7 @@ interface RemoteReadEnvironment {
 
     /// Returns the current value of `remote.log.manager.fetch.max.bytes.per.second`.
     long maxBytesPerSecond();
+
+    /// Called for each read of an object that is missing or corrupt. Must not block.
+    default void onObjectUnreadable(TopicIdPartition partition) {}
 }

@@ -5,6 +5,7 @@ import dev.weir.broker.foundation.error.MessageSanitizer;
 import dev.weir.broker.foundation.problem.core.HealthCode;
 import dev.weir.broker.foundation.problem.core.NodeProblem;
 import dev.weir.broker.foundation.problem.core.Severity;
+import dev.weir.broker.service.remote.RemoteLogLeaders;
 import dev.weir.broker.service.remote.RemoteStorage;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.common.config.TieringConfigKeys;
@@ -34,15 +35,8 @@ public final class RemoteReadService implements RemoteReader, AutoCloseable {
     private final Supplier<ConfigResolver> configs;
     private final RemoteReadBudgets budgets;
     private final Scheduler timers;
-    private final LeaderCondition isStartOffsetKnown;
-    private final LeaderCondition allowsLocalRetention;
+    private final RemoteLogLeaders leaders;
     private volatile @Nullable RemoteLogReader reader;
-
-    /// A condition that the node's upload service evaluates for a leader epoch.
-    @FunctionalInterface
-    public interface LeaderCondition {
-        boolean test(TopicIdPartition partition, int leaderEpoch);
-    }
 
     /// @param configs returns this node's settings in the newest image
     public RemoteReadService(
@@ -50,10 +44,8 @@ public final class RemoteReadService implements RemoteReader, AutoCloseable {
             Supplier<ConfigResolver> configs,
             RemoteReadBudgets budgets,
             Scheduler timers,
-            LeaderCondition isStartOffsetKnown,
-            LeaderCondition allowsLocalRetention) {
-        this.isStartOffsetKnown = isStartOffsetKnown;
-        this.allowsLocalRetention = allowsLocalRetention;
+            RemoteLogLeaders leaders) {
+        this.leaders = leaders;
         this.storage = storage;
         this.configs = configs;
         this.budgets = budgets;
@@ -67,12 +59,12 @@ public final class RemoteReadService implements RemoteReader, AutoCloseable {
 
     @Override
     public boolean isStartOffsetKnown(TopicIdPartition partition, int leaderEpoch) {
-        return isStartOffsetKnown.test(partition, leaderEpoch);
+        return leaders.isStartOffsetKnown(partition, leaderEpoch);
     }
 
     @Override
     public boolean allowsLocalRetention(TopicIdPartition partition, int leaderEpoch) {
-        return allowsLocalRetention.test(partition, leaderEpoch);
+        return leaders.allowsLocalRetention(partition, leaderEpoch);
     }
 
     private synchronized RemoteLogReader reader() {
@@ -167,6 +159,11 @@ public final class RemoteReadService implements RemoteReader, AutoCloseable {
         @Override
         public void execute(Runnable download) {
             storage.readExecutor(ResourceOwner.SYSTEM).execute(download);
+        }
+
+        @Override
+        public void onObjectUnreadable(TopicIdPartition partition) {
+            leaders.onObjectUnreadable(partition);
         }
 
         @Override

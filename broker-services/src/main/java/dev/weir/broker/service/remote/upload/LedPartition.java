@@ -47,6 +47,10 @@ final class LedPartition {
     /// A replica may take this long to open its log and to become the leader.
     private static final long MAX_OPENING_MS = 2 * 60_000;
 
+    /// `unclean.local.retention.enable` waits this long, so that a working store can show a
+    /// conflict or accept a repair first.
+    private static final long UNCLEAN_RETENTION_DELAY_MS = 30_000;
+
     /// The result of [#check].
     ///
     /// @param nextCheckMs the monotonic time by which the partition must be checked again
@@ -70,6 +74,7 @@ final class LedPartition {
     private volatile @Nullable RemoteLogWriter writer;
     private boolean hasRequestedOpen;
     private OptionalLong unobservedSinceMs = OptionalLong.empty();
+    private volatile OptionalLong unconfirmedSinceMs = OptionalLong.empty();
     private volatile boolean isStartOffsetKnown;
     private volatile boolean isClosed;
     private volatile OptionalLong jobStartMs = OptionalLong.empty();
@@ -112,7 +117,7 @@ final class LedPartition {
     }
 
     /// Returns whether the replica may remove uploaded records from its disk. That needs
-    /// [RemoteLogStatus#allowsLocalRetention], or the operator's consent and no known conflict.
+    /// [RemoteLogStatus#areLocalRecordsStored], or the operator's consent and no known conflict.
     /// Thread-safe.
     boolean allowsLocalRetention() {
         var current = writer;
@@ -120,10 +125,25 @@ final class LedPartition {
             return false;
         }
         var status = current.status();
-        return status.allowsLocalRetention()
+        return status.areLocalRecordsStored()
                 || (status.verification() != RemoteLogVerification.CONFLICT
+                        && unconfirmedMs() >= UNCLEAN_RETENTION_DELAY_MS
                         && TopicTieringConfig.allowsUncleanLocalRetention(
                                 node.metadata().image().configs(), id.topicId()));
+    }
+
+    /// Returns how long the store has not been known to have the uploaded local records.
+    private long unconfirmedMs() {
+        long nowMs = node.clock().monotonicMs();
+        return nowMs - unconfirmedSinceMs.orElse(nowMs);
+    }
+
+    /// See [RemoteLogWriter#onObjectUnreadable]. Thread-safe.
+    void onObjectUnreadable() {
+        var current = writer;
+        if (current != null) {
+            current.onObjectUnreadable(node.clock().monotonicMs());
+        }
     }
 
     /// Starts the job that is due, if none is running. A failure affects only this partition.
@@ -222,16 +242,31 @@ final class LedPartition {
             // turns.
             nextMs = Math.min(nextMs, (Math.floorDiv(nowMs, POLL_MS) + 1) * POLL_MS);
         }
-        boolean isSuspended = !facts.remote().isEmpty() && !allowsLocalRetention();
-        var name = facts.settings().topic().name() + "-" + id.partition();
         return new Check(
-                PartitionReport.of(name, status, stall, isSuspended, nowMs),
+                report(facts, status, stall),
                 new TierSizes(
                         seen.replica().openLogBytes(),
                         facts.remote().sizeBytes(),
                         facts.backlogBytes()),
                 commit,
                 nextMs);
+    }
+
+    private PartitionReport report(
+            RemoteLogFacts facts, RemoteLogStatus status, Optional<String> stall) {
+        boolean isUnconfirmed = !facts.remote().isEmpty() && !status.areLocalRecordsStored();
+        unconfirmedSinceMs =
+                isUnconfirmed
+                        ? OptionalLong.of(unconfirmedSinceMs.orElse(facts.nowMs()))
+                        : OptionalLong.empty();
+        return PartitionReport.of(
+                facts.settings().topic().name() + "-" + id.partition(),
+                status,
+                stall,
+                isUnconfirmed && !allowsLocalRetention()
+                        ? OptionalLong.of(unconfirmedMs())
+                        : OptionalLong.empty(),
+                facts.nowMs());
     }
 
     /// Returns whether the store had no manifest for uploads that the metadata has lost. The URL

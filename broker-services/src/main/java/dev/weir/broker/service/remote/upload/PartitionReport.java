@@ -6,6 +6,7 @@ import dev.weir.remote.core.LostOffsets;
 import dev.weir.remote.core.RemoteLogStatus;
 
 import java.util.Optional;
+import java.util.OptionalLong;
 
 /// The problems of one remote log. Immutable.
 ///
@@ -26,20 +27,29 @@ record PartitionReport(
     private static final long MIN_FAILURE_MS = 5_000;
 
     /// @param stall the result of [UploadProgress#update]
+    /// @param suspendedMs how long local retention has been suspended; empty if it is not
     static PartitionReport of(
             String name,
             RemoteLogStatus status,
             Optional<String> stall,
-            boolean isLocalRetentionSuspended,
+            OptionalLong suspendedMs,
             long nowMs) {
         var error = lasting(status.updateFailure(), nowMs);
+        var cleanupError = lasting(status.cleanupFailure(), nowMs);
+        if (error.isEmpty()
+                && cleanupError.isEmpty()
+                && status.lost().filter(LostOffsets::isRecoverable).isEmpty()
+                && suspendedMs.orElse(0) >= UploadProgress.WINDOW_MS) {
+            cleanupError =
+                    Optional.of("the leader has not finished its search for missing objects");
+        }
         return new PartitionReport(
                 name,
                 error.or(() -> stall),
                 status.conflict().filter(_ -> error.isPresent()),
-                lasting(status.cleanupFailure(), nowMs),
+                cleanupError,
                 status.lost(),
-                isLocalRetentionSuspended);
+                suspendedMs.isPresent());
     }
 
     /// Returns the reason of a failure that has lasted long enough to be reported.

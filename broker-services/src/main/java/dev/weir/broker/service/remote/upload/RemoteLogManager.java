@@ -122,6 +122,15 @@ final class RemoteLogManager implements ImageListener {
         return find(id, leaderEpoch).filter(LedPartition::allowsLocalRetention).isPresent();
     }
 
+    /// See [LedPartition#onObjectUnreadable].
+    void onObjectUnreadable(TopicIdPartition id) {
+        var entry = entries.get(id);
+        if (entry != null) {
+            entry.partition().onObjectUnreadable();
+            onChanged(id);
+        }
+    }
+
     private Optional<LedPartition> find(TopicIdPartition id, int leaderEpoch) {
         return Optional.ofNullable(entries.get(id))
                 .map(Entry::partition)
@@ -235,7 +244,10 @@ final class RemoteLogManager implements ImageListener {
     }
 
     private String diskTrend(long nowMs) {
-        if (troubled.values().stream().anyMatch(report -> report.stuck().isPresent())) {
+        if (troubled.values().stream()
+                .anyMatch(
+                        report ->
+                                report.stuck().isPresent() || report.isLocalRetentionSuspended())) {
             return disks.update(nowMs);
         }
         disks.reset();

@@ -8,6 +8,7 @@ import dev.weir.common.text.DisplayText;
 import dev.weir.remote.core.LostOffsets;
 
 import java.util.Collection;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -21,7 +22,7 @@ final class RemoteLogProblems {
     private RemoteLogProblems() {}
 
     /// @param backlogBytes the backlog of all partitions that the node leads
-    /// @param diskTrend when the disk will be full
+    /// @param diskTrend when the disk will be full; empty unless records accumulate on it
     /// @param purgeError why a tombstone's objects cannot be deleted
     static List<NodeProblem> of(
             Collection<PartitionReport> reports,
@@ -31,6 +32,7 @@ final class RemoteLogProblems {
         var backlog =
                 "; %s wait for upload, and %s"
                         .formatted(DisplayText.bytes(backlogBytes), diskTrend);
+        var trend = diskTrend.isEmpty() ? "" : "; " + diskTrend;
         var conflict =
                 describe(reports, PartitionReport::conflict)
                         .map(
@@ -67,7 +69,7 @@ final class RemoteLogProblems {
                                         new NodeProblem(
                                                 HealthCode.REMOTE_RECORDS_LOST,
                                                 Severity.DEGRADED,
-                                                "the object store lacks records of " + text,
+                                                "the object store lacks records of " + text + trend,
                                                 "Put missing objects back, and check the bucket's"
                                                     + " lifecycle rules. Otherwise move consumers"
                                                     + " past these offsets. The finding ends when"
@@ -108,22 +110,28 @@ final class RemoteLogProblems {
             Collection<PartitionReport> reports,
             Function<PartitionReport, Optional<String>> reason) {
         var affected = reports.stream().filter(each -> reason.apply(each).isPresent()).toList();
-        var others = affected.size() > 1 ? " (and " + (affected.size() - 1) + " more)" : "";
+        var suspended =
+                affected.stream().filter(PartitionReport::isLocalRetentionSuspended).toList();
+        var suspension =
+                suspended.isEmpty() ? "" : "; local retention is suspended for " + names(suspended);
         return affected.stream()
                 .min(Comparator.comparing(PartitionReport::name))
                 .map(
                         first ->
-                                first.name()
-                                        + others
+                                names(affected)
                                         + ": "
                                         + reason.apply(first).orElseThrow()
-                                        + (first.isLocalRetentionSuspended()
-                                                ? "; its local retention is suspended"
-                                                : ""));
+                                        + suspension);
+    }
+
+    /// Names the first of one or more partitions, and counts the others.
+    private static String names(List<PartitionReport> reports) {
+        var first = Collections.min(reports, Comparator.comparing(PartitionReport::name)).name();
+        return reports.size() > 1 ? first + " (and " + (reports.size() - 1) + " more)" : first;
     }
 
     private static String describe(LostOffsets lost) {
-        return "offsets %d to %d cannot be read because %s%s"
+        return "offsets %d to %d cannot be read from it because %s%s"
                 .formatted(
                         lost.startOffset(),
                         lost.endOffset() - 1,

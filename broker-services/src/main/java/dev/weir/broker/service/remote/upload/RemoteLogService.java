@@ -3,6 +3,7 @@ package dev.weir.broker.service.remote.upload;
 
 import dev.weir.broker.foundation.problem.core.HealthCode;
 import dev.weir.broker.foundation.problem.core.NodeProblem;
+import dev.weir.broker.service.remote.RemoteLogLeaders;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.mailbox.NamedThreadFactory;
 import dev.weir.metadata.config.RemoteStorageConfig;
@@ -22,7 +23,7 @@ import java.util.concurrent.ThreadPoolExecutor;
 
 /// Starts a node's [RemoteLogManager] and its thread once the cluster has an object store, and
 /// provides its health findings. Thread-safe; never blocks.
-public final class RemoteLogService implements ImageListener, AutoCloseable {
+public final class RemoteLogService implements RemoteLogLeaders, ImageListener, AutoCloseable {
 
     /// The codes that [#problem] can report.
     public static final List<HealthCode> HEALTH_CODES =
@@ -99,17 +100,25 @@ public final class RemoteLogService implements ImageListener, AutoCloseable {
         return topic.map(each -> each.name() + "-" + id.partition());
     }
 
-    /// See [dev.weir.replica.RemoteReader#isStartOffsetKnown].
+    @Override
     public boolean isStartOffsetKnown(TopicIdPartition id, int leaderEpoch) {
         var current = manager;
         return !TopicTieringConfig.isEnabled(node.metadata().image().configs(), id.topicId())
                 || (current != null && current.isStartOffsetKnown(id, leaderEpoch));
     }
 
-    /// See [dev.weir.replica.RemoteReader#allowsLocalRetention].
+    @Override
     public boolean allowsLocalRetention(TopicIdPartition id, int leaderEpoch) {
         var current = manager;
         return current != null && current.allowsLocalRetention(id, leaderEpoch);
+    }
+
+    @Override
+    public void onObjectUnreadable(TopicIdPartition id) {
+        var current = manager;
+        if (current != null) {
+            current.onObjectUnreadable(id);
+        }
     }
 
     /// Returns the totals of the tiered partitions that this node leads.
