@@ -81,7 +81,10 @@ class SchemaMemoryIT {
                                                 .contains("heap for schema " + id, "WEIR_HEAP"));
                 assertThat(waiting).isNotDone();
                 try (var other = connect(cluster)) {
-                    other.register("small", avro("Small", 100)).ok();
+                    // Some of these coincide with a retry that has taken all that it can.
+                    for (int i = 0; i < 200; i++) {
+                        other.register("small-" + i, avro("Small" + i, 100)).ok();
+                    }
                 }
 
                 restart(cluster, 256);

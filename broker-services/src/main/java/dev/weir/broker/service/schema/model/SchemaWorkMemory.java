@@ -22,7 +22,8 @@ import java.util.function.Consumer;
 ///
 /// An operation learns its size only as it runs. It is refused when it outgrows its owner's share,
 /// because operations that wait for more memory could deadlock. A large operation may also become
-/// the one request that overdraws the parent budget.
+/// the one request that overdraws the parent budget. It leaves room in the share for a small one,
+/// because clients retry an operation that can never fit, and one owner can have many clients.
 ///
 /// Thread-safe.
 public final class SchemaWorkMemory {
@@ -121,14 +122,17 @@ public final class SchemaWorkMemory {
             }
             var share = limits.work.forOwner(owner);
             var overdraft = overdrafts.forOwner(owner);
+            long headroomBytes = bytes > LARGE_BYTES ? LARGE_BYTES : 0;
             boolean startsOverdraft =
                     bytes > LARGE_BYTES
                             && overdraftBytes == 0
-                            && !share.hasSpace(missingBytes)
+                            && !share.hasSpace(missingBytes + headroomBytes)
                             && overdraft.tryAcquire(limits.overdraftBytes);
             long borrowedBytes = startsOverdraft ? limits.overdraftBytes : 0;
             long growthBytes = Math.max(0, missingBytes - borrowedBytes);
-            if (growthBytes > 0 && !share.tryAcquireWithinShare(growthBytes)) {
+            if (growthBytes > 0
+                    && !(share.hasSpace(growthBytes + headroomBytes)
+                            && share.tryAcquireWithinShare(growthBytes))) {
                 overdraft.release(borrowedBytes);
                 throw refusal(bytes);
             }

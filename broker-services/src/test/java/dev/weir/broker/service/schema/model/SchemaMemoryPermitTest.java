@@ -2,6 +2,7 @@
 package dev.weir.broker.service.schema.model;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.weir.broker.foundation.error.ApiException;
@@ -19,6 +20,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.Semaphore;
+import java.util.stream.Stream;
 
 class SchemaMemoryPermitTest {
     private final SchemaWorkMemory.Limits limits = TestWorkMemory.limits(10_000_000, 3_000_000);
@@ -32,7 +34,7 @@ class SchemaMemoryPermitTest {
             assertThatThrownBy(() -> SchemaParser.parse(withObjects(100_000), budget))
                     .isInstanceOf(ApiException.class)
                     .hasMessageContainingAll("schema-work", "retry");
-            assertThat(8 * budget.spentSteps()).isBetween(9_000_000L, 11_000_000L);
+            assertThat(8 * budget.spentSteps()).isBetween(7_000_000L, 9_000_000L);
         }
         assertThat(limits.heap().usage("heap").usedBytes()).isZero();
         assertThat(oversized).containsExactly(ResourceOwner.user("alice"));
@@ -42,10 +44,21 @@ class SchemaMemoryPermitTest {
     void largestOperationLeavesMemoryForOthersButNoSecondOverdraft() {
         try (var first = memory.open(user("alice"));
                 var second = memory.open(user("bob"))) {
-            first.keep(7_000_000);
+            first.keep(5_000_000);
             first.keep(3_000_000);
             second.keep(1_500_000);
-            assertThatThrownBy(() -> second.keep(1_500_000)).isInstanceOf(ApiException.class);
+            assertThatThrownBy(() -> second.keep(3_000_000)).isInstanceOf(ApiException.class);
+        }
+    }
+
+    @Test
+    void refusedOperationHasLeftMemoryForASmallOneOfItsOwner() {
+        try (var large = memory.open(user("alice"));
+                var small = memory.open(user("alice"))) {
+            assertThatThrownBy(() -> Stream.generate(() -> 100_000).forEach(large::keep))
+                    .isInstanceOf(ApiException.class);
+
+            assertThatCode(() -> small.keep(1_500_000)).doesNotThrowAnyException();
         }
     }
 
