@@ -150,6 +150,12 @@ class SimulatorTest {
         assertThat(SimulationScenario.TIERING.run(105617, false).violation()).isNull();
     }
 
+    /// In this seed, a corrupt response causes a conflict while the ISR is below its minimum.
+    @Test
+    void conflictFromACorruptResponseEndsWhenTheIsrHasRecovered() {
+        assertThat(SimulationScenario.TIERING.run(204573, false).violation()).isNull();
+    }
+
     /// In this seed, a generation has more members than partitions.
     @Test
     void classicMemberWithoutPartitionsFollowsRebalances() {

@@ -138,6 +138,10 @@ final class TieringSimulation {
 
     /// Expired records must leave the disks without the store.
     private void expireDuringOutage() {
+        // The next attempt can also wait for the ISR, and a conflict rightly stops the expiry.
+        if (conflict().isPresent()) {
+            awaitNone("STUCK", this::conflict);
+        }
         engine.trace("== final outage");
         store.beginOutage(Integer.MAX_VALUE);
         workload.write();

@@ -28,7 +28,7 @@ class RemoteLogProblemsTest {
         assertThat(message(lasting))
                 .endsWith(
                         "has not finished its search for missing objects; local retention is"
-                            + " suspended for orders-0");
+                                + " suspended for orders-0");
     }
 
     @Test
