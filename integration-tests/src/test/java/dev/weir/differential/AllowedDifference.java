@@ -105,7 +105,7 @@ enum AllowedDifference {
                             && d.configName()
                                     .matches(
                                             "(confluent\\.)?(key|value)\\.(schema.validation|subject.name.strategy)|"
-                                                + "durability|conditional.append.enable|message\\.(downconversion.enable|format.version|timestamp.difference.max.ms)")),
+                                                + "unclean.local.retention.enable|durability|conditional.append.enable|message\\.(downconversion.enable|format.version|timestamp.difference.max.ms)")),
     CONFIG_DEFAULTS(AllowedDifference::isOtherDefault),
     CONFIG_RANGES(AllowedDifference::isOutOfRange),
     CANONICAL_CONFIG_VALUES(
