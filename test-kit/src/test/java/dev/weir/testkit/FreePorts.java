@@ -16,8 +16,8 @@ import java.util.stream.IntStream;
 /// time. A JVM leases a block of ports by listening on the block's first port until it exits.
 public final class FreePorts {
 
-    /// The range ends below the ports from which the quorum (20,000 and above) and the kernel
-    /// (32,768 and above) choose at random.
+    /// The range ends below the ports from which the quorum and `weir dev` (20,000 and above) and
+    /// the kernel (32,768 and above) choose at random.
     private static final int MIN_PORT = 10_000;
 
     private static final int BLOCKS = 20;

@@ -11,6 +11,7 @@ import org.jspecify.annotations.Nullable;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.net.BindException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
@@ -26,6 +27,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
@@ -42,6 +44,10 @@ public final class DevClusterDirectory {
 
     private static final String LOOPBACK = "127.0.0.1";
     private static final int PORT_KINDS = 5;
+
+    private static final int MIN_FREE_PORT = 20_000;
+    private static final int MIN_EPHEMERAL_PORT = 32_768;
+    private static final int MAX_PORT_ATTEMPTS = 100;
     private static final int PORTS_PER_KIND = 100;
     private static final String CONFIG_NAME = "weir.properties";
     private static final String DRAFT_NAME = CONFIG_NAME + ".new";
@@ -239,7 +245,7 @@ public final class DevClusterDirectory {
         var sockets = new ArrayList<ServerSocket>();
         try {
             for (var i = 0; i < nodes * PORT_KINDS; i++) {
-                sockets.add(new ServerSocket(0, 1, InetAddress.getLoopbackAddress()));
+                sockets.add(listenOnFreePort());
             }
             var ports = sockets.stream().map(ServerSocket::getLocalPort).toList();
             return IntStream.range(0, nodes)
@@ -257,6 +263,21 @@ public final class DevClusterDirectory {
             throw new UncheckedIOException(e);
         } finally {
             sockets.forEach(DevClusterDirectory::close);
+        }
+    }
+
+    /// Avoids the kernel's ephemeral ports. Any connection can take one of those before the node
+    /// listens on it, or while the node restarts.
+    private static ServerSocket listenOnFreePort() throws IOException {
+        for (int attempt = 1; ; attempt++) {
+            int port = ThreadLocalRandom.current().nextInt(MIN_FREE_PORT, MIN_EPHEMERAL_PORT);
+            try {
+                return new ServerSocket(port, 1, InetAddress.getLoopbackAddress());
+            } catch (BindException e) {
+                if (attempt == MAX_PORT_ATTEMPTS) {
+                    throw e;
+                }
+            }
         }
     }
 
