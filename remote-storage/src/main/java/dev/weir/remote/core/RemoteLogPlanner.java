@@ -15,7 +15,6 @@ import org.jspecify.annotations.Nullable;
 
 import java.util.List;
 import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.stream.LongStream;
 
 /// Decides, for one partition and one leader epoch, which [RemoteLogJob] runs next and which state
@@ -29,9 +28,6 @@ public final class RemoteLogPlanner {
 
     /// Bounds the effect of a jump of the wall clock.
     private static final long MAX_CHECK_INTERVAL_MS = 10 * 60_000;
-
-    /// The shortest time between two searches that failed reads ask for.
-    private static final long READ_SEARCH_INTERVAL_MS = 10 * 60_000;
 
     /// The difference between the committed manifest and the next one.
     ///
@@ -59,6 +55,7 @@ public final class RemoteLogPlanner {
     private final RemoteLogLimits limits;
     private final UploadSchedule uploads;
     private final CleanupSchedule cleanup;
+    private final MissingObjects missing;
     private final long electedMs;
 
     private long tombstoneVersion;
@@ -66,9 +63,6 @@ public final class RemoteLogPlanner {
     private long version;
     private RemoteLogVerification verification = RemoteLogVerification.PENDING;
     private boolean hasLeftovers;
-    private OptionalLong searchedMs;
-    private long nextReadSearchMs = Long.MIN_VALUE;
-    private boolean hasOnlyCopy;
     private boolean wasCleanupLast;
     private @Nullable Head head;
     private @Nullable Change change;
@@ -76,16 +70,15 @@ public final class RemoteLogPlanner {
     private Verdict.@Nullable Conflict conflict;
     private @Nullable JobFailure updateFailure;
     private @Nullable JobFailure cleanupFailure;
-    private Optional<LostOffsets> lost = Optional.empty();
 
     public RemoteLogPlanner(RemoteLogLimits limits, RemoteLogFacts facts) {
         this.limits = limits;
         uploads = new UploadSchedule(limits, facts);
         cleanup = new CleanupSchedule(limits, facts.nowMs());
+        missing = new MissingObjects(facts);
         electedMs = facts.nowMs();
         version = facts.remote().version();
         firstVersion = version;
-        searchedMs = facts.remote().isEmpty() ? OptionalLong.of(electedMs) : OptionalLong.empty();
     }
 
     /// Returns the job that is due. Must not be called while one runs.
@@ -94,7 +87,7 @@ public final class RemoteLogPlanner {
             onNewVersion(facts);
         }
         long nowMs = facts.nowMs();
-        if (searchedMs.isEmpty()) {
+        if (!missing.isCurrent()) {
             cleanup.collectBy(nowMs + limits.delayMs());
         }
         if (facts.settings().tombstoneVersion() < tombstoneVersion) {
@@ -248,7 +241,9 @@ public final class RemoteLogPlanner {
             cleanup.collectSoon(facts.nowMs());
         }
         if (hasLeftovers
-                || lost.filter(each -> each.endOffset() <= remote.startOffset()).isPresent()) {
+                || missing.lost()
+                        .filter(each -> each.endOffset() <= remote.startOffset())
+                        .isPresent()) {
             cleanup.collectSoon(facts.nowMs());
         }
         if (!isVerified() || remote.version() > version + 1) {
@@ -268,14 +263,12 @@ public final class RemoteLogPlanner {
     /// records itself. An earlier leader's result does not count, because that leader may have
     /// found a missing object later (ADR 0066).
     private boolean areLocalRecordsStored() {
-        return isVerified() && searchedMs.isPresent() && !hasOnlyCopy;
+        return isVerified() && missing.isCurrent() && !missing.hasOnlyCopy();
     }
 
     /// Returns whether a collection must look for missing objects even if it may delete nothing.
     public boolean isSearchDue(long nowMs) {
-        return hasOnlyCopy
-                || searchedMs.isEmpty()
-                || nowMs - searchedMs.getAsLong() >= CleanupSchedule.MAX_INTERVAL_MS;
+        return missing.isSearchDue(nowMs);
     }
 
     /// Returns the version that this leader found or last adopted.
@@ -304,7 +297,7 @@ public final class RemoteLogPlanner {
                 Optional.ofNullable(conflict).map(Verdict.Conflict::reason),
                 Optional.ofNullable(updateFailure),
                 Optional.ofNullable(cleanupFailure),
-                lost,
+                missing.lost(),
                 areLocalRecordsStored());
     }
 
@@ -318,7 +311,7 @@ public final class RemoteLogPlanner {
                 };
         conflict = verdict instanceof Verdict.Conflict found ? found : null;
         if (!isVerified()) {
-            searchedMs = OptionalLong.empty();
+            missing.invalidate();
         }
         if (verdict instanceof Verdict.Adopt(var manifest)) {
             proposal = new Proposal(manifest.toState(), null, Optional.empty(), true);
@@ -328,7 +321,7 @@ public final class RemoteLogPlanner {
     /// Records that the committed manifest has disappeared, so that the leader verifies again.
     public void onManifestUnreadable() {
         verification = RemoteLogVerification.CONFLICT;
-        searchedMs = OptionalLong.empty();
+        missing.invalidate();
     }
 
     /// Records the head of the committed manifest. If its page was unreadable, the head is read
@@ -337,7 +330,7 @@ public final class RemoteLogPlanner {
     public void onHead(Head committed, long nowMs) {
         head = committed;
         // Collections are already frequent while objects are missing.
-        if (isHeadAPage() && lost.filter(LostOffsets::isRecoverable).isEmpty()) {
+        if (isHeadAPage() && !missing.areRecoverable()) {
             cleanup.collectSoon(nowMs);
         }
     }
@@ -372,28 +365,29 @@ public final class RemoteLogPlanner {
         proposal = new Proposal(RemoteLogState.empty(version + 1), null, Optional.empty(), false);
     }
 
-    /// Records that a reader has found an object missing or corrupt. Objects of local records may
-    /// be missing too, so the leader searches again unless it knows of the damage.
-    public void onObjectUnreadable(long nowMs) {
-        // A search does not find corrupt objects, and their readers keep retrying.
-        if (lost.filter(LostOffsets::isRecoverable).isEmpty() && nowMs >= nextReadSearchMs) {
-            nextReadSearchMs = nowMs + READ_SEARCH_INTERVAL_MS;
-            searchedMs = OptionalLong.empty();
-        }
+    /// Records that a reader has found an object missing, or a page or the manifest corrupt. Unless
+    /// the damage is known, local retention then waits for a search that begins after this call.
+    ///
+    /// @param offset the last offset that the reader cannot get
+    public void onObjectUnreadable(long offset, long nowMs) {
+        missing.onFailedRead(offset, nowMs);
+    }
+
+    /// Records that a search for missing objects is about to make its first request.
+    public void onSearchStarted() {
+        missing.onSearchStarted();
     }
 
     /// Records that a running search has not found the object of some local records.
     public void onOnlyCopyFound() {
-        hasOnlyCopy = true;
+        missing.onOnlyCopyFound();
     }
 
     /// Records a complete search for missing objects, which is part of a collection.
     ///
     /// @param foundOnlyCopy whether the local log has some of the unreadable records
     public void onSearched(Optional<LostOffsets> unreadable, boolean foundOnlyCopy, long nowMs) {
-        searchedMs = OptionalLong.of(nowMs);
-        lost = unreadable;
-        hasOnlyCopy = foundOnlyCopy;
+        missing.onSearched(unreadable, foundOnlyCopy, nowMs);
         if (isHeadAPage()) {
             head = null;
         }
@@ -406,10 +400,7 @@ public final class RemoteLogPlanner {
     public void onCollected(
             int objectCount, boolean foundLeftovers, boolean hasDeferredWork, long nowMs) {
         hasLeftovers = foundLeftovers;
-        cleanup.onCollected(
-                objectCount,
-                hasOnlyCopy || lost.filter(LostOffsets::isRecoverable).isPresent(),
-                nowMs);
+        cleanup.onCollected(objectCount, missing.hasOnlyCopy() || missing.areRecoverable(), nowMs);
         if (hasDeferredWork) {
             cleanup.collectSoon(nowMs);
         }

@@ -231,8 +231,7 @@ final class OrphanCollection {
     }
 
     private void addLost(ManifestRange range, String reason, boolean isRecoverable) {
-        var next =
-                new LostOffsets(range.startOffset(), range.endOffset(), reason, 1, isRecoverable);
+        var next = LostOffsets.of(range.startOffset(), range.endOffset(), reason, isRecoverable);
         lost = Optional.of(lost.map(found -> found.plus(next)).orElse(next));
     }
 }

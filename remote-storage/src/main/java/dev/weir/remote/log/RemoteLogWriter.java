@@ -99,8 +99,8 @@ public final class RemoteLogWriter {
     }
 
     /// See [RemoteLogPlanner#onObjectUnreadable].
-    public synchronized void onObjectUnreadable(long nowMs) {
-        planner.onObjectUnreadable(nowMs);
+    public synchronized void onObjectUnreadable(long offset, long nowMs) {
+        planner.onObjectUnreadable(offset, nowMs);
     }
 
     public synchronized RemoteLogStatus status() {
@@ -217,6 +217,9 @@ public final class RemoteLogWriter {
     }
 
     private void collect(RemoteLogFacts facts, PartitionObjects objects, LocalLog log) {
+        if (collected.nextSlot() == 0) {
+            report(RemoteLogPlanner::onSearchStarted);
+        }
         var committed = committed(facts, objects);
         if (verify(facts, objects, log, committed)) {
             var repair = new ObjectRepair(facts, objects, log, limits.chunkBytes());

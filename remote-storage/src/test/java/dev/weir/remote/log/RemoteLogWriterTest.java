@@ -10,6 +10,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.weir.common.RemoteLogState;
 import dev.weir.remote.core.LostOffsets;
 import dev.weir.remote.core.RetentionLimit;
+import dev.weir.remote.format.DataEntry;
 import dev.weir.remote.format.ObjectId;
 import dev.weir.remote.format.ObjectKind;
 import dev.weir.remote.store.ObjectStoreException;
@@ -404,7 +405,7 @@ class RemoteLogWriterTest {
         partition.elect();
         partition.advance(INTERVAL_MS);
         assertThat(partition.writer.status().lost())
-                .contains(new LostOffsets(5, 10, key + " is missing", 1, true));
+                .contains(LostOffsets.of(5, 10, key + " is missing", true));
         partition.store.put(key, bytes);
         partition.advance(MINUTE_MS);
         partition.assertStoresExactly(0, 20);
@@ -542,15 +543,104 @@ class RemoteLogWriterTest {
     void failedReadSuspendsLocalRetentionUntilTheNextSearch() {
         partition.upload(10);
         partition.advance(25 * INTERVAL_MS);
-        deleteDataObjects();
 
-        partition.writer.onObjectUnreadable(partition.nowMs);
-        assertThat(partition.allowsLocalRetention()).isFalse();
+        for (long offset : List.of(4L, 9L)) {
+            deleteDataObjects();
+            partition.failRead(offset);
+            assertThat(partition.allowsLocalRetention()).isFalse();
+            partition.advance(5_000);
+            partition.assertStoresExactly(0, 10);
+        }
+    }
+
+    /// The larger partition needs five passes, so the read fails during the first or the fourth.
+    @ParameterizedTest
+    @CsvSource({"10, 1", "1500, 1", "1500, 4"})
+    void searchThatBeganBeforeAFailedReadDoesNotCount(int records, int pass) {
+        partition.upload(records);
+        partition.advance(25 * INTERVAL_MS);
+        partition.localStart = records - 5;
+        var listings = new AtomicInteger();
+        partition.store.beforeRequest(
+                (operation, key) -> {
+                    if (operation == StoreOperation.LIST
+                            && key.equals(KEYS.prefix())
+                            && listings.incrementAndGet() == pass) {
+                        partition.failRead(4);
+                    }
+                });
+        partition.elect();
+
         partition.advance(5_000);
+        assertThat(listings).hasValue(records == 10 ? 1 : 5);
+        assertThat(partition.allowsLocalRetention()).isFalse();
+
+        deleteDataObjects();
+        partition.advance(5_000);
+        assertThat(partition.store.objects())
+                .containsKey(KEYS.key(ObjectKind.DATA, partition.entries().getLast().id()));
+        assertThat(partition.allowsLocalRetention()).isTrue();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"4, false", "5, true", "19, true", "20, false"})
+    void failedReadOfKnownDamageDoesNotSuspendLocalRetention(long offset, boolean isAllowed) {
+        partition.corruptOffsets.add(30L);
+        partition.upload(30);
+        partition.append(10);
+        partition.advance(2 * INTERVAL_MS);
+        assertThat(partition.entries()).anyMatch(DataEntry::isLost);
+        partition.localStart = 35;
+        for (var entry : partition.entries().subList(1, 4)) {
+            partition.store.delete(KEYS.key(ObjectKind.DATA, entry.id()));
+        }
+        partition.elect();
+        partition.advance(MINUTE_MS);
+
+        partition.failRead(offset);
+
+        assertThat(partition.allowsLocalRetention()).isEqualTo(isAllowed);
+    }
+
+    /// In the first case, the store lists an object that it cannot serve. In the second, nothing
+    /// may be deleted, so the leader would search only daily.
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void retryingReaderStartsOneSearchInTenMinutes(boolean isMissing) {
+        partition.upload(10);
+        partition.advance(25 * INTERVAL_MS);
+        partition.localStart = 5;
+        if (isMissing) {
+            partition.conflictMarker = Optional.of("a marker");
+            partition.store.delete(KEYS.key(ObjectKind.DATA, partition.entries().getFirst().id()));
+        }
+
+        int suspensions = 0;
+        for (int retries = 0; retries < 150; retries++) {
+            partition.failRead(4);
+            suspensions += partition.allowsLocalRetention() ? 0 : 1;
+            partition.advance(10_000);
+        }
+
+        assertThat(suspensions).isEqualTo(3);
+    }
+
+    @Test
+    void objectThatIsPutBackAndDeletedAgainIsNewDamage() {
+        partition.upload(10);
+        partition.localStart = 5;
+        var key = KEYS.key(ObjectKind.DATA, partition.entries().getFirst().id());
+        var content = partition.store.get(key, 1 << 20);
+        partition.store.delete(key);
+        partition.failRead(4);
+        partition.advance(MINUTE_MS);
+        partition.store.put(key, content);
+        partition.advance(MINUTE_MS);
         partition.assertStoresExactly(0, 10);
 
-        partition.writer.onObjectUnreadable(partition.nowMs);
-        assertThat(partition.allowsLocalRetention()).as("after a repeated failure").isTrue();
+        partition.failRead(4);
+
+        assertThat(partition.allowsLocalRetention()).isFalse();
     }
 
     @Test

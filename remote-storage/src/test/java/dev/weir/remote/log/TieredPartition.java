@@ -169,6 +169,10 @@ final class TieredPartition {
         writer = new RemoteLogWriter(KEYS, ++epoch, LIMITS, random, facts());
     }
 
+    void failRead(long offset) {
+        writer.onObjectUnreadable(offset, nowMs);
+    }
+
     boolean allowsLocalRetention() {
         return writer.status().areLocalRecordsStored();
     }

@@ -12,6 +12,6 @@ public interface RemoteLogLeaders {
     /// See [dev.weir.replica.RemoteReader#allowsLocalRetention].
     boolean allowsLocalRetention(TopicIdPartition id, int leaderEpoch);
 
-    /// Reports that a reader has found an object of the partition missing or corrupt.
-    void onObjectUnreadable(TopicIdPartition id);
+    /// See [dev.weir.remote.core.RemoteLogPlanner#onObjectUnreadable].
+    void onObjectUnreadable(TopicIdPartition id, long offset);
 }

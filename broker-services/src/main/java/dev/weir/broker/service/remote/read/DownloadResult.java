@@ -21,7 +21,24 @@ sealed interface DownloadResult {
 
     /// A failed download.
     ///
-    /// @param isCorrupt whether the store has responded, and the object is missing or corrupt
     /// @param message for operators only, because it names the bucket
-    record Failure(boolean isCorrupt, String message) implements DownloadResult {}
+    record Failure(Cause cause, String message) implements DownloadResult {
+
+        /// Returns whether the store has responded, and the object is missing or corrupt.
+        boolean isCorrupt() {
+            return cause != Cause.UNAVAILABLE;
+        }
+    }
+
+    /// The reason for a [Failure].
+    enum Cause {
+        /// The request has failed, which says nothing about the object.
+        UNAVAILABLE,
+
+        /// The store does not have the object.
+        MISSING,
+
+        /// The object has the wrong size or content.
+        CORRUPT
+    }
 }

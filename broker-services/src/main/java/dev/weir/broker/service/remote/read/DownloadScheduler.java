@@ -3,6 +3,7 @@ package dev.weir.broker.service.remote.read;
 
 import dev.weir.broker.foundation.limits.memory.MemoryBudget;
 import dev.weir.broker.foundation.limits.quota.core.TokenBucket;
+import dev.weir.broker.service.remote.read.DownloadResult.Cause;
 import dev.weir.common.limits.FairShare;
 import dev.weir.common.limits.ResourceOwner;
 import dev.weir.replica.RemoteReader;
@@ -342,7 +343,8 @@ final class DownloadScheduler {
                     downloads,
                     Collections.nCopies(
                             entries.size(),
-                            new DownloadResult.Failure(false, "no download thread is available")));
+                            new DownloadResult.Failure(
+                                    Cause.UNAVAILABLE, "no download thread is available")));
         }
     }
 
@@ -379,6 +381,10 @@ final class DownloadScheduler {
                     Optional.of(
                             new RemoteReader.Unavailable("the request to the object store failed"));
         } else if (isRepeated) {
+            // The leader's search reads no data object, so it could not confirm their corruption.
+            if (failure.cause() == Cause.MISSING || !entry.part.isInDataObject()) {
+                environment.onObjectUnreadable(entry.part.partition(), entry.part.endOffset() - 1);
+            }
             discard(download);
         } else {
             cache.invalidateParents(entry);
@@ -461,7 +467,7 @@ final class DownloadScheduler {
                             failures.onFailure(
                                     download.entry.part,
                                     new DownloadResult.Failure(
-                                            false,
+                                            Cause.UNAVAILABLE,
                                             "a download has not finished after "
                                                     + elapsedMs / 1_000
                                                     + " s"));

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.service.remote.read;
 
+import dev.weir.broker.service.remote.read.DownloadResult.Cause;
 import dev.weir.common.ExpectedFailure;
 import dev.weir.remote.format.Chunk;
 import dev.weir.remote.format.ChunkEntry;
@@ -89,7 +90,8 @@ record PartDownloader(RemoteReadEnvironment environment) {
         return isComplete
                 ? new DownloadResult.Ranges(ranges, heapBytes)
                 : new DownloadResult.Failure(
-                        true, "object " + part.id() + " does not list all of these offsets");
+                        Cause.CORRUPT,
+                        "object " + part.id() + " does not list all of these offsets");
     }
 
     private static List<DownloadResult> requestChunks(
@@ -128,7 +130,7 @@ record PartDownloader(RemoteReadEnvironment environment) {
             return new DownloadResult.Records(
                     Chunk.decode(entry, buffer.nioBuffer()), buffer.retain());
         } catch (RemoteFormatException e) {
-            return new DownloadResult.Failure(true, key + ": " + e.getMessage());
+            return new DownloadResult.Failure(Cause.CORRUPT, key + ": " + e.getMessage());
         }
     }
 
@@ -136,10 +138,12 @@ record PartDownloader(RemoteReadEnvironment environment) {
         if (!(error instanceof ExpectedFailure)) {
             LOG.error("Failed to download from tiered storage because of an internal error", error);
         }
-        boolean isCorrupt =
-                error instanceof ObjectStoreException.NotFound
-                        || error instanceof ObjectStoreException.WrongSize
-                        || error instanceof RemoteFormatException;
-        return new DownloadResult.Failure(isCorrupt, String.valueOf(error.getMessage()));
+        var cause =
+                switch (error) {
+                    case ObjectStoreException.NotFound _ -> Cause.MISSING;
+                    case ObjectStoreException.WrongSize _, RemoteFormatException _ -> Cause.CORRUPT;
+                    default -> Cause.UNAVAILABLE;
+                };
+        return new DownloadResult.Failure(cause, String.valueOf(error.getMessage()));
     }
 }

@@ -77,9 +77,6 @@ final class RemoteLogReader implements RemoteReader, AutoCloseable {
         }
         var part = location.part();
         if (part.isLost() || failures.isCorrupt(part)) {
-            if (!part.isLost()) {
-                environment.onObjectUnreadable(part.partition());
-            }
             return new Step.Return(errorFor(part));
         }
         if (entry != null) {

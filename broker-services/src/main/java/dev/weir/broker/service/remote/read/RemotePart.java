@@ -63,6 +63,10 @@ record RemotePart(
         return kind == Kind.CHUNK;
     }
 
+    boolean isInDataObject() {
+        return kind == Kind.CHUNK || kind == Kind.INDEX;
+    }
+
     /// Returns whether the offsets were lost before their upload, and so have no object.
     boolean isLost() {
         return range instanceof DataEntry data && data.isLost();

@@ -22,6 +22,9 @@ interface RemoteReadEnvironment {
     /// Returns the current value of `remote.log.manager.fetch.max.bytes.per.second`.
     long maxBytesPerSecond();
 
-    /// Called for each read of an object that is missing or corrupt. Must not block.
-    default void onObjectUnreadable(TopicIdPartition partition) {}
+    /// Called each time that a repeated download finds an object missing, or a page or a manifest
+    /// corrupt. Must not block.
+    ///
+    /// @param offset the last offset of the part that could not be downloaded
+    void onObjectUnreadable(TopicIdPartition partition, long offset);
 }

@@ -162,8 +162,8 @@ public final class RemoteReadService implements RemoteReader, AutoCloseable {
         }
 
         @Override
-        public void onObjectUnreadable(TopicIdPartition partition) {
-            leaders.onObjectUnreadable(partition);
+        public void onObjectUnreadable(TopicIdPartition partition, long offset) {
+            leaders.onObjectUnreadable(partition, offset);
         }
 
         @Override

@@ -139,10 +139,10 @@ final class LedPartition {
     }
 
     /// See [RemoteLogWriter#onObjectUnreadable]. Thread-safe.
-    void onObjectUnreadable() {
+    void onObjectUnreadable(long offset) {
         var current = writer;
         if (current != null) {
-            current.onObjectUnreadable(node.clock().monotonicMs());
+            current.onObjectUnreadable(offset, node.clock().monotonicMs());
         }
     }
 

@@ -123,10 +123,10 @@ final class RemoteLogManager implements ImageListener {
     }
 
     /// See [LedPartition#onObjectUnreadable].
-    void onObjectUnreadable(TopicIdPartition id) {
+    void onObjectUnreadable(TopicIdPartition id, long offset) {
         var entry = entries.get(id);
         if (entry != null) {
-            entry.partition().onObjectUnreadable();
+            entry.partition().onObjectUnreadable(offset);
             onChanged(id);
         }
     }

@@ -114,10 +114,10 @@ public final class RemoteLogService implements RemoteLogLeaders, ImageListener, 
     }
 
     @Override
-    public void onObjectUnreadable(TopicIdPartition id) {
+    public void onObjectUnreadable(TopicIdPartition id, long offset) {
         var current = manager;
         if (current != null) {
-            current.onObjectUnreadable(id);
+            current.onObjectUnreadable(id, offset);
         }
     }
 

@@ -9,6 +9,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.weir.log.producer.AbortedTransaction;
 import dev.weir.remote.format.AbortedRange;
 import dev.weir.remote.format.DataEntry;
+import dev.weir.remote.format.ObjectKind;
 import dev.weir.replica.RemoteReader;
 
 import org.junit.jupiter.api.AfterEach;
@@ -310,6 +311,7 @@ class RemoteLogReaderTest {
                 .isEqualTo(
                         new RemoteReader.Corrupt(
                                 4, "offsets 2 to 3 are missing or corrupt in tiered storage"));
+        assertThat(node.unreadableOffsets).containsExactly(3L);
         assertThat(send(node.finish(log.read(4)))).isEqualTo(4);
         node.time.advance(10 * DownloadFailures.REPORT_MS);
         assertThat(node.reader.failures()).hasSize(1);
@@ -334,6 +336,19 @@ class RemoteLogReaderTest {
     }
 
     @Test
+    void tellsTheLeaderOfCorruptPagesButNotOfCorruptData() {
+        log.upload(9, 1);
+        node.store.put(log.dataKey(0), new byte[3]);
+        node.store.put(log.key(ObjectKind.PAGE, log.manifest.pages().getFirst().id()), new byte[3]);
+
+        assertThat(node.finish(log.read(8))).isInstanceOf(RemoteReader.Corrupt.class);
+        assertThat(node.unreadableOffsets).isEmpty();
+
+        assertThat(node.finish(log.read(0))).isInstanceOf(RemoteReader.Corrupt.class);
+        assertThat(node.unreadableOffsets).containsExactly(7L);
+    }
+
+    @Test
     void reportsRangeThatWasLostBeforeItsUpload() {
         log.upload(1, 1).commit(DataEntry.lost(1, 5, 0, 0)).upload(1, 1);
         assertThat(send(node.finish(log.read(0, Long.MIN_VALUE, 1 << 20)))).isZero();
@@ -354,6 +369,7 @@ class RemoteLogReaderTest {
         log.upload(1, 2);
         assertThat(send(node.finish(log.read(1)))).isOne();
         assertThat(node.reader.failures()).isEmpty();
+        assertThat(node.unreadableOffsets).isEmpty();
     }
 
     @Test

@@ -24,6 +24,7 @@ import dev.weir.replica.RemoteReader;
 
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
@@ -45,6 +46,7 @@ final class RemoteReadFixture implements RemoteReadEnvironment {
                     new MemoryBudget(2 << 20),
                     new MemoryBudget(2 << 20),
                     new MemoryBudget(1 << 20));
+    final List<Long> unreadableOffsets = new ArrayList<>();
     long bytesPerSecond = Long.MAX_VALUE;
     final RemoteLogReader reader = new RemoteLogReader(this, budgets, time, time);
     private int nextId;
@@ -235,5 +237,10 @@ final class RemoteReadFixture implements RemoteReadEnvironment {
     @Override
     public long maxBytesPerSecond() {
         return bytesPerSecond;
+    }
+
+    @Override
+    public void onObjectUnreadable(TopicIdPartition partition, long offset) {
+        unreadableOffsets.add(offset);
     }
 }

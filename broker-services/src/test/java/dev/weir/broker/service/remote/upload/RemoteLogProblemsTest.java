@@ -33,7 +33,7 @@ class RemoteLogProblemsTest {
 
     @Test
     void partitionWithTheSameFindingDoesNotHideASuspension() {
-        var lost = Optional.of(new LostOffsets(0, 5, "an object is missing", 1, true));
+        var lost = Optional.of(LostOffsets.of(0, 5, "an object is missing", true));
 
         assertThat(
                         message(
