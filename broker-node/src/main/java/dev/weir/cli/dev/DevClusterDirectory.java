@@ -2,6 +2,7 @@
 package dev.weir.cli.dev;
 
 import dev.weir.address.HostPort;
+import dev.weir.address.ServerSockets;
 import dev.weir.broker.NodeDirectories;
 import dev.weir.broker.foundation.config.BrokerConfig;
 import dev.weir.cli.command.CommandFailedException;
@@ -11,9 +12,6 @@ import org.jspecify.annotations.Nullable;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.net.BindException;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -27,7 +25,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.UUID;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
@@ -44,10 +41,6 @@ public final class DevClusterDirectory {
 
     private static final String LOOPBACK = "127.0.0.1";
     private static final int PORT_KINDS = 5;
-
-    private static final int MIN_FREE_PORT = 20_000;
-    private static final int MIN_EPHEMERAL_PORT = 32_768;
-    private static final int MAX_PORT_ATTEMPTS = 100;
     private static final int PORTS_PER_KIND = 100;
     private static final String CONFIG_NAME = "weir.properties";
     private static final String DRAFT_NAME = CONFIG_NAME + ".new";
@@ -245,7 +238,7 @@ public final class DevClusterDirectory {
         var sockets = new ArrayList<ServerSocket>();
         try {
             for (var i = 0; i < nodes * PORT_KINDS; i++) {
-                sockets.add(listenOnFreePort());
+                sockets.add(ServerSockets.bind(LOOPBACK, 0));
             }
             var ports = sockets.stream().map(ServerSocket::getLocalPort).toList();
             return IntStream.range(0, nodes)
@@ -266,21 +259,6 @@ public final class DevClusterDirectory {
         }
     }
 
-    /// Avoids the kernel's ephemeral ports. Any connection can take one of those before the node
-    /// listens on it, or while the node restarts.
-    private static ServerSocket listenOnFreePort() throws IOException {
-        for (int attempt = 1; ; attempt++) {
-            int port = ThreadLocalRandom.current().nextInt(MIN_FREE_PORT, MIN_EPHEMERAL_PORT);
-            try {
-                return new ServerSocket(port, 1, InetAddress.getLoopbackAddress());
-            } catch (BindException e) {
-                if (attempt == MAX_PORT_ATTEMPTS) {
-                    throw e;
-                }
-            }
-        }
-    }
-
     /// Checks that the node's ports can be bound.
     ///
     /// @throws CommandFailedException if one is in use
@@ -295,9 +273,8 @@ public final class DevClusterDirectory {
             }
         }
         for (var address : addresses) {
-            try (var socket = new ServerSocket()) {
-                socket.setReuseAddress(true);
-                socket.bind(new InetSocketAddress(address.host(), address.port()));
+            try {
+                ServerSockets.bind(address.host(), address.port()).close();
             } catch (IOException e) {
                 throw new CommandFailedException(
                         address
