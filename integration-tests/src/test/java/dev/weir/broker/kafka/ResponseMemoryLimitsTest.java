@@ -46,7 +46,6 @@ import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 
 /// Tests a node with clients whose requests or responses need more memory than is available. The
@@ -155,48 +154,76 @@ class ResponseMemoryLimitsTest {
 
     @Test
     @Tag("long")
-    void reclaimsMemoryFromGrpcClientThatDoesNotRead() throws Exception {
+    void reclaimsMemoryFromGrpcClientThatDoesNotRead() {
         var request = DescribeGroupRequest.newBuilder().setGroup(GROUP).build();
         var reader = GroupServiceGrpc.newBlockingStub(node.channel());
         assertThat(reader.describeGroup(request).getSerializedSize()).isGreaterThan(200_000);
-        var idle = new ArrayList<ManagedChannel>();
-        var closed = new CompletableFuture<ConnectivityState>();
-        try {
-            Throwable rejection = null;
-            for (int i = 0; rejection == null; i++) {
-                assertThat(i).as("unread responses").isLessThan(5_000);
-                if (i % 200 == 0) {
-                    idle.add(
-                            NettyChannelBuilder.forAddress("127.0.0.1", node.node().port())
-                                    .usePlaintext()
-                                    .flowControlWindow(1_024)
-                                    .build());
-                }
-                var call =
-                        idle.getLast()
-                                .newCall(
-                                        GroupServiceGrpc.getDescribeGroupMethod(),
-                                        CallOptions.DEFAULT);
-                call.start(new ClientCall.Listener<>() {}, new Metadata());
-                call.sendMessage(request);
-                call.halfClose();
-                rejection = catchThrowable(() -> reader.describeGroup(request));
-                // A slow machine reaches the timeout before the limit.
-                if (i > 10 && idle.getFirst().getState(false) == ConnectivityState.IDLE) {
-                    return;
-                }
+        try (var idle = new NonReadingClient(request)) {
+            // A rejection does not prove that unread responses fill the memory, because responses
+            // in progress hold memory too. Each success therefore adds another unread response.
+            while (!idle.wasDisconnected()) {
+                idle.call();
+                await("memory for a response")
+                        .until(
+                                () -> {
+                                    var rejection =
+                                            catchThrowable(() -> reader.describeGroup(request));
+                                    if (rejection != null) {
+                                        assertThat(rejection)
+                                                .hasMessageContaining("no memory for a response");
+                                    }
+                                    return rejection == null;
+                                });
             }
-            assertThat(rejection).hasMessageContaining("no memory for a response");
+        }
+    }
 
-            await("memory for a response")
-                    .until(() -> catchThrowable(() -> reader.describeGroup(request)) == null);
-            idle.getFirst()
-                    .notifyWhenStateChanged(
-                            ConnectivityState.READY,
-                            () -> closed.complete(idle.getFirst().getState(false)));
-            assertThat(closed.get()).isEqualTo(ConnectivityState.IDLE);
-        } finally {
-            idle.forEach(ManagedChannel::shutdownNow);
+    /// A gRPC client that repeats a request, and reads no response.
+    private static final class NonReadingClient implements AutoCloseable {
+
+        private static final int CALLS_PER_CONNECTION = 200;
+
+        private final DescribeGroupRequest request;
+        private final List<ManagedChannel> channels = new ArrayList<>();
+        private volatile boolean wasDisconnected;
+        private int calls;
+
+        NonReadingClient(DescribeGroupRequest request) {
+            this.request = request;
+        }
+
+        void call() {
+            assertThat(calls).as("unread responses").isLessThan(5_000);
+            if (calls++ % CALLS_PER_CONNECTION == 0) {
+                connect();
+            }
+            var call =
+                    channels.getLast()
+                            .newCall(
+                                    GroupServiceGrpc.getDescribeGroupMethod(), CallOptions.DEFAULT);
+            call.start(new ClientCall.Listener<>() {}, new Metadata());
+            call.sendMessage(request);
+            call.halfClose();
+        }
+
+        private void connect() {
+            var channel =
+                    NettyChannelBuilder.forAddress("127.0.0.1", node.node().port())
+                            .usePlaintext()
+                            .flowControlWindow(1_024)
+                            .build();
+            channels.add(channel);
+            await("a connection").until(() -> channel.getState(true) == ConnectivityState.READY);
+            channel.notifyWhenStateChanged(ConnectivityState.READY, () -> wasDisconnected = true);
+        }
+
+        boolean wasDisconnected() {
+            return wasDisconnected;
+        }
+
+        @Override
+        public void close() {
+            channels.forEach(ManagedChannel::shutdownNow);
         }
     }
 
