@@ -297,8 +297,9 @@ public final class PartitionLog implements AutoCloseable {
     }
 
     /// Returns the version of the partition's remote log that had the records below the
-    /// [#logStartOffset] when they were removed, or 0 if they had expired or were deleted. It is
-    /// checkpointed with that offset. Thread-safe.
+    /// [#logStartOffset] when they were removed, or 0 if they had expired or were deleted. After a
+    /// rollback, it can be an older version that has them too. It is checkpointed with that offset.
+    /// Thread-safe.
     public long remoteVersion() {
         return startState.remoteVersion();
     }

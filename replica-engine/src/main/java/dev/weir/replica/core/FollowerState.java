@@ -449,8 +449,12 @@ final class FollowerState implements EpochState {
         var end = context.ends().appended();
         leaderHighWatermark = Math.max(leaderHighWatermark, push.highWatermark());
         context.highWatermark().raiseTo(Math.min(push.highWatermark(), end));
-        if (push.logStart() > context.log().logStartOffset() && push.logStart() <= end) {
+        var log = context.log();
+        if (push.logStart() > log.logStartOffset() && push.logStart() <= end) {
             context.emit(new ReplicaEffect.AdvanceLogStart(push.logStart(), push.remoteVersion()));
+        } else if (push.logStart() == log.logStartOffset()
+                && push.remoteVersion() != log.remoteVersion()) {
+            context.emit(new ReplicaEffect.SetRemoteVersion(push.remoteVersion()));
         }
     }
 

@@ -146,6 +146,10 @@ public sealed interface ReplicaEffect {
     /// @param remoteVersion see [dev.weir.log.PartitionLog#remoteVersion]
     record AdvanceLogStart(long offset, long remoteVersion) implements ReplicaEffect {}
 
+    /// Replaces the [dev.weir.log.PartitionLog#remoteVersion] of the current log start offset with
+    /// the leader's. No completion event is required.
+    record SetRemoteVersion(long remoteVersion) implements ReplicaEffect {}
+
     /// Proposes an ISR to the controller. The caller must deliver `IsrResponse`, with the outcome
     /// `Unknown` if there is no response.
     ///

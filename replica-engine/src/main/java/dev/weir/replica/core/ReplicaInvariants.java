@@ -128,7 +128,8 @@ final class ReplicaInvariants {
             case ReplicaEffect.AppendReplicated _,
                     ReplicaEffect.TruncateTo _,
                     ReplicaEffect.ResetTo _,
-                    ReplicaEffect.ResetToRemoteEnd _ ->
+                    ReplicaEffect.ResetToRemoteEnd _,
+                    ReplicaEffect.SetRemoteVersion _ ->
                     check(!isLeading, "the leader acts as a follower in epoch", epoch);
             default -> {
                 // The other effects are valid in any state.

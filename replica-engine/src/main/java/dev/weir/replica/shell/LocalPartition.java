@@ -652,10 +652,7 @@ public final class LocalPartition implements Partition {
 
     /// See [PartitionLog#nextCleanupMs]. Thread-safe.
     public long nextCleanupMs(long wallMs) {
-        var view = processor.view();
-        return LostUploads.isVersionMissing(log, view)
-                ? wallMs
-                : log.nextCleanupMs(RetentionEnforcer.widestScopeOf(view), wallMs);
+        return log.nextCleanupMs(RetentionEnforcer.widestScopeOf(processor.view()), wallMs);
     }
 
     /// Calls [#clean] if that can have an effect. Must be called periodically.

@@ -334,6 +334,10 @@ final class PartitionEventProcessor implements MailboxHandler<PartitionMailboxMe
                 log.boundCopiedHighWatermark();
             }
             replacedLogs.check(replica, view);
+            if (LostUploads.isVersionOutdated(log, view)) {
+                setRemoteVersion(view.remote().version());
+                pushStreams.forcePushAll();
+            }
         }
         releaseWrittenBatches();
         credit.renew(replica, deferredEffects::add);
@@ -482,6 +486,7 @@ final class PartitionEventProcessor implements MailboxHandler<PartitionMailboxMe
                 case ReplicaEffect.ReportAbortAfterUncleanElection report -> reportAbort(report);
                 case ReplicaEffect.ReportIncompleteLeader report -> reportIncompleteLeader(report);
                 case ReplicaEffect.AdvanceLogStart start -> adoptLogStart(start);
+                case ReplicaEffect.SetRemoteVersion(long version) -> setRemoteVersion(version);
             }
         }
         if (pushed != null) {
@@ -501,9 +506,6 @@ final class PartitionEventProcessor implements MailboxHandler<PartitionMailboxMe
         if (!state.remote().equals(view.remote())) {
             // Readers must find the remote records before the local ones disappear.
             view = state;
-        }
-        if (LostUploads.isVersionMissing(log, state)) {
-            log.setRemoteVersion(state.remote().version());
         }
         var committedEnd = Math.min(state.highWatermark(), state.durableEndOffset());
         var expiryMs =
@@ -547,6 +549,12 @@ final class PartitionEventProcessor implements MailboxHandler<PartitionMailboxMe
         if (!view.remote().isEmpty()) {
             mailbox().post(new PartitionMailboxMessage.Clean());
         }
+    }
+
+    /// The cleanup writes the checkpoint.
+    private void setRemoteVersion(long version) {
+        log.setRemoteVersion(version);
+        mailbox().post(new PartitionMailboxMessage.Clean());
     }
 
     private void freeSpace() {

@@ -64,6 +64,11 @@ record PartitionLogView(PartitionLog log, KeyHashMemory keyHashMemory) implement
     }
 
     @Override
+    public long remoteVersion() {
+        return log.remoteVersion();
+    }
+
+    @Override
     public long purgeOffset() {
         return log.purgeOffset();
     }

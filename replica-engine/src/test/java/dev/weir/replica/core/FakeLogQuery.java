@@ -75,6 +75,11 @@ final class FakeLogQuery implements ReplicaLogView {
     }
 
     @Override
+    public long remoteVersion() {
+        return 0;
+    }
+
+    @Override
     public long logStartOffset() {
         return startOffset;
     }

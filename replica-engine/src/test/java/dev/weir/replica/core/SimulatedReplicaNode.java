@@ -143,6 +143,11 @@ final class SimulatedReplicaNode implements ReplicaLogView {
     }
 
     @Override
+    public long remoteVersion() {
+        return 0;
+    }
+
+    @Override
     public long logStartOffset() {
         return start;
     }

@@ -192,6 +192,11 @@ public final class InMemoryReplicaCluster {
 
     /// Applies the current partition state to all nodes.
     public void publish() {
+        nodes.keySet().forEach(this::publishTo);
+    }
+
+    /// Applies the current partition state to one node.
+    void publishTo(int id) {
         var replicas = nodes.values().stream().map(InMemoryReplicaNode::assigned).toList();
         var assignment =
                 AssignmentBuilder.of(replicas)
@@ -207,7 +212,7 @@ public final class InMemoryReplicaCluster {
         var config =
                 new PartitionConfig(
                         durability, minInsync, PartitionConfig.DEFAULT_TIMESTAMP_AFTER_MAX_MS);
-        nodes.values().forEach(node -> node.partition.applyImage(assignment, config, logConfig));
+        node(id).partition.applyImage(assignment, config, logConfig);
     }
 
     // ---- links

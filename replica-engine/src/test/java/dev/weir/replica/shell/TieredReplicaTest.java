@@ -209,8 +209,8 @@ class TieredReplicaTest {
         for (var node : cluster.nodes.values()) {
             node.log.setRemoteVersion(0);
             node.log.beginLogStartCheckpoint().ifPresent(each -> runCheckpoint(node.log, each));
-            node.partition.cleanIfDue();
         }
+        cluster.publish();
         cluster.settle();
 
         cluster.remote = RemoteLogState.NONE;
@@ -223,6 +223,73 @@ class TieredReplicaTest {
     private static void runCheckpoint(PartitionLog log, LogStartCheckpoint checkpoint) {
         checkpoint.run();
         log.complete(checkpoint);
+    }
+
+    /// Node 2 is connected during the rollback, and node 3 only after the remote log has expired.
+    @ParameterizedTest
+    @ValueSource(ints = {1, 2, 3})
+    void olderRemoteLogThatReachesTheLocalLogLosesNoUploads(int nextLeader) {
+        removeRecordsOfNewerHistory(1);
+        cluster.partition(1, 3, true);
+        commit(0, 1, 1);
+        cluster.remote = RemoteLogState.empty(2);
+        cluster.publish();
+        cluster.heal();
+        cluster.advanceTime(3_000);
+
+        cluster.elect(nextLeader, 1, 2, 3);
+        cluster.advanceTime(1_000);
+
+        assertLocalRecords("b", "c");
+        assertThat(cluster.leader().partition.hasLostUploads()).isFalse();
+        assertThat(lookUp(new OffsetQuery.Earliest())).isEqualTo(1);
+    }
+
+    /// Offset 1 is in neither tier, and has not expired with the remote log.
+    @Test
+    void olderRemoteLogThatEndsBelowTheLocalLogHidesNoLostUploads() {
+        removeRecordsOfNewerHistory(2);
+        commit(0, 1, 1);
+
+        cluster.remote = RemoteLogState.empty(2);
+        cluster.publish();
+        cluster.settle();
+
+        assertThat(cluster.leader().partition.hasLostUploads()).isTrue();
+    }
+
+    @Test
+    void idleFollowersReceiveTheVersionOfAnOlderRemoteLogAtOnce() {
+        removeRecordsOfNewerHistory(1);
+
+        commit(0, 1, 1);
+
+        assertThat(cluster.nodes.values())
+                .allSatisfy(
+                        node -> {
+                            assertThat(node.log.remoteVersion()).isOne();
+                            assertThat(node.log.beginLogStartCheckpoint()).isEmpty();
+                        });
+    }
+
+    @Test
+    void followerWithOlderMetadataKeepsTheLeadersVersion() {
+        removeRecordsOfNewerHistory(1);
+
+        cluster.remote = remote(0, 1, 1);
+        cluster.publishTo(2);
+        cluster.settle();
+
+        assertThat(cluster.node(2).log.remoteVersion()).isEqualTo(100);
+    }
+
+    /// Writes a, b and c, and removes those below `endOffset` in favor of version 100.
+    private void removeRecordsOfNewerHistory(long endOffset) {
+        write("a", "b", "c");
+        cluster.remote = new RemoteLogState(100, 1, 1, 0, endOffset, 1, 100, TestBatches.WALL_MS);
+        cluster.publish();
+        cluster.settle();
+        expire();
     }
 
     @Test
