@@ -49,11 +49,11 @@ final class DownloadFailures {
 
     /// Records a failure, and returns whether it is a repeated one.
     synchronized boolean onFailure(RemotePart part, DownloadResult.Failure failure) {
-        var reports = failure.isCorrupt() ? corrupt : unavailable;
+        var reports = failure.isMissingOrCorrupt() ? corrupt : unavailable;
         long nowMs = clock.monotonicMs();
         // During an outage, a reader may need a newer manifest for each attempt.
         boolean isRepeated =
-                failure.isCorrupt()
+                failure.isMissingOrCorrupt()
                         ? corrupt.containsKey(part)
                         : !unavailable.isEmpty()
                                 && nowMs - unavailable.lastEntry().getValue().timeMs() < REPORT_MS;

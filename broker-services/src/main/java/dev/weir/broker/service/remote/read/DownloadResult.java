@@ -24,8 +24,8 @@ sealed interface DownloadResult {
     /// @param message for operators only, because it names the bucket
     record Failure(Cause cause, String message) implements DownloadResult {
 
-        /// Returns whether the store has responded, and the object is missing or corrupt.
-        boolean isCorrupt() {
+        /// Returns whether the store has responded, so that the object itself is at fault.
+        boolean isMissingOrCorrupt() {
             return cause != Cause.UNAVAILABLE;
         }
     }

@@ -376,7 +376,7 @@ final class DownloadScheduler {
         download.stage = Stage.FAILED;
         download.sinceMs = clock.monotonicMs();
         boolean isRepeated = failures.onFailure(entry.part, failure);
-        if (!failure.isCorrupt()) {
+        if (!failure.isMissingOrCorrupt()) {
             download.outcome =
                     Optional.of(
                             new RemoteReader.Unavailable("the request to the object store failed"));

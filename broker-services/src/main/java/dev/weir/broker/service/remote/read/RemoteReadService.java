@@ -99,7 +99,7 @@ public final class RemoteReadService implements RemoteReader, AutoCloseable {
     private static boolean isRelevant(DownloadFailures.Report report, ConfigResolver node) {
         var part = report.part();
         boolean dependsOnVersion =
-                part.kind() == RemotePart.Kind.MANIFEST && report.failure().isCorrupt();
+                part.kind() == RemotePart.Kind.MANIFEST && report.failure().isMissingOrCorrupt();
         return node.image()
                 .topics()
                 .partition(part.partition())
@@ -122,7 +122,7 @@ public final class RemoteReadService implements RemoteReader, AutoCloseable {
                                 others == 0 ? "" : " (further ranges: " + others + ")",
                                 report.failure().message());
         var remedy =
-                report.failure().isCorrupt()
+                report.failure().isMissingOrCorrupt()
                         ? "Restore the object from a version or a copy of the bucket, and read it"
                                 + " again. Otherwise, consumers must skip these offsets."
                         : "Check the object store, and this node's connection and credentials."
