@@ -2,6 +2,7 @@
 package dev.weir.remote.core;
 
 import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.SequencedSet;
@@ -10,25 +11,33 @@ import java.util.SequencedSet;
 /// knowledge is current. Not thread-safe.
 ///
 /// A *search* compares the manifest with a listing of the store. If a reader misses an object,
-/// others may have been deleted with it. The last search is then outdated, and so is a running one,
-/// whose listing may be older than the deletion.
+/// others may have been deleted with it. Its report therefore invalidates the last search, and also
+/// a running one, whose listing may be older than the deletion.
 ///
 /// Readers retry, and local retention waits for a current search. A failed read of *known* damage
-/// therefore outdates only a search that ended at least ten minutes ago. Otherwise one reader could
-/// fill the disks. Damage is known if a reader has reported it before, or if the last search
+/// therefore invalidates only a search that ended at least ten minutes ago. Otherwise one reader
+/// could fill the disks. Damage is known if a reader has reported it before, or if the last search
 /// [spans][LostOffsets#spans] it.
+///
+/// A store may list any number of objects that it cannot serve, and no search finds those. All
+/// damage therefore counts as known once a search has left eight reports unconfirmed.
 final class MissingObjects {
 
     private static final long KNOWN_DAMAGE_INTERVAL_MS = 10 * 60_000;
-    private static final int MAX_REPORTED_OFFSETS = 64;
+    private static final int MAX_UNCONFIRMED_REPORTS = 8;
 
-    /// A search does not confirm a report if the store lists an object that it cannot serve.
+    /// The offsets of the latest reports that no search has confirmed.
     private final SequencedSet<Long> reportedOffsets = new LinkedHashSet<>();
 
-    /// The end of the last search; empty if that is outdated.
+    /// The reports that the running search must confirm, because they precede it.
+    private List<Long> searchedOffsets = List.of();
+
+    private boolean isListingUnreliable;
+
+    /// The end of the last search; empty if it was invalidated.
     private OptionalLong searchedMs;
 
-    private boolean isRunningSearchOutdated;
+    private boolean isRunningSearchValid;
     private boolean hasOnlyCopy;
     private Optional<LostOffsets> lost = Optional.empty();
 
@@ -38,7 +47,7 @@ final class MissingObjects {
                 facts.remote().isEmpty() ? OptionalLong.of(facts.nowMs()) : OptionalLong.empty();
     }
 
-    /// Returns whether a search has ended, and nothing has outdated it.
+    /// Returns whether a search has ended, and nothing has invalidated it.
     boolean isCurrent() {
         return searchedMs.isPresent();
     }
@@ -48,7 +57,7 @@ final class MissingObjects {
         return hasOnlyCopy;
     }
 
-    /// Returns the result of the last search, even if it is outdated.
+    /// Returns the result of the last search, even if it is no longer current.
     Optional<LostOffsets> lost() {
         return lost;
     }
@@ -66,28 +75,39 @@ final class MissingObjects {
         return searchedMs.isPresent() && nowMs - searchedMs.getAsLong() >= ageMs;
     }
 
-    /// Outdates the last search and the running one.
+    /// Invalidates the last search and the running one.
     void invalidate() {
         searchedMs = OptionalLong.empty();
-        isRunningSearchOutdated = true;
+        isRunningSearchValid = false;
     }
 
     void onFailedRead(long offset, long nowMs) {
-        boolean isKnown =
-                reportedOffsets.contains(offset)
-                        || lost.filter(each -> each.spans(offset)).isPresent();
-        if (isKnown && !isOlderThan(KNOWN_DAMAGE_INTERVAL_MS, nowMs)) {
+        if (isOlderThan(KNOWN_DAMAGE_INTERVAL_MS, nowMs)) {
+            // The store may have recovered since.
+            reportedOffsets.clear();
+            searchedOffsets = List.of();
+            isListingUnreliable = false;
+        } else if (isKnownDamage(offset)) {
             return;
         }
         reportedOffsets.addLast(offset);
-        if (reportedOffsets.size() > MAX_REPORTED_OFFSETS) {
+        if (reportedOffsets.size() > MAX_UNCONFIRMED_REPORTS) {
             reportedOffsets.removeFirst();
         }
         invalidate();
     }
 
+    private boolean isKnownDamage(long offset) {
+        return isListingUnreliable || reportedOffsets.contains(offset) || isConfirmed(offset);
+    }
+
+    private boolean isConfirmed(long offset) {
+        return lost.filter(each -> each.spans(offset)).isPresent();
+    }
+
     void onSearchStarted() {
-        isRunningSearchOutdated = false;
+        isRunningSearchValid = true;
+        searchedOffsets = List.copyOf(reportedOffsets);
     }
 
     void onOnlyCopyFound() {
@@ -95,10 +115,13 @@ final class MissingObjects {
     }
 
     void onSearched(Optional<LostOffsets> unreadable, boolean foundOnlyCopy, long nowMs) {
-        searchedMs = isRunningSearchOutdated ? OptionalLong.empty() : OptionalLong.of(nowMs);
+        searchedMs = isRunningSearchValid ? OptionalLong.of(nowMs) : OptionalLong.empty();
         lost = unreadable;
         hasOnlyCopy = foundOnlyCopy;
         // If these objects are put back and deleted again, that is new damage.
-        unreadable.ifPresent(found -> reportedOffsets.removeIf(found::spans));
+        reportedOffsets.removeIf(this::isConfirmed);
+        isListingUnreliable =
+                searchedOffsets.size() == MAX_UNCONFIRMED_REPORTS
+                        && searchedOffsets.stream().noneMatch(this::isConfirmed);
     }
 }

@@ -30,6 +30,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
 
 /// Tests uploads, retention and orphan collection within one history of the metadata.
 class RemoteLogWriterTest {
@@ -623,6 +624,87 @@ class RemoteLogWriterTest {
         }
 
         assertThat(suspensions).isEqualTo(3);
+    }
+
+    /// The store lists 300 objects that it cannot serve, and a reader fails at each in turn.
+    @ParameterizedTest
+    @ValueSource(ints = {1_000, 4_000})
+    void readerOfManyUnreadableObjectsLeavesTimeForLocalRetention(int readIntervalMs) {
+        partition.upload(1_500);
+        partition.advance(25 * INTERVAL_MS);
+        partition.localStart = 1_500;
+
+        int reads = 30 * (int) MINUTE_MS / readIntervalMs;
+        int suspensions = 0;
+        for (int read = 0; read < reads; read++) {
+            partition.failRead(read % 300 * 5 + 4);
+            suspensions += partition.allowsLocalRetention() ? 0 : 1;
+            partition.advance(readIntervalMs);
+        }
+
+        assertThat(suspensions).isBetween(3, reads / 10);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"7, 1, false", "8, 1, true", "8, 11, false"})
+    void eightUnconfirmedReportsMakeAllDamageKnownForTenMinutes(
+            int reports, int minutes, boolean isAllowed) {
+        partition.upload(60);
+        partition.advance(25 * INTERVAL_MS);
+        partition.localStart = 60;
+        for (int i = 0; i < reports; i++) {
+            partition.failRead(5 * i + 4);
+        }
+        partition.advance(minutes * MINUTE_MS);
+        partition.failRead(4);
+        partition.advance(MINUTE_MS);
+
+        partition.failRead(59);
+
+        assertThat(partition.allowsLocalRetention()).isEqualTo(isAllowed);
+    }
+
+    @Test
+    void reportsThatASearchConfirmsHideNoNewDamage() {
+        partition.upload(60);
+        partition.advance(25 * INTERVAL_MS);
+        partition.localStart = 60;
+        for (var entry : partition.entries().subList(0, 8)) {
+            partition.store.delete(KEYS.key(ObjectKind.DATA, entry.id()));
+            partition.failRead(entry.endOffset() - 1);
+        }
+        partition.advance(MINUTE_MS);
+        assertThat(partition.allowsLocalRetention()).isTrue();
+
+        partition.failRead(59);
+
+        assertThat(partition.allowsLocalRetention()).isFalse();
+    }
+
+    @Test
+    void reportsDuringASearchHideNoNewDamage() {
+        partition.upload(60);
+        partition.advance(25 * INTERVAL_MS);
+        partition.localStart = 60;
+        var listings = new AtomicInteger();
+        partition.store.beforeRequest(
+                (operation, key) -> {
+                    if (operation == StoreOperation.LIST && key.equals(KEYS.prefix())) {
+                        switch (listings.incrementAndGet()) {
+                            case 1 ->
+                                    IntStream.range(0, 8)
+                                            .forEach(i -> partition.failRead(5 * i + 4));
+                            case 2 -> partition.failRead(59);
+                            default -> {}
+                        }
+                    }
+                });
+        partition.elect();
+
+        partition.advance(10_000);
+
+        assertThat(listings).hasValue(2);
+        assertThat(partition.allowsLocalRetention()).isFalse();
     }
 
     @Test
