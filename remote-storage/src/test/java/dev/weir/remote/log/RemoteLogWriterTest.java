@@ -30,7 +30,6 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.stream.IntStream;
 
 /// Tests uploads, retention and orphan collection within one history of the metadata.
 class RemoteLogWriterTest {
@@ -652,9 +651,7 @@ class RemoteLogWriterTest {
         partition.upload(60);
         partition.advance(25 * INTERVAL_MS);
         partition.localStart = 60;
-        for (int i = 0; i < reports; i++) {
-            partition.failRead(5 * i + 4);
-        }
+        failReadsOfFirstObjects(reports);
         partition.advance(minutes * MINUTE_MS);
         partition.failRead(4);
         partition.advance(MINUTE_MS);
@@ -662,6 +659,21 @@ class RemoteLogWriterTest {
         partition.failRead(59);
 
         assertThat(partition.allowsLocalRetention()).isEqualTo(isAllowed);
+    }
+
+    @Test
+    void earlierUnconfirmedReportsHideNoDamageDuringALaterSearch() {
+        partition.upload(60);
+        partition.advance(25 * INTERVAL_MS);
+        partition.localStart = 60;
+        failReadsOfFirstObjects(8);
+        partition.advance(11 * MINUTE_MS);
+        partition.failRead(4);
+        partition.store.beforeRequest((_, _) -> partition.failRead(59));
+
+        partition.advance(5_000);
+
+        assertThat(partition.allowsLocalRetention()).isFalse();
     }
 
     @Test
@@ -673,7 +685,7 @@ class RemoteLogWriterTest {
             partition.store.delete(KEYS.key(ObjectKind.DATA, entry.id()));
             partition.failRead(entry.endOffset() - 1);
         }
-        partition.advance(MINUTE_MS);
+        partition.advance(5_000);
         assertThat(partition.allowsLocalRetention()).isTrue();
 
         partition.failRead(59);
@@ -691,9 +703,7 @@ class RemoteLogWriterTest {
                 (operation, key) -> {
                     if (operation == StoreOperation.LIST && key.equals(KEYS.prefix())) {
                         switch (listings.incrementAndGet()) {
-                            case 1 ->
-                                    IntStream.range(0, 8)
-                                            .forEach(i -> partition.failRead(5 * i + 4));
+                            case 1 -> failReadsOfFirstObjects(8);
                             case 2 -> partition.failRead(59);
                             default -> {}
                         }
@@ -780,6 +790,12 @@ class RemoteLogWriterTest {
 
         assertThat(allowedDuringRepair).containsExactly(false);
         assertThat(partition.allowsLocalRetention()).isTrue();
+    }
+
+    private void failReadsOfFirstObjects(int count) {
+        partition.entries().stream()
+                .limit(count)
+                .forEach(entry -> partition.failRead(entry.endOffset() - 1));
     }
 
     private void deleteDataObjects() {

@@ -15,6 +15,8 @@ import dev.weir.log.epoch.LeaderEpochHistory;
 import dev.weir.log.epoch.LeaderEpochHistory.Entry;
 
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -418,6 +420,22 @@ class FollowerStateTest {
 
         assertThat(follower.take(ReplicaEffect.AdvanceLogStart.class))
                 .containsExactly(new ReplicaEffect.AdvanceLogStart(4, 0));
+    }
+
+    /// The leader's version says nothing about the records below another start offset.
+    @ParameterizedTest
+    @CsvSource({"0, 7, true", "0, 0, false", "20, 7, false"})
+    void adoptsRemoteVersionOnlyAtTheLeadersLogStart(long logStart, long version, boolean adopts) {
+        var session = follow(Durability.FSYNC, true).session();
+
+        follower.receive(
+                OTHER,
+                new ReplicaMessage.Push(
+                        session, 5, 9, PushedBatches.NONE, 9, logStart, version, false));
+
+        assertThat(follower.take(ReplicaEffect.SetRemoteVersion.class))
+                .isEqualTo(
+                        adopts ? List.of(new ReplicaEffect.SetRemoteVersion(version)) : List.of());
     }
 
     // ---- lanes
