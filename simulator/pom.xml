@@ -50,6 +50,10 @@
             -XX:ThreadPriorityPolicy=1 -XX:JavaPriority5_To_OSPriority=${simulator.nice}
             -XX:CompilerThreadPriority=${simulator.nice} -XX:VMThreadPriority=${simulator.nice} -XX:-PrintWarnings
           </argLine>
+          <systemPropertyVariables>
+            <!-- Other modules' test classes have a file of this name too, and Logback would warn of that. -->
+            <logback.configurationFile>${project.build.testOutputDirectory}/logback-test.xml</logback.configurationFile>
+          </systemPropertyVariables>
         </configuration>
       </plugin>
     </plugins>
