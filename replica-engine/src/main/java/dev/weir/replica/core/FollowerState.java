@@ -81,6 +81,9 @@ final class FollowerState implements EpochState {
     /// Whether the last acknowledgement reported delayed fetches on this replica.
     private boolean reportedReaders;
 
+    /// The leader's log start offset, or [Long#MAX_VALUE] before its first push.
+    private long leaderLogStart = Long.MAX_VALUE;
+
     private long leaderHighWatermark;
     private long nextActionMs;
     private int failures;
@@ -404,6 +407,8 @@ final class FollowerState implements EpochState {
             fail();
             return;
         }
+        leaderLogStart = push.logStart();
+        adoptRemoteVersion(push);
         ackDue |= !accepted || push.batches().sizeBytes() == 0;
         if (push.batches().sizeBytes() > 0) {
             appending = push;
@@ -449,13 +454,23 @@ final class FollowerState implements EpochState {
         var end = context.ends().appended();
         leaderHighWatermark = Math.max(leaderHighWatermark, push.highWatermark());
         context.highWatermark().raiseTo(Math.min(push.highWatermark(), end));
-        var log = context.log();
-        if (push.logStart() > log.logStartOffset() && push.logStart() <= end) {
+        if (push.logStart() > context.log().logStartOffset() && push.logStart() <= end) {
             context.emit(new ReplicaEffect.AdvanceLogStart(push.logStart(), push.remoteVersion()));
-        } else if (push.logStart() == log.logStartOffset()
-                && push.remoteVersion() != log.remoteVersion()) {
+        }
+    }
+
+    /// At the same start offset, a lower version is one that the leader has taken after a rollback.
+    /// A higher one may be outdated, and a leader of an earlier release sends 0.
+    private void adoptRemoteVersion(ReplicaMessage.Push push) {
+        if (push.logStart() == context.log().logStartOffset()
+                && push.remoteVersion() > 0
+                && push.remoteVersion() < context.log().remoteVersion()) {
             context.emit(new ReplicaEffect.SetRemoteVersion(push.remoteVersion()));
         }
+    }
+
+    boolean isLogStartAheadOfLeader() {
+        return context.log().logStartOffset() > leaderLogStart;
     }
 
     @Override

@@ -179,6 +179,16 @@ public final class ReplicaStateMachine {
         return committed.isElectable(context.nodeId());
     }
 
+    /// Returns whether the replica's metadata is known to be at least as new as the metadata that
+    /// its log start offset was based on, unless it was rolled back. A follower's metadata can lag
+    /// behind its leader's, but not behind that of an earlier leader epoch, from which a start
+    /// offset above the leader's must be.
+    public boolean hasMetadataOfLogStart() {
+        return epochState instanceof LeaderState
+                || (epochState instanceof FollowerState follower
+                        && follower.isLogStartAheadOfLeader());
+    }
+
     /// Returns whether the log is the current leader's, or is known to be a prefix of it.
     public boolean matchesLeader() {
         return epochState instanceof LeaderState

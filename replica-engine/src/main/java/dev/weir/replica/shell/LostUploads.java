@@ -22,21 +22,21 @@ final class LostUploads {
                 && log.remoteVersion() > state.remote().version();
     }
 
-    /// Returns whether a leader must store the version of its remote log with its current start
-    /// offset. Followers receive the result from the leader.
-    ///
-    /// A log has no version if an earlier version of Weir has set its start offset. It has a higher
-    /// one after a rollback. If the remote log nevertheless reaches the local log, it accounts for
-    /// all removed records, and they must not count as lost when they expire later.
-    static boolean isVersionOutdated(PartitionLog log, ReplicaStateSnapshot state) {
-        var remote = state.remote();
-        if (remote.isEmpty() || !PartitionReader.isLeading(state)) {
-            return false;
-        }
-        return log.remoteVersion() == 0
-                ? remote.startOffset() < log.logStartOffset()
-                : log.remoteVersion() > remote.version()
-                        && remote.endOffset() >= log.logStartOffset();
+    /// Returns whether the remote log has records below a log that has stored no version. An
+    /// earlier release of Weir has then set its start offset.
+    static boolean isVersionMissing(PartitionLog log, ReplicaStateSnapshot state) {
+        return !state.remote().isEmpty()
+                && state.remote().startOffset() < log.logStartOffset()
+                && log.remoteVersion() == 0;
+    }
+
+    /// Returns whether a remote log that is older than the stored version reaches the local log.
+    /// After a rollback, it then accounts for all removed records, and its version must be stored.
+    /// They would otherwise count as lost when they expire.
+    static boolean isCoveredByOlderVersion(PartitionLog log, ReplicaStateSnapshot state) {
+        return !state.remote().isEmpty()
+                && state.remote().version() < log.remoteVersion()
+                && state.remote().endOffset() >= log.logStartOffset();
     }
 
     /// Returns the version to store if retention advances the log start offset now.

@@ -334,10 +334,7 @@ final class PartitionEventProcessor implements MailboxHandler<PartitionMailboxMe
                 log.boundCopiedHighWatermark();
             }
             replacedLogs.check(replica, view);
-            if (LostUploads.isVersionOutdated(log, view)) {
-                setRemoteVersion(view.remote().version());
-                pushStreams.forcePushAll();
-            }
+            updateRemoteVersion();
         }
         releaseWrittenBatches();
         credit.renew(replica, deferredEffects::add);
@@ -551,7 +548,16 @@ final class PartitionEventProcessor implements MailboxHandler<PartitionMailboxMe
         }
     }
 
-    /// The cleanup writes the checkpoint.
+    private void updateRemoteVersion() {
+        if (LostUploads.isVersionMissing(log, view)
+                || (LostUploads.isCoveredByOlderVersion(log, view)
+                        && replica.hasMetadataOfLogStart())) {
+            setRemoteVersion(view.remote().version());
+            pushStreams.forcePushAll();
+        }
+    }
+
+    /// Queues a cleanup, which checkpoints the version.
     private void setRemoteVersion(long version) {
         log.setRemoteVersion(version);
         mailbox().post(new PartitionMailboxMessage.Clean());

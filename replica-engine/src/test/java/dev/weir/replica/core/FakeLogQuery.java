@@ -37,6 +37,8 @@ final class FakeLogQuery implements ReplicaLogView {
 
     LeaderEpochHistory epochs = LeaderEpochHistory.empty();
 
+    long remoteVersion;
+
     FakeLogQuery(RecoveredLogState log, ProducerStates producers) {
         this.producers = producers;
         startOffset = log.logStartOffset();
@@ -76,7 +78,7 @@ final class FakeLogQuery implements ReplicaLogView {
 
     @Override
     public long remoteVersion() {
-        return 0;
+        return remoteVersion;
     }
 
     @Override

@@ -422,10 +422,11 @@ class FollowerStateTest {
                 .containsExactly(new ReplicaEffect.AdvanceLogStart(4, 0));
     }
 
-    /// The leader's version says nothing about the records below another start offset.
     @ParameterizedTest
-    @CsvSource({"0, 7, true", "0, 0, false", "20, 7, false"})
-    void adoptsRemoteVersionOnlyAtTheLeadersLogStart(long logStart, long version, boolean adopts) {
+    @CsvSource({"0, 6, true", "0, 7, false", "0, 8, false", "0, 0, false", "20, 6, false"})
+    void adoptsOnlyALowerRemoteVersionAtItsOwnLogStart(
+            long logStart, long version, boolean adopts) {
+        follower.log.remoteVersion = 7;
         var session = follow(Durability.FSYNC, true).session();
 
         follower.receive(

@@ -245,6 +245,29 @@ class TieredReplicaTest {
         assertThat(lookUp(new OffsetQuery.Earliest())).isEqualTo(1);
     }
 
+    /// Node 3 was disconnected while the others removed a, and becomes their leader.
+    @Test
+    void followerThatStartsAboveItsLeaderTakesTheVersionOfAnOlderRemoteLog() {
+        write("a", "b");
+        cluster.partition(1, 3, true);
+        cluster.remote = new RemoteLogState(100, 1, 1, 0, 1, 1, 100, TestBatches.WALL_MS);
+        cluster.publish();
+        expire();
+        cluster.allowsLocalRetention = false;
+        cluster.remote = remote(0, 1, 1);
+        cluster.elect(3, 1, 2, 3);
+        cluster.heal();
+        cluster.advanceTime(3_000);
+        assertThat(cluster.leader().records()).containsExactly("a", "b");
+
+        cluster.remote = RemoteLogState.empty(2);
+        cluster.elect(2, 1, 2, 3);
+        cluster.advanceTime(1_000);
+
+        assertThat(cluster.leader().records()).containsExactly("b");
+        assertThat(cluster.leader().partition.hasLostUploads()).isFalse();
+    }
+
     /// Offset 1 is in neither tier, and has not expired with the remote log.
     @Test
     void olderRemoteLogThatEndsBelowTheLocalLogHidesNoLostUploads() {
