@@ -14,27 +14,34 @@ import java.util.SequencedSet;
 /// others may have been deleted with it. Its report therefore invalidates the last search, and also
 /// a running one, whose listing may be older than the deletion.
 ///
-/// Readers retry, and local retention waits for a current search. A failed read of *known* damage
-/// therefore invalidates only a search that ended at least ten minutes ago. Otherwise one reader
-/// could fill the disks. Damage is known if a reader has reported it before, or if the last search
+/// Readers retry, and local retention waits for a current search. A report of *known* damage is
+/// therefore deferred until local retention has had ten minutes. Otherwise one reader could fill
+/// the disks. Damage is known if a reader has reported it before, or if the last search
 /// [spans][LostOffsets#spans] it.
 ///
 /// A store may list any number of objects that it cannot serve, and no search finds those. All
 /// damage therefore counts as known once a search has left eight reports unconfirmed.
 final class MissingObjects {
 
-    private static final long KNOWN_DAMAGE_INTERVAL_MS = 10 * 60_000;
+    private static final long DEFERRAL_MS = 10 * 60_000;
     private static final int MAX_UNCONFIRMED_REPORTS = 8;
 
     /// The offsets of the latest reports that no search has confirmed.
-    private final SequencedSet<Long> reportedOffsets = new LinkedHashSet<>();
+    private final SequencedSet<Long> unconfirmedReports = new LinkedHashSet<>();
 
-    /// The reports that the running search must confirm, because they precede it.
-    private List<Long> searchedOffsets = List.of();
+    /// Those that precede the running search, so that it could confirm them.
+    private List<Long> reportsBeforeSearch = List.of();
 
-    private boolean isListingUnreliable;
+    private boolean isAllDamageKnown;
 
-    /// The end of the last search; empty if it was invalidated.
+    /// The offset of the latest deferred report, unless a search has begun since.
+    private OptionalLong deferredReport = OptionalLong.empty();
+
+    /// Ten minutes after the end of the search that followed the last invalidation. Routine
+    /// searches do not extend it.
+    private OptionalLong deferralEndMs = OptionalLong.empty();
+
+    /// The start of the last search's last pass; empty if the search was invalidated.
     private OptionalLong searchedMs;
 
     private boolean isRunningSearchValid;
@@ -68,37 +75,49 @@ final class MissingObjects {
     }
 
     boolean isSearchDue(long nowMs) {
-        return hasOnlyCopy || !isCurrent() || isOlderThan(CleanupSchedule.MAX_INTERVAL_MS, nowMs);
+        return hasOnlyCopy
+                || searchedMs.isEmpty()
+                || nowMs - searchedMs.getAsLong() >= CleanupSchedule.MAX_INTERVAL_MS;
     }
 
-    private boolean isOlderThan(long ageMs, long nowMs) {
-        return searchedMs.isPresent() && nowMs - searchedMs.getAsLong() >= ageMs;
+    /// Returns when [#onTime] applies a deferred report, or [Long#MAX_VALUE].
+    long nextCheckMs() {
+        return deferredReport.isPresent() ? deferralEndMs.orElse(Long.MAX_VALUE) : Long.MAX_VALUE;
+    }
+
+    /// Must be called between jobs. The deferral begins here, because a job only knows the time of
+    /// its start, and a search can take longer than the deferral.
+    void onTime(long nowMs) {
+        if (isCurrent() && deferralEndMs.isEmpty()) {
+            deferralEndMs = OptionalLong.of(nowMs + DEFERRAL_MS);
+        }
+        if (nextCheckMs() <= nowMs) {
+            onFailedRead(deferredReport.orElseThrow(), nowMs);
+        }
     }
 
     /// Invalidates the last search and the running one.
     void invalidate() {
         searchedMs = OptionalLong.empty();
+        deferralEndMs = OptionalLong.empty();
         isRunningSearchValid = false;
     }
 
     void onFailedRead(long offset, long nowMs) {
-        if (isOlderThan(KNOWN_DAMAGE_INTERVAL_MS, nowMs)) {
+        if (nowMs >= deferralEndMs.orElse(Long.MAX_VALUE)) {
             // The store may have recovered since.
-            reportedOffsets.clear();
-            searchedOffsets = List.of();
-            isListingUnreliable = false;
-        } else if (isKnownDamage(offset)) {
+            unconfirmedReports.clear();
+            reportsBeforeSearch = List.of();
+            isAllDamageKnown = false;
+        } else if (isAllDamageKnown || unconfirmedReports.contains(offset) || isConfirmed(offset)) {
+            deferredReport = OptionalLong.of(offset);
             return;
         }
-        reportedOffsets.addLast(offset);
-        if (reportedOffsets.size() > MAX_UNCONFIRMED_REPORTS) {
-            reportedOffsets.removeFirst();
+        unconfirmedReports.addLast(offset);
+        if (unconfirmedReports.size() > MAX_UNCONFIRMED_REPORTS) {
+            unconfirmedReports.removeFirst();
         }
         invalidate();
-    }
-
-    private boolean isKnownDamage(long offset) {
-        return isListingUnreliable || reportedOffsets.contains(offset) || isConfirmed(offset);
     }
 
     private boolean isConfirmed(long offset) {
@@ -107,7 +126,8 @@ final class MissingObjects {
 
     void onSearchStarted() {
         isRunningSearchValid = true;
-        searchedOffsets = List.copyOf(reportedOffsets);
+        reportsBeforeSearch = List.copyOf(unconfirmedReports);
+        deferredReport = OptionalLong.empty();
     }
 
     void onOnlyCopyFound() {
@@ -119,9 +139,9 @@ final class MissingObjects {
         lost = unreadable;
         hasOnlyCopy = foundOnlyCopy;
         // If these objects are put back and deleted again, that is new damage.
-        reportedOffsets.removeIf(this::isConfirmed);
-        isListingUnreliable =
-                searchedOffsets.size() == MAX_UNCONFIRMED_REPORTS
-                        && searchedOffsets.stream().noneMatch(this::isConfirmed);
+        unconfirmedReports.removeIf(this::isConfirmed);
+        isAllDamageKnown =
+                reportsBeforeSearch.size() == MAX_UNCONFIRMED_REPORTS
+                        && reportsBeforeSearch.stream().noneMatch(this::isConfirmed);
     }
 }

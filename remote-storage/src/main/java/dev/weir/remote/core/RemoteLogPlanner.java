@@ -87,6 +87,7 @@ public final class RemoteLogPlanner {
             onNewVersion(facts);
         }
         long nowMs = facts.nowMs();
+        missing.onTime(nowMs);
         if (!missing.isCurrent()) {
             cleanup.collectBy(nowMs + limits.delayMs());
         }
@@ -192,7 +193,11 @@ public final class RemoteLogPlanner {
                                                 + Math.min(
                                                         retention.expiryMs(each) - facts.wallMs(),
                                                         maxWaitMs)),
-                        LongStream.of(uploads.dueMs(facts), retryMs(updateFailure), cleanupMs()))
+                        LongStream.of(
+                                uploads.dueMs(facts),
+                                retryMs(updateFailure),
+                                cleanupMs(),
+                                missing.nextCheckMs()))
                 .filter(each -> each > nowMs)
                 .reduce(nowMs + maxWaitMs, Math::min);
     }
@@ -365,8 +370,9 @@ public final class RemoteLogPlanner {
         proposal = new Proposal(RemoteLogState.empty(version + 1), null, Optional.empty(), false);
     }
 
-    /// Records that a reader has found an object missing, or a page or the manifest corrupt. Unless
-    /// the damage is known, local retention then waits for a search that begins after this call.
+    /// Records that a reader has found an object missing, or a page or the manifest corrupt. Local
+    /// retention then waits for a search that begins after this call. If the damage is known, that
+    /// wait is deferred by up to ten minutes.
     ///
     /// @param offset the last offset that the reader cannot get
     public void onObjectUnreadable(long offset, long nowMs) {

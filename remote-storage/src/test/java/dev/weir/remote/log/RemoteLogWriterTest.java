@@ -616,10 +616,12 @@ class RemoteLogWriterTest {
         }
 
         int suspensions = 0;
-        for (int retries = 0; retries < 150; retries++) {
+        boolean wasAllowed = true;
+        for (int retries = 0; retries < 1_500; retries++) {
             partition.failRead(4);
-            suspensions += partition.allowsLocalRetention() ? 0 : 1;
-            partition.advance(10_000);
+            suspensions += wasAllowed && !partition.allowsLocalRetention() ? 1 : 0;
+            wasAllowed = partition.allowsLocalRetention();
+            partition.advance(1_000);
         }
 
         assertThat(suspensions).isEqualTo(3);
@@ -659,6 +661,56 @@ class RemoteLogWriterTest {
         partition.failRead(59);
 
         assertThat(partition.allowsLocalRetention()).isEqualTo(isAllowed);
+    }
+
+    @Test
+    void deferredReportStartsASearchWithoutAnotherRead() {
+        partition.upload(60);
+        partition.advance(25 * INTERVAL_MS);
+        partition.localStart = 55;
+        failReadsOfFirstObjects(8);
+        partition.advance(MINUTE_MS);
+        deleteDataObjects();
+        partition.failRead(54);
+
+        partition.advance(8 * MINUTE_MS);
+        assertThat(partition.writer.status().lost()).isEmpty();
+        partition.advance(2 * MINUTE_MS);
+
+        assertThat(partition.writer.status().lost()).isPresent();
+    }
+
+    @Test
+    void routineSearchesDoNotDeferAReport() {
+        partition.upload(10);
+        partition.localStart = 5;
+        partition.store.delete(KEYS.key(ObjectKind.DATA, partition.entries().getFirst().id()));
+        partition.failRead(4);
+        partition.advance(11 * MINUTE_MS);
+        assertThat(partition.allowsLocalRetention()).isTrue();
+
+        partition.failRead(4);
+
+        assertThat(partition.allowsLocalRetention()).isFalse();
+    }
+
+    @Test
+    void localRetentionGetsTenMinutesAfterASlowSearch() {
+        partition.upload(10);
+        partition.advance(25 * INTERVAL_MS);
+        partition.localStart = 5;
+        partition.failRead(4);
+        partition.store.beforeRequest(
+                (operation, key) -> {
+                    if (operation == StoreOperation.LIST && key.equals(KEYS.prefix())) {
+                        partition.nowMs += 11 * MINUTE_MS;
+                    }
+                });
+        partition.advance(12 * MINUTE_MS);
+
+        partition.failRead(4);
+
+        assertThat(partition.allowsLocalRetention()).isTrue();
     }
 
     @Test

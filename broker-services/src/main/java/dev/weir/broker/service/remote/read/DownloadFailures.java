@@ -36,6 +36,7 @@ final class DownloadFailures {
 
     private final Clock clock;
 
+    /// The parts that are missing or corrupt.
     @GuardedBy("this")
     private final SequencedMap<RemotePart, Report> corrupt = new LinkedHashMap<>();
 
