@@ -615,16 +615,22 @@ class RemoteLogWriterTest {
             partition.store.delete(KEYS.key(ObjectKind.DATA, partition.entries().getFirst().id()));
         }
 
-        int suspensions = 0;
-        boolean wasAllowed = true;
-        for (int retries = 0; retries < 1_500; retries++) {
+        var searches = new AtomicInteger();
+        partition.store.beforeRequest(
+                (operation, key) -> {
+                    if (operation == StoreOperation.LIST
+                            && key.equals(KEYS.prefix())
+                            && !partition.allowsLocalRetention()) {
+                        searches.incrementAndGet();
+                    }
+                });
+
+        for (int retries = 0; retries < 150; retries++) {
             partition.failRead(4);
-            suspensions += wasAllowed && !partition.allowsLocalRetention() ? 1 : 0;
-            wasAllowed = partition.allowsLocalRetention();
-            partition.advance(1_000);
+            partition.advance(10_000);
         }
 
-        assertThat(suspensions).isEqualTo(3);
+        assertThat(searches).hasValue(3);
     }
 
     /// The store lists 300 objects that it cannot serve, and a reader fails at each in turn.
