@@ -34,7 +34,7 @@ final class MissingObjects {
 
     private boolean isAllDamageKnown;
 
-    /// The offset of the latest deferred report, unless a search has begun since.
+    /// The offset of the latest report that was deferred since the last invalidation.
     private OptionalLong deferredReport = OptionalLong.empty();
 
     /// Ten minutes after the end of the search that followed the last invalidation. Routine
@@ -100,6 +100,7 @@ final class MissingObjects {
     void invalidate() {
         searchedMs = OptionalLong.empty();
         deferralEndMs = OptionalLong.empty();
+        deferredReport = OptionalLong.empty();
         isRunningSearchValid = false;
     }
 
@@ -127,7 +128,6 @@ final class MissingObjects {
     void onSearchStarted() {
         isRunningSearchValid = true;
         reportsBeforeSearch = List.copyOf(unconfirmedReports);
-        deferredReport = OptionalLong.empty();
     }
 
     void onOnlyCopyFound() {

@@ -631,6 +631,9 @@ class RemoteLogWriterTest {
         }
 
         assertThat(searches).hasValue(3);
+
+        partition.advance(60 * MINUTE_MS);
+        assertThat(searches).as("searches after the last read").hasValue(4);
     }
 
     /// The store lists 300 objects that it cannot serve, and a reader fails at each in turn.
