@@ -81,7 +81,7 @@ final class FollowerState implements EpochState {
     /// Whether the last acknowledgement reported delayed fetches on this replica.
     private boolean reportedReaders;
 
-    /// The leader's log start offset, or [Long#MAX_VALUE] before its first push.
+    /// The leader's log start offset, or [Long#MAX_VALUE] before its first push or reset.
     private long leaderLogStart = Long.MAX_VALUE;
 
     private long leaderHighWatermark;
@@ -367,6 +367,7 @@ final class FollowerState implements EpochState {
         }
         session = null;
         truncating = true;
+        leaderLogStart = reset.logStart();
         context.setRecopying(reset.isRecopy());
         context.emit(new ReplicaEffect.ResetTo(reset));
     }

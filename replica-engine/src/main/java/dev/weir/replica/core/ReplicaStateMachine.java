@@ -179,10 +179,10 @@ public final class ReplicaStateMachine {
         return committed.isElectable(context.nodeId());
     }
 
-    /// Returns whether the replica's metadata is known to be at least as new as the metadata that
-    /// its log start offset was based on, unless it was rolled back. A follower's metadata can lag
-    /// behind its leader's, but not behind that of an earlier leader epoch, from which a start
-    /// offset above the leader's must be.
+    /// Returns whether only a rollback can make the replica's metadata older than the metadata on
+    /// which its log start offset is based. A follower's metadata can lag behind its leader's.
+    /// However, a start offset above the leader's comes from an earlier leader epoch, whose
+    /// metadata the follower already has.
     public boolean hasMetadataOfLogStart() {
         return epochState instanceof LeaderState
                 || (epochState instanceof FollowerState follower

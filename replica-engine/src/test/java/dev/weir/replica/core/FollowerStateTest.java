@@ -439,6 +439,23 @@ class FollowerStateTest {
                         adopts ? List.of(new ReplicaEffect.SetRemoteVersion(version)) : List.of());
     }
 
+    @Test
+    void logStartOfAResetCanBeNewerThanTheMetadata() {
+        var session = follow(Durability.FSYNC, true).session();
+        follower.receive(OTHER, new ReplicaMessage.Push(session, 5, 9, PushedBatches.NONE, 9, 0));
+        // A push at the wrong offset ends the session.
+        follower.receive(OTHER, new ReplicaMessage.Push(session, 5, 30, PushedBatches.NONE, 9, 0));
+        follower.tick(50);
+        var empty = ByteBuffer.allocate(0);
+
+        follower.receive(OTHER, new ReplicaMessage.Reset(opened().session(), 5, 20, empty, empty));
+        follower.log.startOffset = 20;
+        follower.log.epochs = LeaderEpochHistory.empty();
+        follower.step(new ReplicaEvent.ResetDone(20));
+
+        assertThat(follower.replica.hasMetadataOfLogStart()).isFalse();
+    }
+
     // ---- lanes
 
     @Test
