@@ -15,8 +15,8 @@ import java.util.SequencedSet;
 /// a running one, whose listing may be older than the deletion.
 ///
 /// Readers retry, and local retention waits for a current search. A report of *known* damage is
-/// therefore deferred until local retention has had ten minutes. Otherwise one reader could fill
-/// the disks. Damage is known if a reader has reported it before, or if the last search
+/// therefore deferred until ten minutes after that search has ended. Otherwise one reader could
+/// fill the disks. Damage is known if a reader has reported it before, or if the last search
 /// [spans][LostOffsets#spans] it.
 ///
 /// A store may list any number of objects that it cannot serve, and no search finds those. All
@@ -85,15 +85,23 @@ final class MissingObjects {
         return deferredReport.isPresent() ? deferralEndMs.orElse(Long.MAX_VALUE) : Long.MAX_VALUE;
     }
 
-    /// Must be called between jobs. The deferral begins here, because a job only knows the time of
-    /// its start, and a search can take longer than the deferral.
+    /// Must be called after each job. The deferral begins here, because a job only knows the time
+    /// of its start, and a search can take longer than the deferral.
     void onTime(long nowMs) {
         if (isCurrent() && deferralEndMs.isEmpty()) {
             deferralEndMs = OptionalLong.of(nowMs + DEFERRAL_MS);
         }
-        if (nextCheckMs() <= nowMs) {
-            onFailedRead(deferredReport.orElseThrow(), nowMs);
+        if (hasDeferralEnded(nowMs)) {
+            // The store may have recovered since these reports.
+            unconfirmedReports.clear();
+            reportsBeforeSearch = List.of();
+            isAllDamageKnown = false;
+            deferredReport.ifPresent(this::accept);
         }
+    }
+
+    private boolean hasDeferralEnded(long nowMs) {
+        return nowMs >= deferralEndMs.orElse(Long.MAX_VALUE);
     }
 
     /// Invalidates the last search and the running one.
@@ -105,15 +113,17 @@ final class MissingObjects {
     }
 
     void onFailedRead(long offset, long nowMs) {
-        if (nowMs >= deferralEndMs.orElse(Long.MAX_VALUE)) {
-            // The store may have recovered since.
-            unconfirmedReports.clear();
-            reportsBeforeSearch = List.of();
-            isAllDamageKnown = false;
-        } else if (isAllDamageKnown || unconfirmedReports.contains(offset) || isConfirmed(offset)) {
+        onTime(nowMs);
+        boolean isKnown =
+                isAllDamageKnown || unconfirmedReports.contains(offset) || isConfirmed(offset);
+        if (isKnown && !hasDeferralEnded(nowMs)) {
             deferredReport = OptionalLong.of(offset);
-            return;
+        } else {
+            accept(offset);
         }
+    }
+
+    private void accept(long offset) {
         unconfirmedReports.addLast(offset);
         if (unconfirmedReports.size() > MAX_UNCONFIRMED_REPORTS) {
             unconfirmedReports.removeFirst();

@@ -372,7 +372,7 @@ public final class RemoteLogPlanner {
 
     /// Records that a reader has found an object missing, or a page or the manifest corrupt. Local
     /// retention then waits for a search that begins after this call. If the damage is known, that
-    /// wait is deferred by up to ten minutes.
+    /// wait is deferred until ten minutes after the last such search.
     ///
     /// @param offset the last offset that the reader cannot get
     public void onObjectUnreadable(long offset, long nowMs) {

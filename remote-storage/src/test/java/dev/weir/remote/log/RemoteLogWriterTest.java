@@ -738,6 +738,28 @@ class RemoteLogWriterTest {
     }
 
     @Test
+    void earlierUnconfirmedReportsHideNoDamageAfterAConflict() {
+        partition.upload(60);
+        partition.advance(25 * INTERVAL_MS);
+        partition.localStart = 60;
+        failReadsOfFirstObjects(8);
+        partition.advance(11 * MINUTE_MS);
+        var key = KEYS.key(ObjectKind.MANIFEST, partition.facts().manifestId());
+        var content = partition.store.get(key, 1 << 20);
+        partition.store.delete(key);
+        partition.append(5);
+        partition.advance(MINUTE_MS);
+        assertThat(partition.writer.status().conflict()).isPresent();
+        partition.store.put(key, content);
+        partition.advance(MINUTE_MS);
+        assertThat(partition.allowsLocalRetention()).isTrue();
+
+        partition.failRead(59);
+
+        assertThat(partition.allowsLocalRetention()).isFalse();
+    }
+
+    @Test
     void reportsThatASearchConfirmsHideNoNewDamage() {
         partition.upload(60);
         partition.advance(25 * INTERVAL_MS);
