@@ -409,6 +409,43 @@ class UploadFaultsTest {
         }
     }
 
+    /// The short retention stands for one that the lost metadata had raised.
+    @Test
+    void consumersWaitIfAnUnverifiedRemoteLogExpiresDuringAnOutage() throws Exception {
+        try (var tiered = TieredCluster.onDirectory(directory, 1)) {
+            var node = tiered.cluster.member(1);
+            var metadata = node.config().metadataDir();
+            var bucket = directory.resolve("bucket").toFile();
+            var hidden = directory.resolve("hidden").toFile();
+            tiered.createTopic(TOPIC, 1);
+            upload(tiered, "a");
+            configureTopic(tiered, "local.retention.ms", "3600000");
+            node.restart(() -> copy(metadata, directory.resolve("snapshot")));
+            for (var value : List.of("b", "c")) {
+                tiered.produce(TOPIC, List.of(value));
+                long last = tiered.offset(TOPIC, 0, OffsetSpec.latest()) - 1;
+                await("an upload")
+                        .until(() -> tiered.offset(TOPIC, 0, OffsetSpec.latestTiered()) == last);
+            }
+            node.restart(
+                    () -> {
+                        recoverFromSnapshot(metadata, node.config().dataDir());
+                        assertThat(bucket.renameTo(hidden)).isTrue();
+                    });
+
+            configureTopic(tiered, "local.retention.ms", "1");
+            configureTopic(tiered, "retention.ms", "1");
+            tiered.awaitOnlyRemote(TOPIC, 0, 3);
+            configureTopic(tiered, "retention.ms", "-1");
+
+            try (var consumer = tiered.consumer(List.of(new TopicPartition(TOPIC, 0)), Map.of())) {
+                assertThat(consumer.poll(Duration.ofSeconds(3))).isEmpty();
+                assertThat(hidden.renameTo(bucket)).isTrue();
+                assertThat(TieredCluster.poll(consumer, 3)).containsExactly("a", "b", "c");
+            }
+        }
+    }
+
     @Test
     void consumersWaitWhileAQuorumRecoveryHasLostTheStoreAndTheTopicsTiering() throws Exception {
         try (var tiered = TieredCluster.onDirectory(directory, 1)) {

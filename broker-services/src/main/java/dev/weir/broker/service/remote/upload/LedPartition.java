@@ -189,7 +189,7 @@ final class LedPartition {
     }
 
     private UploadLane lane(RemoteLogFacts facts) {
-        if (!isStartOffsetKnown) {
+        if (!isStartOffsetKnown && !facts.explainsLocalStart()) {
             return UploadLane.START_OFFSET;
         }
         return facts.backlogBytes() >= node.limits().objectBytes()
@@ -210,7 +210,9 @@ final class LedPartition {
                             facts);
         }
         var current = writer;
-        if (facts.explainsLocalStart() || current.status().isVerified()) {
+        // An unverified remote log can expire under a retention that a rollback has brought back.
+        if (current.status().isVerified()
+                || (facts.remote().isEmpty() && facts.explainsLocalStart())) {
             isStartOffsetKnown = true;
         }
         if (!jobs.isBusy() && seen.isCurrent() && !isHeld(current, seen) && current.hasJob(facts)) {
