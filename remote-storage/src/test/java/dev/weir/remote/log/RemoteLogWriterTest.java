@@ -728,7 +728,9 @@ class RemoteLogWriterTest {
         partition.advance(25 * INTERVAL_MS);
         partition.localStart = 60;
         failReadsOfFirstObjects(8);
-        partition.advance(11 * MINUTE_MS);
+        partition.advance(MINUTE_MS);
+        // The read precedes the leader's next check.
+        partition.nowMs += 10 * MINUTE_MS;
         partition.failRead(4);
         partition.store.beforeRequest((_, _) -> partition.failRead(59));
 
