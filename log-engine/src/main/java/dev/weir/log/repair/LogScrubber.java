@@ -347,9 +347,11 @@ public final class LogScrubber {
         /// the log start offset, so those are the local ones. Their headers may be corrupt, so
         /// their extent follows from the size of the other batches.
         private Optional<ByteBuffer> copy(ChecksummedBatchRange part, RepairReader reader) {
-            var served = readServedBatches(part, reader).orElse(null);
-            if (served == null) {
-                return Optional.empty();
+            var served = ByteBuffer.allocate(part.sizeBytes());
+            boolean isComplete = readServedBatches(part, reader, served);
+            served.flip();
+            if (!isComplete) {
+                return withLocalRemainder(part, served);
             }
             int deletedBytes = part.sizeBytes() - served.remaining();
             if (deletedBytes == 0) {
@@ -364,10 +366,21 @@ public final class LogScrubber {
             return Optional.of(copy);
         }
 
-        /// Reads the batches of a range that end above the log start offset from other replicas.
-        private Optional<ByteBuffer> readServedBatches(
-                ChecksummedBatchRange part, RepairReader reader) {
-            var served = ByteBuffer.allocate(part.sizeBytes());
+        /// Completes the first batches of a range with the local ones that follow, because the
+        /// other replicas may lack the last batches of this log. Only the index can confirm the
+        /// local part, so the result must match it exactly.
+        private Optional<ByteBuffer> withLocalRemainder(
+                ChecksummedBatchRange part, ByteBuffer served) {
+            var copy = ByteBuffer.allocate(buffer.limit()).put(0, buffer, 0, buffer.limit());
+            return served.remaining() < copy.limit()
+                    ? Optional.of(copy.put(0, served, 0, served.remaining())).filter(part::isIntact)
+                    : Optional.empty();
+        }
+
+        /// Reads the batches of a range that end above the log start offset from other replicas,
+        /// and returns whether all of them are now in `served`.
+        private boolean readServedBatches(
+                ChecksummedBatchRange part, RepairReader reader, ByteBuffer served) {
             long endOffset = part.to().offset();
             for (long offset = part.from().offset();
                     offset < endOffset && served.hasRemaining(); ) {
@@ -377,11 +390,11 @@ public final class LogScrubber {
                 long next =
                         read == null ? offset : appendValidBatches(read, offset, endOffset, served);
                 if (next == offset) {
-                    return Optional.empty();
+                    return false;
                 }
                 offset = next;
             }
-            return Optional.of(served.flip());
+            return true;
         }
 
         /// Appends the valid batches of `read` below `endOffset` that fit to `copy`. Returns the

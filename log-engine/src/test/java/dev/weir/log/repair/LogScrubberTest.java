@@ -364,6 +364,42 @@ class LogScrubberTest {
         }
     }
 
+    /// The other replica lacks the last batch. A flip in that batch must never be accepted, not
+    /// even in the fields that its CRC does not cover.
+    @Test
+    void repairsRangeWhoseLastBatchTheOtherReplicaLacks() {
+        try (var intactDirectory = fixture.on(intact).open();
+                var copy = LogFixture.log(intactDirectory)) {
+            long lastOffset = copy.logEndOffset() - 1;
+            var lastBatch = repairReaderOf(copy).read(lastOffset, 1).orElseThrow();
+            long lacksFrom = RecordBatch.at(lastBatch, lastBatch.position()).baseOffset();
+            LogScrubber.RepairReader shorter =
+                    (offset, maxBytes) ->
+                            offset < lacksFrom
+                                            && copy.read(offset, maxBytes, lacksFrom, true)
+                                                    instanceof ReadResult.Batches(var slice)
+                                    ? Optional.of(slice.buffer())
+                                    : Optional.empty();
+            var segment = copy.segments().getLast();
+            int lastPosition = Math.toIntExact(segment.sizeBytes()) - lastBatch.remaining();
+            for (int position = lastPosition - 8; position < segment.sizeBytes(); position++) {
+                var corrupt = disk.crashed(CrashPolicy.all());
+                try (var directory = fixture.on(corrupt).open();
+                        var log = LogFixture.log(directory)) {
+                    assertThat(corrupt.corrupt(allSegments(corrupt).getLast(), position, 1))
+                            .isTrue();
+
+                    var result = scrubAll(log, shorter);
+
+                    assertThat(result.corruptRanges()).as("byte %d", position).isOne();
+                    assertThat(result.repairedRanges())
+                            .as("byte %d", position)
+                            .isEqualTo(position < lastPosition ? 1 : 0);
+                }
+            }
+        }
+    }
+
     @Test
     void rejectsRepairDataOfDifferentRecords() {
         var other = new SimulatedDisk();
