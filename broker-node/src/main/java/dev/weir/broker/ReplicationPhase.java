@@ -42,7 +42,9 @@ record ReplicationPhase(ReplicationTransport transport, EventLoop loop, PeerChan
         node.shutdown().add(Component.REPLICATION, transport::close);
         var peers = peerChannels(channels, transport);
         var peerClient = new PeerClient(peers);
-        links.setReader(new RepairFetcher(peerClient, node.config().nodeId())::read);
+        var repairFetcher = new RepairFetcher(peerClient, node.config().nodeId());
+        links.setReader(repairFetcher::read);
+        links.setStoredBatchReader(repairFetcher::readStored);
         var confirmer =
                 new LeadershipConfirmer(
                         node.config().nodeId(),

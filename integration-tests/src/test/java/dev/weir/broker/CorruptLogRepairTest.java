@@ -99,6 +99,39 @@ class CorruptLogRepairTest {
         }
     }
 
+    /// The follower lacks the second record, which is corrupt too, so it stays outside the ISR.
+    @Test
+    @Tag("long")
+    void leaderIsRepairedByAFollowerOutsideTheIsr() throws Exception {
+        var topic = "alone";
+        client.admin()
+                .createTopic(new NewTopic(topic, 1, 2, Map.of("min.insync.replicas", "1")), false);
+        await().until(() -> isr(topic) == 2);
+        int leader = leader(topic);
+        var replicas = client.admin().describeTopic(topic).getTopic().getPartitions(0).getIsrList();
+        int follower = replicas.get(1 - replicas.indexOf(leader));
+        var value = new byte[40_000];
+        new Random(1).nextBytes(value);
+        try (var producer = client.producer(ProducerConfig.DEFAULT)) {
+            producer.send(ProducerRecord.of(topic, null, value)).get(30, TimeUnit.SECONDS);
+            cluster.stop(follower);
+            producer.send(ProducerRecord.of(topic, null, value)).get(30, TimeUnit.SECONDS);
+        }
+        var segment = firstSegment(topic, leader);
+        byte original = read(segment).get(10_000);
+        flipOneBit(segment, 10_000);
+        flipOneBit(segment, 50_000);
+        var corrupt = Pattern.compile("weir_scrub_corrupt_partitions 1");
+        await().until(() -> corrupt.matcher(cluster.node(leader).scrapeMetrics()).find());
+
+        cluster.start(follower);
+
+        await().until(() -> read(segment).get(10_000) == original);
+        assertThat(isr(topic)).isOne();
+        flipOneBit(segment, 50_000);
+        await().until(() -> isr(topic) == 2);
+    }
+
     @Test
     @Tag("long")
     void deletedLogIsRebuiltFromOtherReplicas() throws Exception {

@@ -49,6 +49,20 @@ public interface ReplicaLinks {
                 new IllegalStateException("no connection to node " + fromNode));
     }
 
+    /// Reads batches from the log of a replica that need not be in sync. They may be uncommitted or
+    /// differ from the leader's, so the caller must verify them against its own checksums.
+    ///
+    /// @param offset an offset within the first batch to read
+    /// @param maxBytes the maximum size of the result; the first batch is returned even if it is
+    ///   larger
+    /// @return no bytes if that log does not have the offset or is corrupt there; fails if the node
+    ///   does not respond or its log is not open
+    default CompletableFuture<ByteBuffer> readStoredBatches(
+            int fromNode, TopicIdPartition partition, long offset, int maxBytes) {
+        return CompletableFuture.failedFuture(
+                new IllegalStateException("no connection to node " + fromNode));
+    }
+
     /// Checks with other nodes that a partition had no later leader epoch when a request arrived.
     ///
     /// @param receivedNs when the request arrived, as in [FetchParams#receivedNs]

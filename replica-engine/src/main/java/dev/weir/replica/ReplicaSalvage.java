@@ -41,6 +41,10 @@ public interface ReplicaSalvage {
     /// of a range on. Returns no bytes if the range has none.
     CompletableFuture<ByteBuffer> read(String directory, OffsetRange range);
 
+    /// Reads the open log for the repair of another replica, which needs no scan; see
+    /// [ReplicaLinks#readStoredBatches].
+    CompletableFuture<ByteBuffer> readStored(long offset, int maxBytes);
+
     /// Replaces the replica's log according to a plan made from the last [#scan], and opens it.
     /// Durable on completion. Fails if the partition has had a leader since the scan.
     ///

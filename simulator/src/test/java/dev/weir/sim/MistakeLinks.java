@@ -119,6 +119,18 @@ final class MistakeLinks implements ReplicaLinks {
     }
 
     @Override
+    public CompletableFuture<ByteBuffer> readStoredBatches(
+            int fromNode, TopicIdPartition id, long offset, int maxBytes) {
+        return CompletableFuture.supplyAsync(
+                () ->
+                        peer(fromNode)
+                                .flatMap(peer -> peer.local(id))
+                                .orElseThrow()
+                                .readStored(offset, maxBytes),
+                Runnable::run);
+    }
+
+    @Override
     public CompletableFuture<ByteBuffer> readFromReplica(
             int fromNode,
             TopicIdPartition id,

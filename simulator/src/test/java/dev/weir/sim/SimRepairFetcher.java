@@ -2,6 +2,7 @@
 package dev.weir.sim;
 
 import dev.weir.common.TopicIdPartition;
+import dev.weir.log.error.LogException;
 import dev.weir.replica.FetchOutcome;
 import dev.weir.replica.FetchParams;
 import dev.weir.replica.core.IsolationLevel;
@@ -10,6 +11,7 @@ import java.nio.ByteBuffer;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -25,12 +27,13 @@ final class SimRepairFetcher {
     private static final int DEADLINE_MS = 2_000;
     private static final int CACHE_TTL_MS = 1_000;
 
+    /// @param isolation empty for a read of the stored batches
     private record Request(
             int fromNode,
             TopicIdPartition partition,
             long offset,
             int maxBytes,
-            IsolationLevel isolation) {}
+            Optional<IsolationLevel> isolation) {}
 
     private record CachedResponse(long atMs, CompletableFuture<ByteBuffer> bytes) {}
 
@@ -71,7 +74,15 @@ final class SimRepairFetcher {
             long offset,
             int maxBytes,
             IsolationLevel isolation) {
-        var request = new Request(fromNode, partition, offset, maxBytes, isolation);
+        return read(new Request(fromNode, partition, offset, maxBytes, Optional.of(isolation)));
+    }
+
+    CompletableFuture<ByteBuffer> readStored(
+            int fromNode, TopicIdPartition partition, long offset, int maxBytes) {
+        return read(new Request(fromNode, partition, offset, maxBytes, Optional.empty()));
+    }
+
+    private CompletableFuture<ByteBuffer> read(Request request) {
         if (!isRepairing) {
             simulation.counters().repairReads++;
             return fetch(request);
@@ -115,19 +126,28 @@ final class SimRepairFetcher {
         if (broker == null || !broker.isServing()) {
             return;
         }
-        broker.storage()
-                .local(request.partition())
-                .ifPresent(
-                        local ->
-                                local.fetch(
-                                        new FetchParams(
-                                                request.offset(),
-                                                request.maxBytes(),
-                                                OptionalInt.empty(),
-                                                false,
-                                                true,
-                                                request.isolation()),
-                                        outcome -> send(from, outcome, response)));
+        var local = broker.storage().local(request.partition()).orElse(null);
+        if (local == null) {
+            return;
+        }
+        if (request.isolation().isPresent()) {
+            var params =
+                    new FetchParams(
+                            request.offset(),
+                            request.maxBytes(),
+                            OptionalInt.empty(),
+                            false,
+                            true,
+                            request.isolation().get());
+            var _ = local.fetch(params, outcome -> send(from, outcome, response));
+            return;
+        }
+        try {
+            var bytes = local.readStored(request.offset(), request.maxBytes());
+            send(from, () -> response.complete(bytes.asReadOnlyBuffer()));
+        } catch (LogException e) {
+            send(from, () -> fail(response, e.toString()));
+        }
     }
 
     private void send(SimNode from, FetchOutcome outcome, CompletableFuture<ByteBuffer> response) {
@@ -143,6 +163,10 @@ final class SimRepairFetcher {
         } else {
             arrival = () -> fail(response, outcome.toString());
         }
+        send(from, arrival);
+    }
+
+    private void send(SimNode from, Runnable arrival) {
         var packet =
                 SimNetwork.Packet.of(
                         node,

@@ -69,6 +69,12 @@ final class SimReplicaLinks implements ReplicaLinks {
         return repairFetcher.read(fromNode, partition, offset, maxBytes, isolation);
     }
 
+    @Override
+    public CompletableFuture<ByteBuffer> readStoredBatches(
+            int fromNode, TopicIdPartition partition, long offset, int maxBytes) {
+        return repairFetcher.readStored(fromNode, partition, offset, maxBytes);
+    }
+
     /// Confirms every leader. Simulated consumers send their leader epoch, which must by itself
     /// protect them from a former leader.
     @Override

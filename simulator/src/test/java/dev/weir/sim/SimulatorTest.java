@@ -209,6 +209,13 @@ class SimulatorTest {
         assertThat(SimulationScenario.CLUSTER.runRecorded(seed).violation()).isNull();
     }
 
+    /// In this seed, the only in-sync replica has a corrupt range that ends with records which the
+    /// others lack. They cannot join the ISR until they have repaired it.
+    @Test
+    void leaderIsRepairedByReplicasOutsideTheIsr() {
+        assertThat(SimulationScenario.CLUSTER.run(3909275953L, false).violation()).isNull();
+    }
+
     /// In seed 862, a leader with a restored disk has uncommitted records below the deletion
     /// boundary.
     @Test

@@ -54,6 +54,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
+import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
@@ -812,8 +813,8 @@ public final class LocalPartition implements Partition {
         return idle;
     }
 
-    /// Verifies a segment and repairs corrupt ranges with data from other in-sync replicas. Blocks
-    /// on the disk and on those replicas.
+    /// Verifies a segment and repairs corrupt ranges with data from other replicas. Blocks on the
+    /// disk and on those replicas.
     ///
     /// @param baseOffset the base offset of the segment
     /// @param throttle called with the number of bytes read; may block
@@ -828,6 +829,14 @@ public final class LocalPartition implements Partition {
                                 throttle,
                                 startOffset,
                                 nowMs));
+    }
+
+    /// Serves another node's [dev.weir.replica.ReplicaLinks#readStoredBatches]. Thread-safe; blocks
+    /// on the disk.
+    ///
+    /// @throws LogException if the log is closed or the disk has failed
+    public ByteBuffer readStored(long offset, int maxBytes) {
+        return reader.readStored(offset, maxBytes);
     }
 
     /// Rebuilds the corrupt parts of the index of aborted transactions, and queues their

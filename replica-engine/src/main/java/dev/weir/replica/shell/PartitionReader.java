@@ -27,6 +27,7 @@ import dev.weir.replica.core.ReplicaStateSnapshot;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
+import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -52,6 +53,8 @@ final class PartitionReader {
     /// The maximum number of attempts to read a corrupt batch from other replicas. There is a delay
     /// between attempts, because a replica may just be starting.
     private static final int MAX_CORRUPT_READ_ATTEMPTS = 20;
+
+    private static final int MAX_STORED_READ_BYTES = 1 << 20;
 
     private final PartitionLog log;
     private final Executor readers;
@@ -416,6 +419,24 @@ final class PartitionReader {
                                         retryLater(fetch);
                                     }
                                 });
+    }
+
+    /// See [LocalPartition#readStored].
+    ByteBuffer readStored(long offset, int maxBytes) {
+        int limitBytes = Math.clamp(maxBytes, 1, MAX_STORED_READ_BYTES);
+        try {
+            if (log.read(offset, limitBytes, log.logEndOffset(), true)
+                    instanceof ReadResult.Batches(var slice)) {
+                try {
+                    return ByteBuffer.allocate(slice.sizeBytes()).put(slice.buffer()).flip();
+                } finally {
+                    slice.release();
+                }
+            }
+        } catch (LogException.CorruptLogException e) {
+            onCorruption.accept(e);
+        }
+        return ByteBuffer.allocate(0);
     }
 
     private void retryLater(QueuedFetch fetch) {

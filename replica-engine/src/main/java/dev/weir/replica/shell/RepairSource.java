@@ -20,8 +20,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.function.Supplier;
 
-/// Reads batches from a partition's other in-sync replicas, to serve or repair data that is corrupt
-/// on this node.
+/// Reads batches from a partition's other replicas, to serve or repair data that is corrupt on this
+/// node. Clients get batches only from in-sync replicas. A repair can use any replica, because it
+/// verifies the copy against the local checksums.
 ///
 /// Thread-safe.
 final class RepairSource {
@@ -104,17 +105,51 @@ final class RepairSource {
         return new HeapLogSlice(batches.slice(0, end), baseOffset, nextOffset);
     }
 
-    /// Returns the sources for a repair. The first reads from any replica that responds.
+    /// Returns the sources for one scan. The first reads from any in-sync replica that responds.
     ///
-    /// @param isCompacted whether that replica may have replaced the original batches, so that each
-    ///   of the others is worth asking too
+    /// The replicas outside the ISR come last. A leader cannot push a corrupt range, so they may be
+    /// unable to join the ISR until it is repaired.
+    ///
+    /// @param isCompacted whether the first in-sync replica may have replaced the original batches,
+    ///   so that each of the others is worth asking too
     List<LogScrubber.RepairReader> repairReaders(boolean isCompacted) {
         var readers = new ArrayList<LogScrubber.RepairReader>();
         readers.add((offset, maxBytes) -> readStored(candidateReplicas(), offset, maxBytes));
         if (isCompacted) {
             candidateReplicas().stream().skip(1).map(this::readerOf).forEach(readers::add);
         }
+        var state = view.get();
+        state.replicas().stream()
+                .filter(nodeId -> nodeId != state.nodeId() && !state.isr().contains(nodeId))
+                .map(OutOfSyncReader::new)
+                .forEach(readers::add);
         return readers;
+    }
+
+    /// Reads from a replica outside the ISR. Its node is often down, so a scan waits for that only
+    /// once. Not thread-safe.
+    private final class OutOfSyncReader implements LogScrubber.RepairReader {
+
+        private final int nodeId;
+        private boolean hasFailed;
+
+        OutOfSyncReader(int nodeId) {
+            this.nodeId = nodeId;
+        }
+
+        @Override
+        public Optional<ByteBuffer> read(long offset, int maxBytes) {
+            if (hasFailed) {
+                return Optional.empty();
+            }
+            try {
+                return Optional.of(
+                        links.readStoredBatches(nodeId, partition, offset, maxBytes).join());
+            } catch (CompletionException _) {
+                hasFailed = true;
+                return Optional.empty();
+            }
+        }
     }
 
     private LogScrubber.RepairReader readerOf(int nodeId) {

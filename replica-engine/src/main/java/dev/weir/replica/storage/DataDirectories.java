@@ -268,9 +268,8 @@ public final class DataDirectories implements AutoCloseable {
         return directories.stream().mapToInt(DataDirectory::openFiles).sum();
     }
 
-    /// Verifies the stored records of a replica, and repairs them from the other in-sync replicas;
-    /// see [DirectoryScrubber#scanNow]. The result is false if the replica is not open. Does not
-    /// block.
+    /// Verifies the stored records of a replica, and repairs them from the other replicas; see
+    /// [DirectoryScrubber#scanNow]. The result is false if the replica is not open. Does not block.
     public CompletableFuture<Boolean> scrub(TopicIdPartition id, BooleanSupplier isNeeded) {
         for (var directory : directories) {
             if (directory.partitions().find(id).orElse(null) instanceof LocalPartition partition) {

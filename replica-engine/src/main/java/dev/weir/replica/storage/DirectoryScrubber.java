@@ -311,7 +311,7 @@ public final class DirectoryScrubber implements AutoCloseable {
                     .addKeyValue("partition", partition.id())
                     .log(
                             "Failed to repair the segment with base offset {} (corrupt ranges: {})"
-                                    + " because no other in-sync replica could supply the data;"
+                                    + " because no other replica could supply the data;"
                                     + " retrying",
                             baseOffset,
                             remaining);

@@ -198,6 +198,16 @@ final class LogRepairManager implements AutoCloseable {
             }
 
             @Override
+            public CompletableFuture<ByteBuffer> readStored(long offset, int maxBytes) {
+                return partitions.find(id).orElse(null) instanceof LocalPartition partition
+                        ? CompletableFuture.supplyAsync(
+                                () -> partition.readStored(offset, maxBytes),
+                                context.threads().readers())
+                        : CompletableFuture.failedFuture(
+                                new IllegalStateException("the replica's log is not open"));
+            }
+
+            @Override
             public CompletableFuture<Void> rebuild(
                     int leaderEpoch, SalvagePlan plan, IntFunction<ReplicaSalvage> replicas) {
                 LogRebuilder.RemoteReader remote =

@@ -76,6 +76,9 @@ public final class InMemoryReplicaCluster {
     /// Whether replicas can read stored batches from each other.
     boolean servesRepairs;
 
+    /// The number of calls of [ReplicaLinks#readStoredBatches], which fail unless [#servesRepairs].
+    int storedReads;
+
     Durability durability = Durability.FSYNC;
     public int leaderId;
     int leaderEpoch;
@@ -304,6 +307,16 @@ public final class InMemoryReplicaCluster {
             var copy = ByteBuffer.allocate(slice.sizeBytes()).put(slice.buffer()).flip();
             slice.release();
             return CompletableFuture.completedFuture(copy);
+        }
+
+        @Override
+        public CompletableFuture<ByteBuffer> readStoredBatches(
+                int nodeId, TopicIdPartition id, long offset, int maxBytes) {
+            storedReads++;
+            return servesRepairs
+                    ? CompletableFuture.completedFuture(
+                            node(nodeId).partition.readStored(offset, maxBytes))
+                    : ReplicaLinks.super.readStoredBatches(nodeId, id, offset, maxBytes);
         }
 
         @Override

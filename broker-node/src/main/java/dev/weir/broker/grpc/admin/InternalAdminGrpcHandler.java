@@ -15,6 +15,8 @@ import dev.weir.api.internal.v1.ReadIntactRequest;
 import dev.weir.api.internal.v1.ReadIntactResponse;
 import dev.weir.api.internal.v1.ReadLogEndsRequest;
 import dev.weir.api.internal.v1.ReadLogEndsResponse;
+import dev.weir.api.internal.v1.ReadStoredRequest;
+import dev.weir.api.internal.v1.ReadStoredResponse;
 import dev.weir.api.internal.v1.ReadUsageRequest;
 import dev.weir.api.internal.v1.ReadUsageResponse;
 import dev.weir.api.internal.v1.RebuildReplicaRequest;
@@ -214,6 +216,15 @@ public record InternalAdminGrpcHandler(
                         replica.read(
                                 request.getDirectory(), SalvageCodec.range(request.getRange())),
                 SalvageCodec::batches);
+    }
+
+    @Override
+    public void readStored(ReadStoredRequest request, StreamObserver<ReadStoredResponse> observer) {
+        salvage(
+                request.getPartition(),
+                observer,
+                (replica, _) -> replica.readStored(request.getOffset(), request.getMaxBytes()),
+                SalvageCodec::storedBatches);
     }
 
     @Override

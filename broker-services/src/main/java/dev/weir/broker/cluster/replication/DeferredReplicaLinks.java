@@ -19,6 +19,7 @@ public final class DeferredReplicaLinks implements ReplicaLinks {
 
     private volatile ReplicaLinks delegate = NONE;
     private volatile ReplicaReader reader = NONE::readFromReplica;
+    private volatile StoredBatchReader storedBatchReader = NONE::readStoredBatches;
     private volatile LeadershipCheck leadershipCheck = NONE::confirmLeadership;
 
     /// Reads records from another node's replica; see [ReplicaLinks#readFromReplica].
@@ -31,6 +32,14 @@ public final class DeferredReplicaLinks implements ReplicaLinks {
                 long offset,
                 int maxBytes,
                 IsolationLevel isolation);
+    }
+
+    /// Reads another node's log; see [ReplicaLinks#readStoredBatches].
+    @FunctionalInterface
+    public interface StoredBatchReader {
+
+        CompletableFuture<ByteBuffer> read(
+                int fromNode, TopicIdPartition partition, long offset, int maxBytes);
     }
 
     /// Confirms a leader epoch; see [ReplicaLinks#confirmLeadership].
@@ -49,6 +58,11 @@ public final class DeferredReplicaLinks implements ReplicaLinks {
     /// Sends all further replica reads through `newReader`.
     public void setReader(ReplicaReader newReader) {
         reader = newReader;
+    }
+
+    /// Sends all further reads of stored batches through `newReader`.
+    public void setStoredBatchReader(StoredBatchReader newReader) {
+        storedBatchReader = newReader;
     }
 
     /// Confirms all further leader epochs with `check`.
@@ -70,6 +84,12 @@ public final class DeferredReplicaLinks implements ReplicaLinks {
             int maxBytes,
             IsolationLevel isolation) {
         return reader.read(fromNode, partition, offset, maxBytes, isolation);
+    }
+
+    @Override
+    public CompletableFuture<ByteBuffer> readStoredBatches(
+            int fromNode, TopicIdPartition partition, long offset, int maxBytes) {
+        return storedBatchReader.read(fromNode, partition, offset, maxBytes);
     }
 
     @Override

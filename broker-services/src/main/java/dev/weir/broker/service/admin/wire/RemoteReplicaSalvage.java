@@ -3,6 +3,7 @@ package dev.weir.broker.service.admin.wire;
 
 import dev.weir.api.internal.v1.CheckReplicaResponse;
 import dev.weir.api.internal.v1.ReadIntactRequest;
+import dev.weir.api.internal.v1.ReadStoredRequest;
 import dev.weir.api.internal.v1.ReplicaSalvageServiceGrpc;
 import dev.weir.api.internal.v1.TakeReplicaOfflineRequest;
 import dev.weir.broker.foundation.net.PeerClient;
@@ -28,6 +29,9 @@ public record RemoteReplicaSalvage(
     private static final long STEP_TIMEOUT_MS = TimeUnit.HOURS.toMillis(24);
 
     private static final long READ_TIMEOUT_MS = 60_000;
+
+    /// The repairs of a data directory's other logs wait for such a read.
+    private static final long REPAIR_READ_TIMEOUT_MS = 10_000;
 
     @Override
     public CompletableFuture<Boolean> isCorrupt() {
@@ -75,6 +79,21 @@ public record RemoteReplicaSalvage(
                 nodeId,
                 within(READ_TIMEOUT_MS),
                 method,
+                request.build(),
+                response -> response.getRecordBatches().asReadOnlyByteBuffer());
+    }
+
+    @Override
+    public CompletableFuture<ByteBuffer> readStored(long offset, int maxBytes) {
+        var request =
+                ReadStoredRequest.newBuilder()
+                        .setPartition(SalvageCodec.partition(id))
+                        .setOffset(offset)
+                        .setMaxBytes(maxBytes);
+        return peers.call(
+                nodeId,
+                within(REPAIR_READ_TIMEOUT_MS),
+                ReplicaSalvageServiceGrpc.getReadStoredMethod(),
                 request.build(),
                 response -> response.getRecordBatches().asReadOnlyByteBuffer());
     }

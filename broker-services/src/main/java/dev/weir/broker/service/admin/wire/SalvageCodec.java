@@ -4,6 +4,7 @@ package dev.weir.broker.service.admin.wire;
 import com.google.protobuf.ByteString;
 
 import dev.weir.api.internal.v1.ReadIntactResponse;
+import dev.weir.api.internal.v1.ReadStoredResponse;
 import dev.weir.api.internal.v1.RebuildReplicaRequest;
 import dev.weir.api.internal.v1.SalvagePiece;
 import dev.weir.api.internal.v1.SalvagedPartition;
@@ -132,6 +133,12 @@ public final class SalvageCodec {
 
     public static ReadIntactResponse batches(ByteBuffer batches) {
         return ReadIntactResponse.newBuilder()
+                .setRecordBatches(ByteString.copyFrom(batches))
+                .build();
+    }
+
+    public static ReadStoredResponse storedBatches(ByteBuffer batches) {
+        return ReadStoredResponse.newBuilder()
                 .setRecordBatches(ByteString.copyFrom(batches))
                 .build();
     }

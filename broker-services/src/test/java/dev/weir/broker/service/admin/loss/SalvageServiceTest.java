@@ -166,6 +166,11 @@ class SalvageServiceTest {
         }
 
         @Override
+        public CompletableFuture<ByteBuffer> readStored(long offset, int maxBytes) {
+            throw new UnsupportedOperationException();
+        }
+
+        @Override
         public CompletableFuture<Void> rebuild(
                 int leaderEpoch, SalvagePlan plan, IntFunction<ReplicaSalvage> replicas) {
             steps.add("rebuild in epoch " + leaderEpoch);

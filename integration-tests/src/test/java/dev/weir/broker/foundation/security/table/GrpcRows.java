@@ -430,6 +430,7 @@ record GrpcRows(SecretTopicCluster cluster) {
                         "ReplicaSalvageService/ScanReplica",
                         "ReplicaSalvageService/ReadIntact",
                         "ReplicaSalvageService/RebuildReplica",
+                        "ReplicaSalvageService/ReadStored",
                         "NodeStorageService/EstimateDeletion",
                         "NodeStorageService/ReadLogEnds",
                         "NodeStorageService/ListQuarantine",

@@ -1,0 +1,67 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.replica.shell;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.weir.log.LogConfig;
+import dev.weir.log.repair.LogScrubber.ScanResult;
+import dev.weir.replica.core.Acks;
+
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/// Tests repairs from a replica outside the ISR. The leader's first segment has two corrupt ranges.
+class RepairSourceTest {
+
+    private static final int VALUE_BYTES = 5_000;
+
+    private final InMemoryReplicaCluster cluster = new InMemoryReplicaCluster(2);
+
+    @BeforeEach
+    void start() {
+        cluster.minInsync = 1;
+        cluster.logConfig = new LogConfig(16_000, 1_000_000_000L, 4_096);
+        cluster.elect(1, 1, 2);
+        for (int i = 0; i < 4; i++) {
+            cluster.settle();
+            cluster.leader().produce("v" + i, TestBatches.of("v".repeat(VALUE_BYTES)), Acks.ALL);
+        }
+        cluster.advanceTime(500);
+        cluster.partition(1, 2, true);
+        cluster.elect(1, 1);
+        cluster.settle();
+        corrupt(1, 100);
+        corrupt(1, 100 + 2 * VALUE_BYTES + 1_000);
+    }
+
+    @Test
+    void scanAsksAnUnreachableReplicaOnlyOnce() {
+        assertThat(scrubLeader().corruptRanges()).isEqualTo(2);
+        assertThat(cluster.storedReads).isOne();
+
+        cluster.servesRepairs = true;
+
+        assertThat(scrubLeader().repairedRanges()).isEqualTo(2);
+    }
+
+    @Test
+    void replicaThatIsCorruptInOneRangeRepairsTheOther() {
+        cluster.servesRepairs = true;
+        corrupt(2, 100);
+
+        var result = scrubLeader();
+
+        assertThat(result.corruptRanges()).isEqualTo(2);
+        assertThat(result.repairedRanges()).isOne();
+        assertThat(cluster.node(2).failures).as("starts its own repair").isNotEmpty();
+    }
+
+    private void corrupt(int nodeId, int position) {
+        var node = cluster.node(nodeId);
+        node.disk.corruptCache(node.log.segments().getFirst().file(), position, 1);
+    }
+
+    private ScanResult scrubLeader() {
+        return cluster.leader().partition.scrub(0, _ -> {});
+    }
+}
