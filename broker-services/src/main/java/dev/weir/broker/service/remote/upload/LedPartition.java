@@ -73,6 +73,7 @@ final class LedPartition {
 
     private volatile @Nullable RemoteLogWriter writer;
     private boolean hasRequestedOpen;
+    private boolean hasHadRemoteRecords;
     private OptionalLong unobservedSinceMs = OptionalLong.empty();
     private volatile OptionalLong unconfirmedSinceMs = OptionalLong.empty();
     private volatile boolean isStartOffsetKnown;
@@ -211,8 +212,8 @@ final class LedPartition {
         }
         var current = writer;
         // An unverified remote log can expire under a retention that a rollback has brought back.
-        if (current.status().isVerified()
-                || (facts.remote().isEmpty() && facts.explainsLocalStart())) {
+        hasHadRemoteRecords |= !facts.remote().isEmpty();
+        if (current.status().isVerified() || (!hasHadRemoteRecords && facts.explainsLocalStart())) {
             isStartOffsetKnown = true;
         }
         if (!jobs.isBusy() && seen.isCurrent() && !isHeld(current, seen) && current.hasJob(facts)) {

@@ -53,9 +53,10 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Supplier;
 
-/// Tests the order in which partitions get the upload threads, and the finding of stuck uploads.
-/// There is no store, so jobs fail.
+/// Tests the order in which partitions get the upload threads, and what a leader reports during an
+/// outage. There is no store, so jobs fail.
 class RemoteLogManagerTest {
 
     private static final UUID ID = new UUID(1, 1);
@@ -67,6 +68,7 @@ class RemoteLogManagerTest {
     private final List<Integer> checked = new ArrayList<>();
     private final CompletableFuture<Boolean> jobStarted = new CompletableFuture<>();
     private final CompletableFuture<Boolean> jobEnded = new CompletableFuture<>();
+    private volatile RemoteLogState remote = RemoteLogState.NONE;
     private Thread managerThread;
     private RemoteLogManager manager;
 
@@ -119,6 +121,23 @@ class RemoteLogManagerTest {
         assertThat(checked).containsExactly(waiting, served);
     }
 
+    /// The local log still has all records when the pointer becomes empty, and loses them next.
+    @ParameterizedTest
+    @CsvSource({"false, true", "true, false"})
+    void startOffsetIsUnknownAfterAnUnverifiedRemoteLogHasExpired(
+            boolean hadRecords, boolean isKnown) {
+        remote = hadRecords ? new RemoteLogState(1, 0, 1, 0, 1, 0, 100, 0) : RemoteLogState.NONE;
+        start(0, 100);
+        tick();
+
+        remote = RemoteLogState.empty(2);
+        checked.clear();
+        tick();
+
+        assertThat(checked).contains(0);
+        assertThat(manager.isStartOffsetKnown(new TopicIdPartition(ID, 0), 0)).isEqualTo(isKnown);
+    }
+
     /// The disk is real, so other processes decide whether it is filling up.
     @Test
     void findingOfStuckUploadsStatesTheMeasuredTrendOfTheDisk() {
@@ -154,24 +173,25 @@ class RemoteLogManagerTest {
                     }
                 };
         var segment = new SegmentInfo(Path.of("segment"), 0, 1, backlogBytes, 0, false);
-        var status =
-                Optional.of(
-                        new TierStatus(
-                                0,
-                                RemoteLogState.NONE,
-                                false,
-                                0,
-                                0,
-                                0,
-                                1,
-                                1,
-                                LeaderEpochHistory.empty(),
-                                List.of(segment)));
+        Supplier<Optional<TierStatus>> status =
+                () ->
+                        Optional.of(
+                                new TierStatus(
+                                        0,
+                                        remote,
+                                        false,
+                                        0,
+                                        0,
+                                        0,
+                                        1,
+                                        1,
+                                        LeaderEpochHistory.empty(),
+                                        List.of(segment)));
         var replicas =
                 new StubRegistry(
                         List.of(
-                                replica(0, status.filter(_ -> openPartition == 0)),
-                                replica(1, status.filter(_ -> openPartition == 1))));
+                                replica(0, openPartition == 0 ? status : Optional::empty),
+                                replica(1, openPartition == 1 ? status : Optional::empty)));
         var memory = new MemoryBudget(1 << 20);
         var clock = new Clocks(Clock.of(nowNs::get, () -> 0));
         var disks = List.of(Path.of("."));
@@ -218,7 +238,7 @@ class RemoteLogManagerTest {
                                         "true")));
     }
 
-    private Partition replica(int partition, Optional<TierStatus> status) {
+    private Partition replica(int partition, Supplier<Optional<TierStatus>> status) {
         InvocationHandler handler =
                 (proxy, method, arguments) ->
                         switch (method.getName()) {
@@ -229,7 +249,7 @@ class RemoteLogManagerTest {
                                 } else {
                                     jobStarted.complete(true);
                                 }
-                                yield status;
+                                yield status.get();
                             }
                             default -> InvocationHandler.invokeDefault(proxy, method, arguments);
                         };
