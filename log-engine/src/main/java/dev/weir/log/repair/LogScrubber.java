@@ -62,6 +62,12 @@ public final class LogScrubber {
         /// @param maxBytes the maximum number of bytes, except for the first batch
         /// @return empty if no replica can currently provide them
         Optional<ByteBuffer> read(long offset, int maxBytes);
+
+        /// Returns whether the batches are committed ones, so that they may correct an index that
+        /// was built from a corrupt batch. Other copies must match the index exactly.
+        default boolean isAuthoritative() {
+            return true;
+        }
     }
 
     /// The options of a scan.
@@ -323,7 +329,7 @@ public final class LogScrubber {
 
         private Optional<ByteBuffer> findVerifiedCopy(ChecksummedBatchRange part) {
             for (var reader : options.repairReaders()) {
-                var copy = copy(part, reader).filter(it -> verifyCopy(part, it));
+                var copy = copy(part, reader).filter(it -> verifyCopy(part, it, reader));
                 if (copy.isPresent()) {
                     return copy;
                 }
@@ -331,9 +337,11 @@ public final class LogScrubber {
             return Optional.empty();
         }
 
-        private boolean verifyCopy(ChecksummedBatchRange part, ByteBuffer copy) {
+        private boolean verifyCopy(
+                ChecksummedBatchRange part, ByteBuffer copy, RepairReader reader) {
             if (!part.isIntactFrom(options.startOffset(), copy)) {
-                return part.matchesExceptChecksums(buffer, copy)
+                return reader.isAuthoritative()
+                        && part.matchesExceptChecksums(buffer, copy)
                         && segment.rebuildChecksums(part, copy);
             }
             if (!part.hasMaxTimestampOf(copy)) {
@@ -371,10 +379,19 @@ public final class LogScrubber {
         /// local part, so the result must match it exactly.
         private Optional<ByteBuffer> withLocalRemainder(
                 ChecksummedBatchRange part, ByteBuffer served) {
-            var copy = ByteBuffer.allocate(buffer.limit()).put(0, buffer, 0, buffer.limit());
-            return served.remaining() < copy.limit()
-                    ? Optional.of(copy.put(0, served, 0, served.remaining())).filter(part::isIntact)
-                    : Optional.empty();
+            int size = buffer.limit();
+            int deletedBytes = 0;
+            while (BatchValidator.checkStoredHeader(buffer, deletedBytes, size - deletedBytes)
+                            instanceof BatchValidationResult.Valid(var batch)
+                    && batch.nextOffset() <= options.startOffset()) {
+                deletedBytes += batch.sizeBytes();
+            }
+            if (served.remaining() >= size - deletedBytes) {
+                return Optional.empty();
+            }
+            var copy = ByteBuffer.allocate(size).put(0, buffer, 0, size);
+            copy.put(deletedBytes, served, 0, served.remaining());
+            return Optional.of(copy).filter(it -> part.isIntactFrom(options.startOffset(), it));
         }
 
         /// Reads the batches of a range that end above the log start offset from other replicas,

@@ -18,6 +18,8 @@ import dev.weir.record.RecordBatches;
 
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -366,13 +368,15 @@ class LogScrubberTest {
 
     /// The other replica lacks the last batch. A flip in that batch must never be accepted, not
     /// even in the fields that its CRC does not cover.
-    @Test
-    void repairsRangeWhoseLastBatchTheOtherReplicaLacks() {
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void repairsRangeWhoseLastBatchTheOtherReplicaLacks(boolean startsInRange) {
         try (var intactDirectory = fixture.on(intact).open();
                 var copy = LogFixture.log(intactDirectory)) {
             long lastOffset = copy.logEndOffset() - 1;
             var lastBatch = repairReaderOf(copy).read(lastOffset, 1).orElseThrow();
             long lacksFrom = RecordBatch.at(lastBatch, lastBatch.position()).baseOffset();
+            long startOffset = startsInRange ? lacksFrom - 1 : 0;
             LogScrubber.RepairReader shorter =
                     (offset, maxBytes) ->
                             offset < lacksFrom
@@ -389,7 +393,7 @@ class LogScrubberTest {
                     assertThat(corrupt.corrupt(allSegments(corrupt).getLast(), position, 1))
                             .isTrue();
 
-                    var result = scrubAll(log, shorter);
+                    var result = scrubAll(log, shorter, startOffset);
 
                     assertThat(result.corruptRanges()).as("byte %d", position).isOne();
                     assertThat(result.repairedRanges())

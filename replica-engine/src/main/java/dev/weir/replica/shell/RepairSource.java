@@ -126,12 +126,10 @@ final class RepairSource {
         return readers;
     }
 
-    /// Reads from a replica outside the ISR. Its node is often down, so a scan waits for that only
-    /// once. Not thread-safe.
+    /// Reads from a replica outside the ISR, whose log may have diverged.
     private final class OutOfSyncReader implements LogScrubber.RepairReader {
 
         private final int nodeId;
-        private boolean hasFailed;
 
         OutOfSyncReader(int nodeId) {
             this.nodeId = nodeId;
@@ -139,16 +137,14 @@ final class RepairSource {
 
         @Override
         public Optional<ByteBuffer> read(long offset, int maxBytes) {
-            if (hasFailed) {
-                return Optional.empty();
-            }
-            try {
-                return Optional.of(
-                        links.readStoredBatches(nodeId, partition, offset, maxBytes).join());
-            } catch (CompletionException _) {
-                hasFailed = true;
-                return Optional.empty();
-            }
+            return links.readStoredBatches(nodeId, partition, offset, maxBytes)
+                    .handle((batches, _) -> Optional.ofNullable(batches))
+                    .join();
+        }
+
+        @Override
+        public boolean isAuthoritative() {
+            return false;
         }
     }
 

@@ -76,9 +76,6 @@ public final class InMemoryReplicaCluster {
     /// Whether replicas can read stored batches from each other.
     boolean servesRepairs;
 
-    /// The number of calls of [ReplicaLinks#readStoredBatches], which fail unless [#servesRepairs].
-    int storedReads;
-
     Durability durability = Durability.FSYNC;
     public int leaderId;
     int leaderEpoch;
@@ -312,7 +309,6 @@ public final class InMemoryReplicaCluster {
         @Override
         public CompletableFuture<ByteBuffer> readStoredBatches(
                 int nodeId, TopicIdPartition id, long offset, int maxBytes) {
-            storedReads++;
             return servesRepairs
                     ? CompletableFuture.completedFuture(
                             node(nodeId).partition.readStored(offset, maxBytes))

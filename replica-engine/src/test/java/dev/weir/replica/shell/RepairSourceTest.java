@@ -35,9 +35,8 @@ class RepairSourceTest {
     }
 
     @Test
-    void scanAsksAnUnreachableReplicaOnlyOnce() {
-        assertThat(scrubLeader().corruptRanges()).isEqualTo(2);
-        assertThat(cluster.storedReads).isOne();
+    void rangesAreRepairedOnceTheReplicaIsReachable() {
+        assertThat(scrubLeader().repairedRanges()).isZero();
 
         cluster.servesRepairs = true;
 
@@ -54,6 +53,32 @@ class RepairSourceTest {
         assertThat(result.corruptRanges()).isEqualTo(2);
         assertThat(result.repairedRanges()).isOne();
         assertThat(cluster.node(2).failures).as("starts its own repair").isNotEmpty();
+    }
+
+    /// The other replica has the same batch from an earlier epoch, as after a producer's retry.
+    @Test
+    void divergedReplicaDoesNotConfirmACorruptEpoch() {
+        var diverged = new InMemoryReplicaCluster(2);
+        diverged.minInsync = 1;
+        diverged.logConfig = new LogConfig(100, 1_000_000_000L, 4_096);
+        diverged.servesRepairs = true;
+        diverged.partition(1, 2, true);
+        diverged.leaderEpoch = 1;
+        for (int leader : new int[] {2, 1}) {
+            diverged.elect(leader, leader);
+            diverged.settle();
+            diverged.leader().produce("a", TestBatches.of("a"), Acks.ALL);
+            diverged.leader().produce("b", TestBatches.of("b"), Acks.ALL);
+            diverged.advanceTime(500);
+        }
+        var node = diverged.leader();
+        // Changes the first batch's epoch from 3 to 2.
+        node.disk.corruptCache(node.log.segments().getFirst().file(), 15, 1);
+
+        var result = node.partition.scrub(0, _ -> {});
+
+        assertThat(result.corruptRanges()).isOne();
+        assertThat(result.repairedRanges()).isZero();
     }
 
     private void corrupt(int nodeId, int position) {

@@ -41,6 +41,8 @@ public final class RepairFetcher {
 
     private final RequestContext self;
 
+    private final FailedReadBackoff backoff = new FailedReadBackoff(Clock.SYSTEM);
+
     public RepairFetcher(PeerClient peers, int nodeId) {
         this.peers = peers;
         this.self = RequestContext.ofNode(nodeId);
@@ -84,8 +86,8 @@ public final class RepairFetcher {
     /// See [dev.weir.replica.ReplicaLinks#readStoredBatches].
     public CompletableFuture<ByteBuffer> readStored(
             int nodeId, TopicIdPartition partition, long offset, int maxBytes) {
-        return new RemoteReplicaSalvage(peers, nodeId, partition, self)
-                .readStored(offset, maxBytes);
+        var replica = new RemoteReplicaSalvage(peers, nodeId, partition, self);
+        return backoff.attempt(nodeId, () -> replica.readStored(offset, maxBytes));
     }
 
     private static final class RepairRead implements StreamObserver<FetchResponse> {
