@@ -366,17 +366,16 @@ class LogScrubberTest {
         }
     }
 
-    /// The other replica lacks the last batch. A flip in that batch must never be accepted, not
-    /// even in the fields that its CRC does not cover.
+    /// The other replica lacks the last of three batches. A flip in that batch must never be
+    /// accepted, not even in the fields that its CRC does not cover.
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void repairsRangeWhoseLastBatchTheOtherReplicaLacks(boolean startsInRange) {
         try (var intactDirectory = fixture.on(intact).open();
                 var copy = LogFixture.log(intactDirectory)) {
-            long lastOffset = copy.logEndOffset() - 1;
-            var lastBatch = repairReaderOf(copy).read(lastOffset, 1).orElseThrow();
-            long lacksFrom = RecordBatch.at(lastBatch, lastBatch.position()).baseOffset();
-            long startOffset = startsInRange ? lacksFrom - 1 : 0;
+            var range = LogFixture.batches(copy, 0, 1_000).subList(0, 3);
+            long lacksFrom = RecordBatch.at(range.get(2), 0).baseOffset();
+            long startOffset = startsInRange ? RecordBatch.at(range.get(1), 0).baseOffset() : 0;
             LogScrubber.RepairReader shorter =
                     (offset, maxBytes) ->
                             offset < lacksFrom
@@ -384,13 +383,13 @@ class LogScrubberTest {
                                                     instanceof ReadResult.Batches(var slice)
                                     ? Optional.of(slice.buffer())
                                     : Optional.empty();
-            var segment = copy.segments().getLast();
-            int lastPosition = Math.toIntExact(segment.sizeBytes()) - lastBatch.remaining();
-            for (int position = lastPosition - 8; position < segment.sizeBytes(); position++) {
+            int lastPosition = range.get(0).remaining() + range.get(1).remaining();
+            int endPosition = lastPosition + range.get(2).remaining();
+            for (int position = lastPosition - 8; position < endPosition; position++) {
                 var corrupt = disk.crashed(CrashPolicy.all());
                 try (var directory = fixture.on(corrupt).open();
                         var log = LogFixture.log(directory)) {
-                    assertThat(corrupt.corrupt(allSegments(corrupt).getLast(), position, 1))
+                    assertThat(corrupt.corrupt(allSegments(corrupt).getFirst(), position, 1))
                             .isTrue();
 
                     var result = scrubAll(log, shorter, startOffset);
