@@ -9,6 +9,7 @@ import dev.weir.broker.foundation.net.NodeChannels;
 import dev.weir.broker.foundation.net.PeerChannels;
 import dev.weir.broker.foundation.net.PeerClient;
 import dev.weir.broker.foundation.net.PeerEncryption;
+import dev.weir.broker.service.admin.wire.StoredBatchFetcher;
 import dev.weir.broker.service.catalog.LeadershipConfirmer;
 import dev.weir.broker.service.catalog.wire.MetadataPeers;
 import dev.weir.broker.service.fetch.wire.RepairFetcher;
@@ -42,9 +43,9 @@ record ReplicationPhase(ReplicationTransport transport, EventLoop loop, PeerChan
         node.shutdown().add(Component.REPLICATION, transport::close);
         var peers = peerChannels(channels, transport);
         var peerClient = new PeerClient(peers);
-        var repairFetcher = new RepairFetcher(peerClient, node.config().nodeId());
-        links.setReader(repairFetcher::read);
-        links.setStoredBatchReader(repairFetcher::readStored);
+        links.setReader(new RepairFetcher(peerClient, node.config().nodeId())::read);
+        links.setStoredBatchReader(
+                new StoredBatchFetcher(peerClient, node.config().nodeId())::read);
         var confirmer =
                 new LeadershipConfirmer(
                         node.config().nodeId(),

@@ -6,7 +6,6 @@ import dev.weir.api.v1.FetchResponse;
 import dev.weir.broker.cluster.routing.model.ReadStartPosition;
 import dev.weir.broker.foundation.net.PeerClient;
 import dev.weir.broker.foundation.security.RequestContext;
-import dev.weir.broker.service.admin.wire.RemoteReplicaSalvage;
 import dev.weir.client.net.ActivityInterceptor;
 import dev.weir.client.net.TransferProgress;
 import dev.weir.common.TopicIdPartition;
@@ -40,8 +39,6 @@ public final class RepairFetcher {
     private final PeerClient peers;
 
     private final RequestContext self;
-
-    private final FailedReadBackoff backoff = new FailedReadBackoff(Clock.SYSTEM);
 
     public RepairFetcher(PeerClient peers, int nodeId) {
         this.peers = peers;
@@ -81,13 +78,6 @@ public final class RepairFetcher {
                         (_, _) -> call.cancel("the repair read is finished", null));
         read.failOnInactivity(new TransferProgress(connection::activity));
         return read.result;
-    }
-
-    /// See [dev.weir.replica.ReplicaLinks#readStoredBatches].
-    public CompletableFuture<ByteBuffer> readStored(
-            int nodeId, TopicIdPartition partition, long offset, int maxBytes) {
-        var replica = new RemoteReplicaSalvage(peers, nodeId, partition, self);
-        return backoff.attempt(nodeId, () -> replica.readStored(offset, maxBytes));
     }
 
     private static final class RepairRead implements StreamObserver<FetchResponse> {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package dev.weir.broker.service.fetch.wire;
+package dev.weir.broker.service.admin.wire;
 
 import dev.weir.time.Clock;
 
