@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.service.admin.wire;
 
+import dev.weir.broker.foundation.error.Failures;
+import dev.weir.broker.foundation.net.PeerUnavailableException;
 import dev.weir.time.Clock;
 
 import java.util.Map;
@@ -11,8 +13,9 @@ import java.util.function.Supplier;
 /// Limits the time that repairs wait for a node that does not respond.
 ///
 /// One thread repairs all logs of a data directory, and a replica outside the ISR is often on a
-/// node that is down or hung. After a failed read, the node is therefore skipped for five times as
-/// long as that read took.
+/// node that is down or hung. After a read without a response, the node is therefore skipped for
+/// five times as long as that read took. A rejection concerns only one partition, and must not keep
+/// the next one from its repair.
 ///
 /// Thread-safe; never blocks.
 final class FailedReadBackoff {
@@ -38,7 +41,9 @@ final class FailedReadBackoff {
         return read.get()
                 .whenComplete(
                         (_, failure) -> {
-                            if (failure != null) {
+                            if (failure != null
+                                    && Failures.unwrap(failure)
+                                            instanceof PeerUnavailableException) {
                                 long nowMs = clock.monotonicMs();
                                 retryMs.merge(
                                         nodeId,
