@@ -73,7 +73,6 @@ final class LedPartition {
 
     private volatile @Nullable RemoteLogWriter writer;
     private boolean hasRequestedOpen;
-    private boolean hasHadRemoteRecords;
     private OptionalLong unobservedSinceMs = OptionalLong.empty();
     private volatile OptionalLong unconfirmedSinceMs = OptionalLong.empty();
     private volatile boolean isStartOffsetKnown;
@@ -112,7 +111,8 @@ final class LedPartition {
     }
 
     /// Returns whether the store is known to have no records below the log start offset that the
-    /// metadata has lost. Thread-safe.
+    /// metadata has lost. Only a verification shows that: a rollback can restore a shorter
+    /// retention, so records that expire meanwhile may still be in a newer manifest. Thread-safe.
     boolean isStartOffsetKnown() {
         return isStartOffsetKnown;
     }
@@ -211,9 +211,7 @@ final class LedPartition {
                             facts);
         }
         var current = writer;
-        // An unverified remote log can expire under a retention that a rollback has brought back.
-        hasHadRemoteRecords |= !facts.remote().isEmpty();
-        if (current.status().isVerified() || (!hasHadRemoteRecords && facts.explainsLocalStart())) {
+        if (current.status().isVerified()) {
             isStartOffsetKnown = true;
         }
         if (!jobs.isBusy() && seen.isCurrent() && !isHeld(current, seen) && current.hasJob(facts)) {

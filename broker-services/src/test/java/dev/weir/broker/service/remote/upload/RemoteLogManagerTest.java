@@ -34,6 +34,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
@@ -121,21 +122,17 @@ class RemoteLogManagerTest {
         assertThat(checked).containsExactly(waiting, served);
     }
 
-    /// The local log still has all records when the pointer becomes empty, and loses them next.
+    /// The local log still has all records, and they may expire next. The pointer is from before
+    /// the first upload, or an earlier leader has emptied it.
     @ParameterizedTest
-    @CsvSource({"false, true", "true, false"})
-    void startOffsetIsUnknownAfterAnUnverifiedRemoteLogHasExpired(
-            boolean hadRecords, boolean isKnown) {
-        remote = hadRecords ? new RemoteLogState(1, 0, 1, 0, 1, 0, 100, 0) : RemoteLogState.NONE;
+    @ValueSource(longs = {0, 2})
+    void startOffsetIsUnknownBeforeTheVerificationEvenIfTheLocalLogIsComplete(long version) {
+        remote = RemoteLogState.empty(version);
         start(0, 100);
         tick();
 
-        remote = RemoteLogState.empty(2);
-        checked.clear();
-        tick();
-
         assertThat(checked).contains(0);
-        assertThat(manager.isStartOffsetKnown(new TopicIdPartition(ID, 0), 0)).isEqualTo(isKnown);
+        assertThat(manager.isStartOffsetKnown(new TopicIdPartition(ID, 0), 0)).isFalse();
     }
 
     /// The disk is real, so other processes decide whether it is filling up.
