@@ -29,7 +29,7 @@ final class MissingObjects {
     /// The offsets of the latest reports that no search has confirmed.
     private final SequencedSet<Long> unconfirmedReports = new LinkedHashSet<>();
 
-    /// Those that precede the running search, so that it could confirm them.
+    /// The unconfirmed reports when the latest search started. It can confirm only these.
     private List<Long> reportsBeforeSearch = List.of();
 
     private boolean isAllDamageKnown;
@@ -41,7 +41,7 @@ final class MissingObjects {
     /// searches do not extend it.
     private OptionalLong deferralEndMs = OptionalLong.empty();
 
-    /// The start of the last search's last pass; empty if the search was invalidated.
+    /// The start of the job that completed the last search; empty if that search was invalidated.
     private OptionalLong searchedMs;
 
     private boolean isRunningSearchValid;

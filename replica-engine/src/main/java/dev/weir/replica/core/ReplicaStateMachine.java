@@ -179,11 +179,10 @@ public final class ReplicaStateMachine {
         return committed.isElectable(context.nodeId());
     }
 
-    /// Returns whether only a rollback can make the replica's metadata older than the metadata on
-    /// which its log start offset is based. A follower's metadata can lag behind its leader's.
-    /// However, a start offset above the leader's comes from an earlier leader epoch, whose
-    /// metadata the follower already has.
-    public boolean hasMetadataOfLogStart() {
+    /// Returns whether a remote log that is older than the log's stored version proves a rollback
+    /// of the metadata. It does on a leader. A follower's metadata may merely lag, unless its log
+    /// starts above the leader's, because that offset dates from an earlier leader epoch.
+    public boolean canDetectRollback() {
         return epochState instanceof LeaderState
                 || (epochState instanceof FollowerState follower
                         && follower.isLogStartAheadOfLeader());

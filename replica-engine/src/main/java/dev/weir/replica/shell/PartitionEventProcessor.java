@@ -551,7 +551,7 @@ final class PartitionEventProcessor implements MailboxHandler<PartitionMailboxMe
     private void updateRemoteVersion() {
         if (LostUploads.isVersionMissing(log, view)
                 || (LostUploads.isCoveredByOlderVersion(log, view)
-                        && replica.hasMetadataOfLogStart())) {
+                        && replica.canDetectRollback())) {
             setRemoteVersion(view.remote().version());
             pushStreams.forcePushAll();
         }

@@ -114,7 +114,7 @@ final class RepairSource {
     ///   so that each of the others is worth asking too
     List<LogScrubber.RepairReader> repairReaders(boolean isCompacted) {
         var readers = new ArrayList<LogScrubber.RepairReader>();
-        readers.add((offset, maxBytes) -> readStored(candidateReplicas(), offset, maxBytes));
+        readers.add((offset, maxBytes) -> readInSync(candidateReplicas(), offset, maxBytes));
         if (isCompacted) {
             candidateReplicas().stream().skip(1).map(this::readerOf).forEach(readers::add);
         }
@@ -150,11 +150,11 @@ final class RepairSource {
 
     private LogScrubber.RepairReader readerOf(int nodeId) {
         return (offset, maxBytes) ->
-                readStored(new ArrayDeque<>(List.of(nodeId)), offset, maxBytes);
+                readInSync(new ArrayDeque<>(List.of(nodeId)), offset, maxBytes);
     }
 
     /// Blocks until a candidate has returned the batches or all have failed.
-    private Optional<ByteBuffer> readStored(Queue<Integer> candidates, long offset, int maxBytes) {
+    private Optional<ByteBuffer> readInSync(Queue<Integer> candidates, long offset, int maxBytes) {
         try {
             // A repair restores the stored bytes, including those of aborted transactions.
             var slice =

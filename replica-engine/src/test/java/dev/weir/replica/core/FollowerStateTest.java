@@ -453,7 +453,7 @@ class FollowerStateTest {
         follower.log.epochs = LeaderEpochHistory.empty();
         follower.step(new ReplicaEvent.ResetDone(20));
 
-        assertThat(follower.replica.hasMetadataOfLogStart()).isFalse();
+        assertThat(follower.replica.canDetectRollback()).isFalse();
     }
 
     // ---- lanes
