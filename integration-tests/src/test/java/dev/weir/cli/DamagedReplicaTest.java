@@ -27,6 +27,7 @@ import dev.weir.log.checkpoint.LogDirectoryIdentity;
 import dev.weir.log.disk.RealDisk;
 import dev.weir.log.journal.JournalFile;
 import dev.weir.log.salvage.SalvagePlan;
+import dev.weir.testkit.FileTrees;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -350,10 +351,10 @@ class DamagedReplicaTest {
     }
 
     /// Returns the segments of the node's only partition that has records.
-    private List<Path> segments(int node) throws IOException {
-        try (var files = Files.walk(operator.dataDir(node), 2)) {
-            return files.filter(file -> file.toString().endsWith(".log")).sorted().toList();
-        }
+    private List<Path> segments(int node) {
+        return FileTrees.paths(operator.dataDir(node), 2).stream()
+                .filter(file -> file.toString().endsWith(".log"))
+                .toList();
     }
 
     private static List<Path> list(Path path) throws IOException {

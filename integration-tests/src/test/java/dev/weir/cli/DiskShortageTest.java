@@ -20,6 +20,7 @@ import dev.weir.it.ShellCommand;
 import dev.weir.log.journal.JournalFile;
 import dev.weir.metadata.identity.MetadataDirectory;
 import dev.weir.testkit.Await;
+import dev.weir.testkit.FileTrees;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -372,10 +373,10 @@ class DiskShortageTest {
         }
     }
 
-    private static List<Path> segments(Path mount) throws IOException {
-        try (var files = Files.walk(mount)) {
-            return files.filter(file -> file.toString().endsWith(".log")).toList();
-        }
+    private static List<Path> segments(Path mount) {
+        return FileTrees.files(mount).stream()
+                .filter(file -> file.toString().endsWith(".log"))
+                .toList();
     }
 
     private void fillAll(Resource resource) {

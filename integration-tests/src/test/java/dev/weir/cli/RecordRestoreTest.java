@@ -16,6 +16,7 @@ import dev.weir.client.StartPosition;
 import dev.weir.client.TopicPartition;
 import dev.weir.client.WeirClient;
 import dev.weir.record.Compression;
+import dev.weir.testkit.FileTrees;
 
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -158,13 +159,12 @@ class RecordRestoreTest {
                 .getId();
     }
 
-    private static Path partitionDirectory(String topic) throws IOException {
+    private static Path partitionDirectory(String topic) {
         var name = AdminResults.hex(client.admin().describeTopic(topic).getTopic().getId()) + "0";
-        try (var paths = Files.walk(directory, 2)) {
-            return paths.filter(path -> path.getFileName().toString().replace("-", "").equals(name))
-                    .findFirst()
-                    .orElseThrow();
-        }
+        return FileTrees.paths(directory, 2).stream()
+                .filter(path -> path.getFileName().toString().replace("-", "").equals(name))
+                .findFirst()
+                .orElseThrow();
     }
 
     private static CliRunResult run(String line) {

@@ -23,6 +23,7 @@ import dev.weir.client.TopicPartition;
 import dev.weir.client.Transaction;
 import dev.weir.client.Transactions;
 import dev.weir.client.WeirClient;
+import dev.weir.testkit.FileTrees;
 
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -210,18 +211,15 @@ class TransactionToolsTest {
     }
 
     private static Path partitionDirectory(String topicId) {
-        try (var paths = Files.walk(nodes.resolve("source"), 2)) {
-            return paths.filter(
-                            path ->
-                                    path.getFileName()
-                                            .toString()
-                                            .replace("-", "")
-                                            .equals(topicId.replace("-", "") + "0"))
-                    .findFirst()
-                    .orElseThrow();
-        } catch (IOException e) {
-            throw new AssertionError(e);
-        }
+        return FileTrees.paths(nodes.resolve("source"), 2).stream()
+                .filter(
+                        path ->
+                                path.getFileName()
+                                        .toString()
+                                        .replace("-", "")
+                                        .equals(topicId.replace("-", "") + "0"))
+                .findFirst()
+                .orElseThrow();
     }
 
     @Test

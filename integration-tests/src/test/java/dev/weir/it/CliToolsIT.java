@@ -3,6 +3,8 @@ package dev.weir.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.weir.testkit.FileTrees;
+
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -158,12 +160,11 @@ class CliToolsIT {
         assertThat(broken.lastLineAsJson().getAsJsonArray("problems")).hasSize(1);
     }
 
-    private Path segment() throws IOException {
-        try (var files = Files.walk(directory)) {
-            return files.filter(file -> file.getFileName().toString().matches("\\d{20}\\.log"))
-                    .findFirst()
-                    .orElseThrow();
-        }
+    private Path segment() {
+        return FileTrees.files(directory).stream()
+                .filter(file -> file.getFileName().toString().matches("\\d{20}\\.log"))
+                .findFirst()
+                .orElseThrow();
     }
 
     private static void flipBit(Path segment) throws IOException {

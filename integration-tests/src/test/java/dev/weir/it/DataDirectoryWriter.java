@@ -25,6 +25,7 @@ import dev.weir.client.StartPosition;
 import dev.weir.client.WeirClient;
 import dev.weir.client.Worker;
 import dev.weir.client.WorkerConfig;
+import dev.weir.testkit.FileTrees;
 
 import org.apache.kafka.clients.consumer.ConsumerGroupMetadata;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
@@ -385,11 +386,12 @@ final class DataDirectoryWriter {
     /// Returns the segment files of a data directory that contain `text`.
     static List<Path> segmentsWith(Path dataDir, String text) throws IOException {
         var segments = new ArrayList<Path>();
-        try (var files = Files.walk(dataDir)) {
-            for (var file : files.filter(each -> each.toString().endsWith(".log")).toList()) {
-                if (Files.readString(file, ISO_8859_1).contains(text)) {
-                    segments.add(file);
-                }
+        for (var file :
+                FileTrees.files(dataDir).stream()
+                        .filter(each -> each.toString().endsWith(".log"))
+                        .toList()) {
+            if (Files.readString(file, ISO_8859_1).contains(text)) {
+                segments.add(file);
             }
         }
         return segments;

@@ -13,6 +13,7 @@ import dev.weir.client.ReaderConfig;
 import dev.weir.client.StartPosition;
 import dev.weir.client.TopicPartition;
 import dev.weir.client.WeirClient;
+import dev.weir.testkit.FileTrees;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -206,18 +207,16 @@ class DivergedMetadataIT {
     /// because a node may trim preallocated space at startup.
     private static Map<Path, Integer> logFiles(ClusterNodeProcess node) throws IOException {
         var hashes = new TreeMap<Path, Integer>();
-        try (var paths = Files.walk(node.dataDir())) {
-            for (var path : paths.filter(Files::isRegularFile).toList()) {
-                var name = path.getFileName().toString();
-                if (name.endsWith(".log") || name.startsWith("log_")) {
-                    byte[] bytes = Files.readAllBytes(path);
-                    int end = bytes.length;
-                    while (end > 0 && bytes[end - 1] == 0) {
-                        end--;
-                    }
-                    if (end > 0) {
-                        hashes.put(path, Arrays.hashCode(Arrays.copyOf(bytes, end)));
-                    }
+        for (var path : FileTrees.files(node.dataDir())) {
+            var name = path.getFileName().toString();
+            if (name.endsWith(".log") || name.startsWith("log_")) {
+                byte[] bytes = Files.readAllBytes(path);
+                int end = bytes.length;
+                while (end > 0 && bytes[end - 1] == 0) {
+                    end--;
+                }
+                if (end > 0) {
+                    hashes.put(path, Arrays.hashCode(Arrays.copyOf(bytes, end)));
                 }
             }
         }

@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import dev.weir.testkit.FileTrees;
+
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -14,12 +16,8 @@ import org.junit.jupiter.api.io.TempDir;
 
 import java.io.BufferedReader;
 import java.io.IOException;
-import java.nio.file.FileVisitResult;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.SimpleFileVisitor;
-import java.nio.file.attribute.BasicFileAttributes;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 
@@ -54,31 +52,12 @@ class FieldCasesIT {
         create("egypt");
         node.runWithInput(lines("a"), "produce", "egypt").assertSucceeded();
 
-        assertThat(fileNames(node.dataDir()))
+        assertThat(FileTrees.files(node.dataDir()))
+                .map(file -> file.getFileName().toString())
                 .contains("00000000000000000000.log")
                 .allMatch(name -> name.chars().allMatch(c -> c < 128));
         assertThat(Files.readString(node.dataDir().resolve("meta.properties")))
                 .contains("node.id=1");
-    }
-
-    /// Lists file names recursively, ignoring files that the running node deletes during the walk.
-    private static List<String> fileNames(Path directory) throws IOException {
-        var names = new ArrayList<String>();
-        Files.walkFileTree(
-                directory,
-                new SimpleFileVisitor<>() {
-                    @Override
-                    public FileVisitResult visitFile(Path file, BasicFileAttributes attributes) {
-                        names.add(file.getFileName().toString());
-                        return FileVisitResult.CONTINUE;
-                    }
-
-                    @Override
-                    public FileVisitResult visitFileFailed(Path file, IOException e) {
-                        return FileVisitResult.CONTINUE;
-                    }
-                });
-        return names;
     }
 
     /// Covers pipelines such as `(echo a; sleep 30) | weir produce t` and `weir consume t | while

@@ -7,6 +7,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.gson.JsonObject;
 
+import dev.weir.testkit.FileTrees;
+
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.RecordBatch;
 import org.junit.jupiter.api.Tag;
@@ -88,12 +90,11 @@ class KilledNodeIT {
     /// Decodes the segment files with Kafka's library and returns the values, one per line.
     private byte[] valuesDecodedByKafka() throws IOException {
         List<Path> segments;
-        try (var files = Files.walk(directory)) {
-            segments =
-                    files.filter(file -> file.getFileName().toString().matches("\\d{20}\\.log"))
-                            .sorted(Comparator.comparing(file -> file.getFileName().toString()))
-                            .toList();
-        }
+        segments =
+                FileTrees.files(directory).stream()
+                        .filter(file -> file.getFileName().toString().matches("\\d{20}\\.log"))
+                        .sorted(Comparator.comparing(file -> file.getFileName().toString()))
+                        .toList();
         assertThat(segments).isNotEmpty();
         var values = new ByteArrayOutputStream();
         var offsets = new ArrayList<Long>();

@@ -7,6 +7,7 @@ import dev.weir.log.disk.MappedBytes;
 import dev.weir.log.disk.RealDisk;
 import dev.weir.log.journal.JournalFile;
 import dev.weir.log.segment.SegmentFileNames;
+import dev.weir.testkit.FileTrees;
 
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;

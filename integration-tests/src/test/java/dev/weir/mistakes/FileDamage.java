@@ -3,6 +3,8 @@ package dev.weir.mistakes;
 
 import static dev.weir.mistakes.MistakePlan.pick;
 
+import dev.weir.testkit.FileTrees;
+
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;

@@ -5,6 +5,7 @@ import dev.weir.broker.BrokerNode;
 import dev.weir.broker.TestNodeLauncher;
 import dev.weir.broker.foundation.config.BrokerConfig;
 import dev.weir.log.checkpoint.BootId;
+import dev.weir.testkit.FileTrees;
 
 import io.grpc.Grpc;
 import io.grpc.InsecureChannelCredentials;

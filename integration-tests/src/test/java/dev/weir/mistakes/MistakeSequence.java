@@ -5,6 +5,7 @@ import dev.weir.api.v1.PartitionDescription;
 import dev.weir.log.journal.JournalFile;
 import dev.weir.mistakes.Mistake.Kind;
 import dev.weir.testkit.Await;
+import dev.weir.testkit.FileTrees;
 
 import java.io.PrintWriter;
 import java.io.StringWriter;

@@ -16,6 +16,7 @@ import dev.weir.record.RecordReader;
 import dev.weir.remote.store.ObjectStoreException;
 import dev.weir.remote.store.StoreLocation;
 import dev.weir.testkit.Await;
+import dev.weir.testkit.FileTrees;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;

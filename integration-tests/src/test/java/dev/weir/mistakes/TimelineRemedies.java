@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.mistakes;
 
+import dev.weir.testkit.FileTrees;
+
 import java.nio.file.Files;
 import java.util.List;
 import java.util.function.Consumer;

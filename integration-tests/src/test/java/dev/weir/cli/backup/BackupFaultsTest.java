@@ -19,6 +19,7 @@ import dev.weir.client.ProducerRecord;
 import dev.weir.client.TopicPartition;
 import dev.weir.client.Transaction;
 import dev.weir.client.WeirClient;
+import dev.weir.testkit.FileTrees;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -361,19 +362,16 @@ class BackupFaultsTest {
 
     /// Returns the source's segment files of a topic's only partition, in offset order.
     private List<Path> segments(String topicId) {
-        try (var files = Files.walk(directory.resolve("source"))) {
-            return files.filter(
-                            file ->
-                                    file.toString().endsWith(".log")
-                                            && file.getParent()
-                                                    .toString()
-                                                    .replace("-", "")
-                                                    .endsWith(topicId + "0"))
-                    .sorted()
-                    .toList();
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
+        return FileTrees.files(directory.resolve("source")).stream()
+                .filter(
+                        file ->
+                                file.toString().endsWith(".log")
+                                        && file.getParent()
+                                                .toString()
+                                                .replace("-", "")
+                                                .endsWith(topicId + "0"))
+                .sorted()
+                .toList();
     }
 
     private static void replace(Path file, String text, String replacement) {

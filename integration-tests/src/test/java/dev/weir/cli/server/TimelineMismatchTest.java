@@ -16,6 +16,7 @@ import dev.weir.client.ReaderConfig;
 import dev.weir.client.StartPosition;
 import dev.weir.client.TopicPartition;
 import dev.weir.client.WeirClient;
+import dev.weir.testkit.FileTrees;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -253,10 +254,11 @@ class TimelineMismatchTest {
     /// Returns the bytes of a node's segments, including the quarantined ones.
     private String segmentBytes(int id) throws IOException {
         var bytes = new StringBuilder();
-        try (var files = Files.walk(operator.dataDir(id))) {
-            for (var file : files.filter(each -> each.toString().endsWith(".log")).toList()) {
-                bytes.append(Files.readString(file, StandardCharsets.ISO_8859_1));
-            }
+        for (var file :
+                FileTrees.paths(operator.dataDir(id)).stream()
+                        .filter(each -> each.toString().endsWith(".log"))
+                        .toList()) {
+            bytes.append(Files.readString(file, StandardCharsets.ISO_8859_1));
         }
         return bytes.toString();
     }
@@ -349,13 +351,11 @@ class TimelineMismatchTest {
     /// Copies a directory like a volume snapshot of an idle node.
     private Path copy(Path from) throws IOException {
         var to = operator.directory().resolve("snapshot");
-        try (var files = Files.walk(from)) {
-            for (var file : files.toList()) {
-                try {
-                    Files.copy(file, to.resolve(from.relativize(file)));
-                } catch (NoSuchFileException _) {
-                    // A running node renames its temporary files.
-                }
+        for (var file : FileTrees.paths(from)) {
+            try {
+                Files.copy(file, to.resolve(from.relativize(file)));
+            } catch (NoSuchFileException _) {
+                // A running node renames its temporary files.
             }
         }
         return to;

@@ -25,6 +25,7 @@ import dev.weir.client.ReaderConfig;
 import dev.weir.client.StartPosition;
 import dev.weir.client.TopicPartition;
 import dev.weir.client.WorkerConfig;
+import dev.weir.testkit.FileTrees;
 import dev.weir.testkit.FreePorts;
 import dev.weir.testkit.TcpProxy;
 
@@ -103,10 +104,11 @@ class TieredFeaturesTest {
         createRemote("holed", "intact");
         tiered.produce("holed", List.of("value-to-lose"));
         tiered.awaitOnlyRemote("holed", 0, 2);
-        try (var files = Files.walk(directory.resolve("bucket"), 4)) {
-            for (var data : files.filter(each -> each.endsWith("data")).toList()) {
-                deleteObjectsWith("value-to-lose", data);
-            }
+        for (var data :
+                FileTrees.paths(directory.resolve("bucket"), 4).stream()
+                        .filter(each -> each.endsWith("data"))
+                        .toList()) {
+            deleteObjectsWith("value-to-lose", data);
         }
         try (var consumer =
                 tiered.consumer(

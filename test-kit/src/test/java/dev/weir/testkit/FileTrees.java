@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package dev.weir.mistakes;
+package dev.weir.testkit;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -15,17 +15,17 @@ import java.util.TreeMap;
 import java.util.function.Predicate;
 
 /// Lists, copies and deletes directory trees, which a running node may change meanwhile.
-final class FileTrees {
+public final class FileTrees {
     private static final int MAX_COPY_ATTEMPTS = 100;
 
     private FileTrees() {}
 
     /// An action that does I/O.
-    interface FileAction {
+    public interface FileAction {
         void run() throws IOException;
     }
 
-    static void unchecked(FileAction action) {
+    public static void unchecked(FileAction action) {
         try {
             action.run();
         } catch (IOException e) {
@@ -33,9 +33,22 @@ final class FileTrees {
         }
     }
 
+    /// Returns `root`, which need not exist, and all files and directories below it, sorted by
+    /// path. Unlike [Files#walk], this does not fail if a file disappears meanwhile.
+    public static List<Path> paths(Path root) {
+        return List.copyOf(versions(root).keySet());
+    }
+
+    /// Like [#paths(Path)], but at most `maxDepth` levels below `root`.
+    public static List<Path> paths(Path root, int maxDepth) {
+        return paths(root).stream()
+                .filter(path -> path.getNameCount() - root.getNameCount() <= maxDepth)
+                .toList();
+    }
+
     /// Returns the regular files below `root`, which need not exist, sorted by path.
-    static List<Path> files(Path root) {
-        return versions(root).keySet().stream().filter(Files::isRegularFile).toList();
+    public static List<Path> files(Path root) {
+        return paths(root).stream().filter(Files::isRegularFile).toList();
     }
 
     /// Returns the size and the modification time of every file and directory.
@@ -69,12 +82,12 @@ final class FileTrees {
 
     /// Replaces `target` with a copy of `source` at one instant. The copy is repeated until no file
     /// has changed meanwhile.
-    static void copy(Path source, Path target) {
+    public static void copy(Path source, Path target) {
         copy(source, target, _ -> true);
     }
 
     /// Like [#copy(Path, Path)], for the files and directories that `isIncluded` accepts.
-    static void copy(Path source, Path target, Predicate<Path> isIncluded) {
+    public static void copy(Path source, Path target, Predicate<Path> isIncluded) {
         for (int attempt = 0; attempt < MAX_COPY_ATTEMPTS; attempt++) {
             delete(target);
             var before = versions(source);
@@ -99,7 +112,7 @@ final class FileTrees {
     }
 
     /// Deletes a file or a directory tree, if it exists.
-    static void delete(Path root) {
+    public static void delete(Path root) {
         versions(root)
                 .reversed()
                 .keySet()
@@ -107,7 +120,7 @@ final class FileTrees {
     }
 
     /// Renames a file or a directory, if it exists.
-    static void move(Path source, Path target) {
+    public static void move(Path source, Path target) {
         if (Files.exists(source)) {
             unchecked(() -> Files.move(source, target));
         }
