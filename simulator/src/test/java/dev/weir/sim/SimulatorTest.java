@@ -156,6 +156,13 @@ class SimulatorTest {
         assertThat(SimulationScenario.TIERING.run(204573, false).violation()).isNull();
     }
 
+    /// In this seed, the leader adopts a late manifest after a rollback, although the lost history
+    /// has deleted its page.
+    @Test
+    void orphansAreCollectedOnceTheRecordsOfAMissingPageAreDeleted() {
+        assertThat(SimulationScenario.TIERING.run(12898, false).violation()).isNull();
+    }
+
     /// In this seed, a generation has more members than partitions.
     @Test
     void classicMemberWithoutPartitionsFollowsRebalances() {

@@ -327,6 +327,17 @@ final class TieringChecker {
         }
     }
 
+    /// Returns whether the committed manifest refers to a page that a lost history has deleted. The
+    /// leader then collects no orphans, because it cannot tell which objects the page needs.
+    boolean isPageMissing() {
+        return committed.keys().stream()
+                .filter(key -> key.startsWith(keys.prefix(ObjectKind.PAGE)))
+                .anyMatch(
+                        key ->
+                                deletedByLostHistory.contains(key)
+                                        && !bucket.objects().containsKey(key));
+    }
+
     /// The objects of a discarded history become garbage only when the partition reaches their
     /// version.
     Optional<String> findOrphan() {

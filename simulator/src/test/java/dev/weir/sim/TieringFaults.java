@@ -9,6 +9,7 @@ import dev.weir.metadata.controller.core.ControllerCommand;
 import dev.weir.metadata.controller.core.RecoveredImage;
 import dev.weir.metadata.controller.core.RemoteLogCommit;
 import dev.weir.metadata.image.ClusterImage;
+import dev.weir.remote.core.LostOffsets;
 
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -282,6 +283,13 @@ final class TieringFaults {
                                                     status.localStartOffset()),
                                             status.leaderEpoch()));
         }
+    }
+
+    /// Gives up the first range of offsets that health reports as lost.
+    void deleteLostRecords(LostOffsets lost) {
+        engine.trace("== remedy for: " + lost.reason());
+        checker.leaderStatus()
+                .ifPresent(status -> deleteBelow(lost.endOffset(), status.leaderEpoch()));
     }
 
     private void takeSnapshots() {

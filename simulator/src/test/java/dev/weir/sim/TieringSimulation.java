@@ -132,6 +132,11 @@ final class TieringSimulation {
                 "ORPHAN",
                 () -> {
                     currentLeader().ifPresent(leader -> leader.skip(DAY_MS));
+                    if (checker.isPageMissing()) {
+                        currentLeader()
+                                .flatMap(leader -> leader.status().lost())
+                                .ifPresent(faults::deleteLostRecords);
+                    }
                     return checker.findOrphan();
                 });
     }
