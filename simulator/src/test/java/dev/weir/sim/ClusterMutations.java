@@ -199,7 +199,7 @@ final class ClusterMutations {
                                             + "return scan.isEmpty() ? Action.DROP\n"
                                             + ": Action.TRUNCATE; }\n"
                                             + "if (request.mode() == null) {")
-                            .withLikelySeed(37),
+                            .withLikelySeed(299),
                     new Mutation(
                                     "a quarantined log is not replicated again",
                                     "H M",
