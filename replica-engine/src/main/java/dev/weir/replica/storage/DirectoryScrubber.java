@@ -45,9 +45,6 @@ public final class DirectoryScrubber implements AutoCloseable {
     /// The delay from detection to repair, and between repair rounds.
     private static final long REPAIR_INTERVAL_MS = 100;
 
-    /// The delay before retrying a repair for which no other replica had the data.
-    private static final long RETRY_MS = 5_000;
-
     private static final long REPAIR_BYTES_PER_SECOND = 128L << 20;
 
     /// The interval of the check for segments that are due for a scan.
@@ -68,7 +65,7 @@ public final class DirectoryScrubber implements AutoCloseable {
     private final ScheduledExecutorService scanThread;
     private final IdleAwarePeriodicTask repairTask;
     private final ConcurrentHashMap<SegmentKey, ScanState> scanStates = new ConcurrentHashMap<>();
-    private final HashMap<TopicIdPartition, Long> retryAtMs = new HashMap<>();
+    private final RepairSchedule repairSchedule = new RepairSchedule();
     private final ConcurrentHashMap<SegmentKey, Integer> unrepaired = new ConcurrentHashMap<>();
     private final LongAdder scannedBytes = new LongAdder();
     private final LongAdder corruptRanges = new LongAdder();
@@ -188,12 +185,10 @@ public final class DirectoryScrubber implements AutoCloseable {
     }
 
     private void repair() {
-        retryAtMs.values().removeIf(atMs -> atMs <= clock.monotonicMs());
-        for (var partition : partitions.activity().list()) {
-            if (partition.log().scrub().isCorrupt()
-                    && !retryAtMs.containsKey(partition.id())
-                    && !tryRepair(partition)) {
-                retryAtMs.put(partition.id(), clock.monotonicMs() + RETRY_MS);
+        var corrupt = partitions.activity().matching(one -> one.log().scrub().isCorrupt());
+        for (var partition : repairSchedule.due(corrupt, LocalPartition::id, clock.monotonicMs())) {
+            if (!tryRepair(partition)) {
+                repairSchedule.onFailure(partition.id(), clock.monotonicMs());
             }
         }
     }
