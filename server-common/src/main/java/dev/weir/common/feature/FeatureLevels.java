@@ -58,8 +58,12 @@ public final class FeatureLevels {
     /// `RemoteLogRecord`.
     public static final int TIERED_STORAGE_LEVEL = 13;
 
+    /// The level of every format and protocol that release 0.1.0, which ends at level 13, cannot
+    /// read. A release adds at most one level.
+    public static final int LEVEL_14 = 14;
+
     /// The highest level that this build supports, and the level of a new cluster.
-    public static final int MAX_WEIR_VERSION_LEVEL = TIERED_STORAGE_LEVEL;
+    public static final int MAX_WEIR_VERSION_LEVEL = LEVEL_14;
 
     private FeatureLevels() {}
 }
