@@ -5,6 +5,7 @@ import dev.weir.broker.foundation.error.ApiError;
 import dev.weir.broker.foundation.error.ApiException;
 import dev.weir.broker.foundation.error.ErrorReason;
 import dev.weir.broker.foundation.metadata.MetadataSource;
+import dev.weir.broker.foundation.metadata.TopicMetadata;
 import dev.weir.broker.foundation.security.AccessControl;
 import dev.weir.broker.foundation.security.RequestContext;
 import dev.weir.broker.foundation.security.RequestedTopic;
@@ -31,7 +32,7 @@ import java.util.function.Function;
 
 /// Guards admin changes that delete records as a side effect, such as lowering retention: they are
 /// applied only if the caller has confirmed the deletion. The same call previews and executes a
-/// change (ADR 0029).
+/// change (ADR 0029). Adding partitions to a compacted topic with records needs a confirmation too.
 ///
 /// Kafka's protocol cannot express the confirmation, so its adapter calls [TopicAdminService] and
 /// [ConfigAdminService] directly. Thread-safe. Calls fail with, or throw, an [ApiException].
@@ -70,21 +71,25 @@ public final class RetentionChangeGuard {
 
     /// Calls [TopicAdminService#alter]. Fails with `DELETION_NOT_CONFIRMED` if the plan is not
     /// empty, unless `allowsDeletion` is set or the change is validate-only.
+    ///
+    /// @param allowsKeyRemapping whether partitions may be added to a compacted topic that has
+    ///   records. Otherwise that fails with `POLICY_VIOLATION`, also if it is validate-only.
     public CompletionStage<PlannedChange<TopicAdminService.TopicChange>> alterTopic(
             RequestedTopic key,
             TopicAdminService.AlterRequest change,
             boolean allowsDeletion,
+            boolean allowsKeyRemapping,
             RequestContext caller) {
         var topicId = admin.topics().authorize(key, change, caller).topicId();
         // Use the ID, so that the plan and the change apply to the same topic.
         var topic = new RequestedTopic.ById(topicId);
-        return apply(
+        var request =
                 new Request(
                         new ConfigScope.Topic(topicId),
                         change.configs(),
                         change.validateOnly(),
-                        allowsDeletion),
-                caller,
+                        allowsDeletion);
+        Function<Boolean, CompletionStage<TopicAdminService.TopicChange>> alter =
                 validateOnly ->
                         admin.topics()
                                 .alter(
@@ -94,7 +99,49 @@ public final class RetentionChangeGuard {
                                                 change.configs(),
                                                 validateOnly,
                                                 change.replicaAssignment()),
-                                        caller));
+                                        caller);
+        if (allowsKeyRemapping || change.partitions().isEmpty()) {
+            return apply(request, caller, alter);
+        }
+        return alter.apply(true)
+                .thenCompose(validated -> rejectKeyRemapping(validated.topic(), change, caller))
+                .thenCompose(_ -> apply(request, caller, alter));
+    }
+
+    /// Like the other method, with `allowsKeyRemapping`.
+    public CompletionStage<PlannedChange<TopicAdminService.TopicChange>> alterTopic(
+            RequestedTopic key,
+            TopicAdminService.AlterRequest change,
+            boolean allowsDeletion,
+            RequestContext caller) {
+        return alterTopic(key, change, allowsDeletion, true, caller);
+    }
+
+    /// Fails if a valid change adds partitions to a topic that is compacted afterwards and may have
+    /// records. Compaction works within a partition, so those records could never be replaced.
+    private CompletionStage<Void> rejectKeyRemapping(
+            TopicMetadata topic, TopicAdminService.AlterRequest change, RequestContext caller) {
+        if (change.partitions().orElse(0) <= topic.partitions().size()) {
+            return CompletableFuture.completedStage(null);
+        }
+        return planner.compactedRecords(topic.topicId(), change.configs(), planTimeoutMs(caller))
+                .thenAccept(
+                        found -> {
+                            if (!found.partitions().isEmpty()) {
+                                throw new ApiException(remappingNotAllowed(topic.name(), found));
+                            }
+                        });
+    }
+
+    private static ApiError remappingNotAllowed(String topic, DeletionPlan found) {
+        var records =
+                found.unknownPartitions() == found.partitions().size()
+                        ? "may have records (a leader did not respond)"
+                        : "has records";
+        return ApiError.of(
+                ErrorReason.POLICY_VIOLATION,
+                "topic %s is compacted and %s: adding partitions changes which partition a key maps to, so a new value or a tombstone would no longer replace the key's earlier value; nothing was changed; copy the records to a new topic, or accept this with --allow-key-remapping (allow_key_remapping)"
+                        .formatted(topic, records));
     }
 
     /// Calls [ConfigAdminService#alter], with the same condition as [#alterTopic].
@@ -167,9 +214,15 @@ public final class RetentionChangeGuard {
     }
 
     private CompletionStage<DeletionPlan> plan(Request request, RequestContext caller) {
-        long timeoutMs = caller.timeoutMs(Clock.SYSTEM.monotonicMs(), 2 * PLAN_TIMEOUT_MS) / 2;
         return planner.plan(
-                request.scope(), request.values(), timeoutMs, access.visibility(caller));
+                request.scope(),
+                request.values(),
+                planTimeoutMs(caller),
+                access.visibility(caller));
+    }
+
+    private static long planTimeoutMs(RequestContext caller) {
+        return caller.timeoutMs(Clock.SYSTEM.monotonicMs(), 2 * PLAN_TIMEOUT_MS) / 2;
     }
 
     private static <T> CompletionStage<PlannedChange<T>> confirm(

@@ -11,6 +11,7 @@ import dev.weir.broker.service.admin.model.RetentionImpactQuery;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.common.config.ConfigScope;
 import dev.weir.log.LogConfig;
+import dev.weir.log.retention.RetentionPolicy;
 import dev.weir.metadata.config.TopicTieringConfig;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.time.Clock;
@@ -26,7 +27,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.stream.IntStream;
 
 /// Estimates which records a configuration change would delete (a [DeletionPlan]), by querying the
 /// leaders of the partitions whose retention or compaction settings become stricter. Thread-safe;
@@ -69,24 +72,56 @@ record RetentionImpactEstimator(
                         .ifPresent(queries::add);
             }
         }
+        return estimate(queries, before, timeoutMs, visibility.topics());
+    }
+
+    /// Finds the partitions of a topic that have records, if the topic is compacted after a change.
+    ///
+    /// @param changes valid values; an empty one removes the key
+    /// @param timeoutMs how long leaders are retried; their partitions have no estimate after that
+    CompletableFuture<DeletionPlan> compactedRecords(
+            UUID topicId, Map<String, Optional<String>> changes, long timeoutMs) {
+        var image = withConfigChanges(metadata.image(), new ConfigScope.Topic(topicId), changes);
+        var topic = image.topics().topic(topicId);
+        if (topic.isEmpty() || !logConfig(image, topicId).compaction().isEnabled()) {
+            return CompletableFuture.completedFuture(DeletionPlan.EMPTY);
+        }
+        var queries =
+                IntStream.range(0, topic.get().partitions().size())
+                        .mapToObj(
+                                partition ->
+                                        new RetentionImpactQuery(
+                                                new TopicIdPartition(topicId, partition),
+                                                RetentionPolicy.FOREVER,
+                                                /* compacts= */ true,
+                                                /* deletesRemoteLog= */ false))
+                        .toList();
+        return estimate(queries, image, timeoutMs, _ -> true);
+    }
+
+    private CompletableFuture<DeletionPlan> estimate(
+            List<RetentionImpactQuery> queries,
+            ClusterImage image,
+            long timeoutMs,
+            Predicate<String> isVisible) {
         var estimates = new ConcurrentHashMap<TopicIdPartition, RetentionImpactEstimate>();
         return collect(queries, estimates, Clock.SYSTEM.monotonicMs() + timeoutMs)
                 .completeOnTimeout(true, timeoutMs, TimeUnit.MILLISECONDS)
-                .thenApply(_ -> toPlan(queries, estimates, before, visibility));
+                .thenApply(_ -> toPlan(queries, estimates, image, isVisible));
     }
 
     private static DeletionPlan toPlan(
             List<RetentionImpactQuery> queries,
             Map<TopicIdPartition, RetentionImpactEstimate> estimates,
             ClusterImage image,
-            Visibility visibility) {
+            Predicate<String> isVisible) {
         var entries = new ArrayList<DeletionPlan.Entry>();
         for (var query : queries) {
             var id = query.partition();
             var estimate = estimates.get(id);
             if (!RetentionImpactEstimate.NONE.equals(estimate)) {
                 var name = image.topics().topic(id.topicId()).orElseThrow().name();
-                var shown = visibility.topics().test(name) ? name : "";
+                var shown = isVisible.test(name) ? name : "";
                 entries.add(
                         new DeletionPlan.Entry(
                                 shown, id.partition(), Optional.ofNullable(estimate)));
