@@ -202,6 +202,7 @@ public final class AdminGrpcHandler extends AdminServiceGrpc.AdminServiceImplBas
                         TopicRefs.key(request.getTopic()),
                         requested,
                         request.getAllowDeletion(),
+                        request.getAllowKeyRemapping(),
                         caller)
                 .thenApplyAsync(
                         planned -> {
