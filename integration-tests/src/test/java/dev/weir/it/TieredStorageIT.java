@@ -82,7 +82,7 @@ class TieredStorageIT {
     private static final String BACKUP_URL = "s3://" + S3Server.BUCKET + "/backup";
     private static final String GROUP = "job";
     private static final String SCHEMA = "\"bytes\"";
-    private static final AclBinding ACL = TestAcls.binding("alice ALLOW READ TOPIC reports");
+    private static final AclBinding ACL = TestAcls.binding("* DENY WRITE TOPIC archive");
     private static final Executor THREADS = task -> Thread.ofPlatform().daemon().start(task);
 
     private final long startNs = System.nanoTime();
@@ -230,7 +230,9 @@ class TieredStorageIT {
                         "remote.storage.endpoint",
                         proxy.endpoint(),
                         "remote.storage.region",
-                        S3Server.REGION));
+                        S3Server.REGION,
+                        "remote.log.delete.delay.ms",
+                        "10000"));
         var configs =
                 Map.of(
                         "remote.storage.enable",

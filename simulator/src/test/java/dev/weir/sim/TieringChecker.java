@@ -31,6 +31,7 @@ import java.util.TreeMap;
 /// | Code | Violation |
 /// |---|---|
 /// | `OBJECT_MISSING` | The committed manifest refers to an object that does not exist. |
+/// | `EARLY_DELETION` | An object is deleted before the grace period after its commit has ended. |
 /// | `KEY_REWRITTEN` | A key has received two different contents. |
 /// | `TWO_MANIFESTS` | A restore could not choose between two manifests of one version and epoch. |
 /// | `STALE_COMMIT` | A commit came from an old epoch, or lowered the version or the end offset. |
@@ -53,6 +54,10 @@ final class TieringChecker {
     /// The objects that must outlast the delay of their tombstone.
     private final Set<String> awaitingPurge = new HashSet<>();
 
+    /// The time of the commit that has dropped each object.
+    private final Map<String, Long> droppedMs = new HashMap<>();
+
+    private final int deleteDelayMs;
     private PartitionState state;
     private TopicTieringConfig config;
     private TieringBucket.Contents committed = TieringBucket.Contents.none();
@@ -68,7 +73,9 @@ final class TieringChecker {
             TieringCounters counters,
             TieringLedger ledger,
             TieringBucket bucket,
-            PartitionKeys keys) {
+            PartitionKeys keys,
+            int deleteDelayMs) {
+        this.deleteDelayMs = deleteDelayMs;
         this.cluster = cluster;
         this.counters = counters;
         this.ledger = ledger;
@@ -114,6 +121,13 @@ final class TieringChecker {
     void onDelete(String key) {
         if ((!isOutdated && committed.keys().contains(key)) || awaitingPurge.contains(key)) {
             throw new InvariantViolation("OBJECT_MISSING", key + " is deleted while it is needed");
+        }
+        if (!wasRolledBack && droppedMs.containsKey(key)) {
+            long ageMs = cluster.wallMs() - droppedMs.get(key);
+            if (ageMs < deleteDelayMs) {
+                throw new InvariantViolation("EARLY_DELETION", key + " after " + ageMs + " ms");
+            }
+            counters.delayedDeletions += deleteDelayMs > 0 ? 1 : 0;
         }
     }
 
@@ -176,6 +190,7 @@ final class TieringChecker {
             throw new InvariantViolation("STALE_COMMIT", next + " replaces " + before);
         }
         int lostBefore = committed.lostRanges();
+        committed.keys().forEach(key -> droppedMs.put(key, cluster.wallMs()));
         committed = bucket.contents(keys, next);
         isOutdated = false;
         for (var key : committed.keys()) {
@@ -347,7 +362,7 @@ final class TieringChecker {
                         key ->
                                 !wasRolledBack
                                         || !config.isEnabled()
-                                        || keys.parse(key).orElseThrow().id().version()
+                                        || keys.parse(key).map(it -> it.id().version()).orElse(0L)
                                                 <= state.remoteLog().version() + 1)
                 .findFirst();
     }

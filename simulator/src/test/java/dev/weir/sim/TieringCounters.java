@@ -25,6 +25,7 @@ final class TieringCounters extends SimulationCounters {
     long restoredClusters;
     long adoptions;
     long purges;
+    long delayedDeletions;
     long lostRanges;
     long lastingConflicts;
 
@@ -49,6 +50,7 @@ final class TieringCounters extends SimulationCounters {
         requireNonZero(missing, "restore of all disks", restoredClusters);
         requireNonZero(missing, "adoption", adoptions);
         requireNonZero(missing, "purge", purges);
+        requireNonZero(missing, "deletion after a grace period", delayedDeletions);
         return missing;
     }
 }

@@ -20,6 +20,7 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.regex.Pattern;
 
 /// Injects the faults and operator actions of a [TieringSimulation], one after the other. Each is
 /// split into steps, between which records are written and uploaded.
@@ -39,6 +40,9 @@ final class TieringFaults {
         RECOVER_QUORUM,
         RESTORE_ALL_DISKS
     }
+
+    private static final Pattern LOST_DELETION =
+            Pattern.compile("has deleted the records below offset (\\d+)");
 
     private final MistakeCluster cluster;
     private final SimulationEngine engine;
@@ -99,7 +103,10 @@ final class TieringFaults {
         }
         steps.addAll(all);
         // A leader adopts no manifest that was written with a longer retention.
-        mayConflict = hasRollback && kinds.contains(Kind.CHANGE_RETENTION);
+        mayConflict =
+                hasRollback
+                        && (kinds.contains(Kind.CHANGE_RETENTION)
+                                || kinds.contains(Kind.DELETE_RECORDS));
     }
 
     boolean isDone() {
@@ -270,7 +277,15 @@ final class TieringFaults {
     /// Takes the next step of the runbook's remedy for `WeirRemoteLogConflict`.
     void followRunbook(String conflict) {
         engine.trace("== remedy for: " + conflict);
-        if (conflict.contains("retention.ms")) {
+        var deletion = LOST_DELETION.matcher(conflict);
+        if (deletion.find()) {
+            checker.leaderStatus()
+                    .ifPresent(
+                            status ->
+                                    deleteBelow(
+                                            Long.parseLong(deletion.group(1)),
+                                            status.leaderEpoch()));
+        } else if (conflict.contains("retention.ms")) {
             alter("retention.ms", "-1");
             alter("retention.bytes", "-1");
         } else if (!checker.discardNewerManifests()) {

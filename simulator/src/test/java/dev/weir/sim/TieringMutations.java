@@ -147,12 +147,19 @@ final class TieringMutations {
                                             + " committed.isEmpty())")
                             .withLikelySeed(7),
                     inRemote(
-                                    "a commit drops a page that has expired in part",
-                                    "OBJECT_MISSING",
-                                    "log/RemoteLogWriter",
-                                    "page.endOffset() <= startOffset",
-                                    "true")
-                            .withLikelySeed(9),
+                                    "a checkpoint is due at once",
+                                    "EARLY_DELETION",
+                                    "core/GracePeriod",
+                                    "isValid(each) && ageMs(each) >= delayMs",
+                                    "isValid(each)")
+                            .withLikelySeed(1),
+                    inRemote(
+                                    "a due checkpoint also permits deleting later garbage",
+                                    "EARLY_DELETION",
+                                    "log/OrphanCollection",
+                                    "dueRule.filter(each -> each.onListed(name)).isPresent()",
+                                    "dueRule.isPresent()")
+                            .withLikelySeed(1),
                     inRemote(
                                     "collections are not repeated",
                                     "ORPHAN",

@@ -11,11 +11,13 @@ import java.util.TreeMap;
 /// The random parameters of one [TieringSimulation]. Node 1 is the only voter.
 ///
 /// @param configs the initial settings of the topic, which has one partition
+/// @param deleteDelayMs the grace period of garbage
 record TieringPlan(
         int nodeCount,
         int replicationFactor,
         SortedMap<String, String> configs,
         RemoteLogLimits limits,
+        int deleteDelayMs,
         List<TieringFaults.Kind> faults) {
 
     static TieringPlan random(SimulationEngine engine) {
@@ -49,6 +51,11 @@ record TieringPlan(
             faults.add(TieringFaults.Kind.RECOVER_QUORUM);
         }
         return new TieringPlan(
-                nodeCount, Math.min(nodeCount, engine.pick(2, 2, 3)), configs, limits, faults);
+                nodeCount,
+                Math.min(nodeCount, engine.pick(2, 2, 3)),
+                configs,
+                limits,
+                engine.pick(0, 0, 200, 800),
+                faults);
     }
 }

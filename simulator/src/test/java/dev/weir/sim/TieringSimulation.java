@@ -59,7 +59,7 @@ final class TieringSimulation {
         keys = new PartitionKeys(MistakeCluster.CLUSTER_ID, id);
         var ledger = new TieringLedger();
         var bucket = new TieringBucket();
-        checker = new TieringChecker(cluster, counters, ledger, bucket, keys);
+        checker = new TieringChecker(cluster, counters, ledger, bucket, keys, plan.deleteDelayMs());
         cluster.quorum().onCommit(checker::onImage);
         store = new TieringStore(engine, counters, bucket, checker, this::runFor);
         workload = new TieringWorkload(cluster, counters, ledger, id);
@@ -168,7 +168,9 @@ final class TieringSimulation {
                         "remote.storage.url",
                         Optional.of("s3://bucket"),
                         "remote.log.upload.interval.ms",
-                        Optional.of("200"));
+                        Optional.of("200"),
+                        "remote.log.delete.delay.ms",
+                        Optional.of(Integer.toString(plan.deleteDelayMs())));
         execute(
                 new ControllerCommand.AlterConfigs(
                         new ControllerCommand.ConfigTarget.OfScope(new ConfigScope.Cluster()),

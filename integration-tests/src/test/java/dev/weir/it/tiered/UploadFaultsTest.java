@@ -89,6 +89,7 @@ class UploadFaultsTest {
     void silentPartitionIsUploadedRemovedAndExpired() throws Exception {
         try (var tiered = TieredCluster.onDirectory(directory, 1)) {
             tiered.configure(Map.of("remote.log.upload.interval.ms", "3600000"));
+            tiered.configure(Map.of("remote.log.delete.delay.ms", "1000"));
             tiered.createTopic(TOPIC, 1);
             tiered.produce(TOPIC, Collections.nCopies(10, "a"));
             tiered.awaitOnlyRemote(TOPIC, 0, 10);
@@ -142,6 +143,7 @@ class UploadFaultsTest {
                 var tiered = TieredCluster.onS3(directory, 3, proxy.endpoint());
                 var store = location.open()) {
             tiered.configure(Map.of("remote.storage.url", location.url()));
+            tiered.configure(Map.of("remote.log.delete.delay.ms", "0"));
             tiered.createTopic(TOPIC, 1);
             upload(tiered, "a");
             holdUpload(tiered, proxy, "b");
@@ -346,6 +348,41 @@ class UploadFaultsTest {
             await("no findings").until(() -> node.node().problems().current().isEmpty());
             assertThat(tiered.readGrpc(TOPIC, 1)).containsExactly("other");
             assertThat(tiered.readKafka("orders-bucket", 3)).containsExactly("a", "b", "c");
+        }
+    }
+
+    @Test
+    void originalReadsAllRecordsAfterACopyOfItsDisksHasDeletedThem() throws Exception {
+        try (var tiered = TieredCluster.onDirectory(directory, 1)) {
+            var node = tiered.cluster.member(1);
+            var data = node.config().dataDir();
+            var store = new StoreLocation.Directory(directory.resolve("bucket")).open();
+            tiered.createTopic(TOPIC, 1);
+            upload(tiered, "a");
+            upload(tiered, "b");
+            var objects = keys(store, "/data/");
+            node.restart(() -> copy(data, directory.resolve("original")));
+
+            tiered.client
+                    .admin()
+                    .deleteRecords(
+                            Map.of(
+                                    new dev.weir.client.TopicPartition(TOPIC, 0),
+                                    StartPosition.at(2)));
+            await("the copy's collection")
+                    .until(
+                            () ->
+                                    !keys(store, "/checkpoint/0000000000000000003").isEmpty()
+                                            || !keys(store, "/data/").equals(objects));
+            node.restart(
+                    () -> {
+                        assertThat(data.toFile().renameTo(directory.resolve("copy").toFile()))
+                                .isTrue();
+                        copy(directory.resolve("original"), data);
+                    });
+
+            assertThat(keys(store, "/data/")).isEqualTo(objects);
+            assertThat(tiered.readKafka(TOPIC, 2)).containsExactly("a", "b");
         }
     }
 

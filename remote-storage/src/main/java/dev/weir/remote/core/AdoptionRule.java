@@ -4,6 +4,7 @@ package dev.weir.remote.core;
 import dev.weir.common.RecoveredLeaderEpochs;
 import dev.weir.remote.format.DataEntry;
 import dev.weir.remote.format.Manifest;
+import dev.weir.remote.format.ManifestPage;
 import dev.weir.remote.format.ObjectId;
 import dev.weir.remote.format.PageSummary;
 
@@ -48,8 +49,15 @@ public final class AdoptionRule {
         /// Returns a manifest, or empty if it is missing or corrupt.
         Optional<Manifest> manifest(ObjectId id);
 
+        /// Returns a page, or empty if it is missing or corrupt.
+        Optional<ManifestPage> page(PageSummary summary);
+
         /// Returns the unexpired entries of a page, or none if it is missing or corrupt.
-        List<DataEntry> entries(PageSummary page);
+        default List<DataEntry> entries(PageSummary summary) {
+            return page(summary)
+                    .map(page -> page.entriesFrom(summary.startOffset()))
+                    .orElse(List.of());
+        }
 
         /// Returns whether the local log has the manifest's last batch, or had it before local
         /// retention. The manifest ends between the local start and end offsets, inclusive.
@@ -58,15 +66,16 @@ public final class AdoptionRule {
 
     /// @param firstVersion the version that this leader found or last adopted
     /// @param listed the manifests in the store from `firstVersion` on
-    /// @param isIntact whether the committed manifest is readable, or the remote log is empty
+    /// @param committed empty if the manifest is unreadable, or the remote log is empty
     public static Verdict decide(
             RemoteLogFacts facts,
             int leaderEpoch,
             long firstVersion,
             Collection<ObjectId> listed,
-            boolean isIntact,
+            Optional<Manifest> committed,
             Evidence evidence) {
         long version = facts.remote().version();
+        boolean isIntact = facts.remote().isEmpty() || committed.isPresent();
         // An earlier leader cannot have written for more than one version after the election.
         var foreign =
                 listed.stream()
@@ -102,6 +111,15 @@ public final class AdoptionRule {
                             newest.get(),
                             !isIntact || newest.get().version() > version + 1,
                             evidence);
+            if (verdict instanceof Verdict.Adopt(var manifest)
+                    && isIntact
+                    && dropsRetainedRecords(facts, committed, manifest, evidence)) {
+                return conflict(
+                        facts,
+                        manifest.id(),
+                        "has deleted the records below offset %d, although this cluster retains some"
+                                .formatted(manifest.startOffset()));
+            }
             return verdict instanceof Verdict.Current
                     ? checkDisposable(facts, newest.get(), evidence)
                     : verdict;
@@ -170,6 +188,22 @@ public final class AdoptionRule {
                             .formatted(retention.ageMs(), retention.bytes()));
         }
         return new Verdict.Adopt(manifest);
+    }
+
+    /// The deletion may be that of a copy of this cluster. A gap shows that the newer history is
+    /// this log's own, because only its commits let local retention pass the committed end.
+    private static boolean dropsRetainedRecords(
+            RemoteLogFacts facts, Optional<Manifest> committed, Manifest newer, Evidence evidence) {
+        if (facts.hasGap()) {
+            return false;
+        }
+        long retained =
+                committed
+                        .map(manifest -> RemoteRetention.startOffset(facts, manifest, evidence::page))
+                        .filter(start -> start < facts.remote().endOffset())
+                        .orElseGet(
+                                () -> Math.max(facts.remote().endOffset(), facts.localRetainedOffset()));
+        return newer.startOffset() > Math.max(retained, facts.hiddenEndOffset());
     }
 
     /// Checks a manifest that appears to be uncommitted. Only committed records are uploaded, so a

@@ -7,7 +7,8 @@ import java.util.Arrays;
 import java.util.BitSet;
 import java.util.stream.LongStream;
 
-/// Decides which objects of a partition may be deleted, given one committed version.
+/// Decides which objects of a partition are garbage in one committed version. [GracePeriod] decides
+/// when they are deleted.
 ///
 /// An object is garbage if it was written for that version or an earlier one, and the version does
 /// not refer to it. Later manifests refer only to objects of this version's manifest and to objects
@@ -21,11 +22,11 @@ public final class GarbageRule {
     private final long[] referenced;
     private final BitSet listed = new BitSet();
 
-    /// @param references the [#hash] of the committed manifest, and of all its pages and data
+    /// @param references the [#hash] of the version's manifest, and of all its pages and data
     ///   objects
-    public GarbageRule(RemoteLogFacts facts, LongStream references) {
+    public GarbageRule(RemoteLogFacts facts, long committedVersion, LongStream references) {
         tombstoneVersion = facts.settings().tombstoneVersion();
-        committedVersion = facts.remote().version();
+        this.committedVersion = committedVersion;
         referenced = references.toArray();
         Arrays.sort(referenced);
     }

@@ -7,13 +7,11 @@ public enum RemoteLogJob {
     VERIFY,
     /// Uploads records, applies retention, and writes the manifest of the next version.
     UPDATE,
-    /// Deletes the objects that this leader's commits have dropped.
-    DELETE,
-    /// Verifies again, and then lists all objects to delete orphans and to repair missing ones.
+    /// Verifies again, and then lists all objects to delete garbage and to repair missing ones.
     COLLECT;
 
     /// Returns whether uploads continue while this job fails.
     public boolean isCleanup() {
-        return this == DELETE || this == COLLECT;
+        return this == COLLECT;
     }
 }

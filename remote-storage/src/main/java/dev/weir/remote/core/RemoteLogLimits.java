@@ -28,11 +28,6 @@ public record RemoteLogLimits(
         return Math.max(64, objectBytes / 64);
     }
 
-    /// Returns how long objects that a commit has dropped remain for reads in progress.
-    public long readerGraceMs() {
-        return 3 * delayMs;
-    }
-
     /// Returns how long a batch must be unreadable before it counts as lost.
     public long repairGraceMs() {
         return 12 * delayMs;

@@ -8,13 +8,13 @@ import dev.weir.remote.format.Manifest;
 import dev.weir.remote.format.ManifestRange;
 import dev.weir.remote.format.ManifestTopic;
 import dev.weir.remote.format.ObjectId;
-import dev.weir.remote.format.ObjectName;
 import dev.weir.remote.format.PageSummary;
 
 import org.jspecify.annotations.Nullable;
 
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.stream.LongStream;
 
 /// Decides, for one partition and one leader epoch, which [RemoteLogJob] runs next and which state
@@ -45,12 +45,7 @@ public final class RemoteLogPlanner {
     public record Head(ManifestRange first, long hiddenEndOffset, RetentionLimit retention) {}
 
     /// @param head null for an empty state and for an adoption
-    /// @param dropped the objects that the commit turns into garbage; empty if they are not known
-    private record Proposal(
-            RemoteLogState state,
-            @Nullable Head head,
-            Optional<List<ObjectName>> dropped,
-            boolean isAdoption) {}
+    private record Proposal(RemoteLogState state, @Nullable Head head, boolean isAdoption) {}
 
     private final RemoteLogLimits limits;
     private final UploadSchedule uploads;
@@ -59,9 +54,11 @@ public final class RemoteLogPlanner {
     private final long electedMs;
 
     private long tombstoneVersion;
+    private long deleteDelayMs;
     private long firstVersion;
     private long version;
     private RemoteLogVerification verification = RemoteLogVerification.PENDING;
+    private boolean wasEmpty;
     private boolean hasLeftovers;
     private boolean wasCleanupLast;
     private @Nullable Head head;
@@ -79,6 +76,8 @@ public final class RemoteLogPlanner {
         electedMs = facts.nowMs();
         version = facts.remote().version();
         firstVersion = version;
+        wasEmpty = facts.remote().isEmpty();
+        deleteDelayMs = facts.settings().deleteDelayMs();
     }
 
     /// Returns the job that is due. Must not be called while one runs.
@@ -91,10 +90,12 @@ public final class RemoteLogPlanner {
         if (!missing.isCurrent()) {
             cleanup.collectBy(nowMs + limits.delayMs());
         }
-        if (facts.settings().tombstoneVersion() < tombstoneVersion) {
+        if (facts.settings().tombstoneVersion() < tombstoneVersion
+                || facts.settings().deleteDelayMs() != deleteDelayMs) {
             cleanup.collectSoon(nowMs);
         }
         tombstoneVersion = facts.settings().tombstoneVersion();
+        deleteDelayMs = facts.settings().deleteDelayMs();
         if (facts.remote().version() < version || proposal(facts).isPresent()) {
             return Optional.empty();
         }
@@ -104,7 +105,7 @@ public final class RemoteLogPlanner {
                 && change != null
                 && isSearchDue(nowMs)
                 && !wasCleanupLast
-                && Math.max(retryMs(cleanupFailure), cleanup.collectionMs()) <= nowMs) {
+                && cleanupMs() <= nowMs) {
             return Optional.of(RemoteLogJob.COLLECT);
         }
         if (!isVerified() || change != null) {
@@ -120,8 +121,7 @@ public final class RemoteLogPlanner {
         boolean isUpdateDue = mayUpdate && (isManifestDue || (isUploadDue && !facts.isThrottled()));
         // Updates and cleanups take turns, so that neither starves the other.
         if (cleanupMs() <= nowMs && !(isUpdateDue && wasCleanupLast)) {
-            return Optional.of(
-                    cleanup.collectionMs() <= nowMs ? RemoteLogJob.COLLECT : RemoteLogJob.DELETE);
+            return Optional.of(RemoteLogJob.COLLECT);
         }
         return isUpdateDue ? Optional.of(RemoteLogJob.UPDATE) : Optional.empty();
     }
@@ -221,8 +221,7 @@ public final class RemoteLogPlanner {
     }
 
     private long cleanupMs() {
-        return Math.max(
-                retryMs(cleanupFailure), Math.min(cleanup.collectionMs(), cleanup.deletionMs()));
+        return Math.max(retryMs(cleanupFailure), cleanup.collectionMs());
     }
 
     private static long retryMs(@Nullable JobFailure failure) {
@@ -238,10 +237,9 @@ public final class RemoteLogPlanner {
                 && remote.version() == proposed.state().version()
                 && remote.manifestRandom() == proposed.state().manifestRandom()) {
             Optional.ofNullable(proposed.head()).ifPresent(next -> onHead(next, facts.nowMs()));
-            proposed.dropped()
-                    .ifPresentOrElse(
-                            names -> cleanup.onDropped(names, facts.nowMs()),
-                            () -> cleanup.collectSoon(facts.nowMs()));
+            if (!wasEmpty || proposed.isAdoption()) {
+                cleanup.onGarbage(GracePeriod.intervalMs(facts), facts.nowMs());
+            }
         } else {
             cleanup.collectSoon(facts.nowMs());
         }
@@ -255,6 +253,7 @@ public final class RemoteLogPlanner {
             firstVersion = remote.version();
         }
         version = remote.version();
+        wasEmpty = remote.isEmpty();
         change = null;
         proposal = null;
         hasLeftovers = false;
@@ -291,11 +290,6 @@ public final class RemoteLogPlanner {
         return Optional.ofNullable(change);
     }
 
-    /// Removes and returns the objects for a [RemoteLogJob#DELETE].
-    public List<ObjectName> takeDropped(long nowMs) {
-        return cleanup.takeDue(nowMs);
-    }
-
     public RemoteLogStatus status() {
         return new RemoteLogStatus(
                 verification,
@@ -319,7 +313,7 @@ public final class RemoteLogPlanner {
             missing.invalidate();
         }
         if (verdict instanceof Verdict.Adopt(var manifest)) {
-            proposal = new Proposal(manifest.toState(), null, Optional.empty(), true);
+            proposal = new Proposal(manifest.toState(), null, true);
         }
     }
 
@@ -358,16 +352,13 @@ public final class RemoteLogPlanner {
     }
 
     /// Records that a manifest and all its objects are stored.
-    ///
-    /// @param dropped the objects that only the committed version refers to, if they are known
-    public void onManifestWritten(
-            Manifest manifest, Head nextHead, Optional<List<ObjectName>> dropped) {
-        proposal = new Proposal(manifest.toState(), nextHead, dropped, false);
+    public void onManifestWritten(Manifest manifest, Head nextHead) {
+        proposal = new Proposal(manifest.toState(), nextHead, false);
     }
 
     /// Records that the next version has no records.
     public void onEmptied() {
-        proposal = new Proposal(RemoteLogState.empty(version + 1), null, Optional.empty(), false);
+        proposal = new Proposal(RemoteLogState.empty(version + 1), null, false);
     }
 
     /// Records that a reader has found an object missing, or a page or the manifest corrupt. Local
@@ -403,10 +394,16 @@ public final class RemoteLogPlanner {
     ///
     /// @param foundLeftovers whether there are objects for the next version
     /// @param hasDeferredWork whether the next collection can repair or delete more objects
+    /// @param garbageWaitMs the result of [GracePeriod#waitMs], if garbage remains
     public void onCollected(
-            int objectCount, boolean foundLeftovers, boolean hasDeferredWork, long nowMs) {
+            int objectCount,
+            boolean foundLeftovers,
+            boolean hasDeferredWork,
+            OptionalLong garbageWaitMs,
+            long nowMs) {
         hasLeftovers = foundLeftovers;
         cleanup.onCollected(objectCount, missing.hasOnlyCopy() || missing.areRecoverable(), nowMs);
+        garbageWaitMs.ifPresent(waitMs -> cleanup.onGarbage(waitMs, nowMs));
         if (hasDeferredWork) {
             cleanup.collectSoon(nowMs);
         }

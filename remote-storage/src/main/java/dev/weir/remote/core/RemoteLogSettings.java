@@ -15,13 +15,15 @@ import java.util.TreeMap;
 /// @param isUploading false if `remote.log.copy.disable` is set
 /// @param tombstoneVersion objects up to this version are left to the topic's tombstone; 0 if it
 ///   has none
+/// @param deleteDelayMs how long garbage is kept, or -1 if it is never deleted
 public record RemoteLogSettings(
         ManifestTopic topic,
         boolean isUploading,
         RetentionLimit totalRetention,
         RetentionLimit localRetention,
         long uploadIntervalMs,
-        long tombstoneVersion) {
+        long tombstoneVersion,
+        long deleteDelayMs) {
 
     public RemoteLogSettings {
         var configs = new TreeMap<>(topic.configs());

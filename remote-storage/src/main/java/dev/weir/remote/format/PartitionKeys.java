@@ -14,6 +14,8 @@ import java.util.UUID;
 ///   predecessor.
 public record PartitionKeys(UUID formationId, TopicIdPartition partition) {
 
+    private static final String CHECKPOINTS = "checkpoint/";
+
     /// Returns the prefix of all objects of a cluster.
     public static String clusterPrefix(UUID formationId) {
         return formationId + "/";
@@ -42,7 +44,25 @@ public record PartitionKeys(UUID formationId, TopicIdPartition partition) {
         return key(name.kind(), name.id());
     }
 
-    /// Parses a key. Returns empty if it is not a key that Weir writes for this partition.
+    /// Returns the prefix of the partition's [checkpoints][CommitCheckpoint].
+    public String checkpointPrefix() {
+        return prefix() + CHECKPOINTS;
+    }
+
+    public String key(CommitCheckpoint checkpoint) {
+        return checkpointPrefix() + checkpoint;
+    }
+
+    /// Parses a key. Returns empty if it is not that of a checkpoint of this partition.
+    public Optional<CommitCheckpoint> parseCheckpoint(String key) {
+        var prefix = checkpointPrefix();
+        return key.startsWith(prefix)
+                ? CommitCheckpoint.parse(key.substring(prefix.length()))
+                : Optional.empty();
+    }
+
+    /// Parses a key. Returns empty unless it names a data object, page or manifest of this
+    /// partition.
     public Optional<ObjectName> parse(String key) {
         var partitionPrefix = prefix();
         for (var kind : ObjectKind.values()) {

@@ -3,13 +3,12 @@ package dev.weir.remote.log;
 
 import dev.weir.remote.core.AdoptionRule;
 import dev.weir.remote.core.LocalLogView;
-import dev.weir.remote.format.DataEntry;
 import dev.weir.remote.format.Manifest;
+import dev.weir.remote.format.ManifestPage;
 import dev.weir.remote.format.ObjectId;
 import dev.weir.remote.format.PageSummary;
 
 import java.nio.ByteBuffer;
-import java.util.List;
 import java.util.Optional;
 
 /// Reads what the [AdoptionRule] asks for from the store and from the local log.
@@ -22,8 +21,8 @@ record AdoptionEvidence(PartitionObjects objects, LocalLog log, LocalLogView vie
     }
 
     @Override
-    public List<DataEntry> entries(PageSummary page) {
-        return objects.entries(page);
+    public Optional<ManifestPage> page(PageSummary summary) {
+        return objects.page(summary);
     }
 
     /// Two histories can use the same leader epoch, so the batches are compared too.

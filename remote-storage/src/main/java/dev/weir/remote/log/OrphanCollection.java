@@ -2,9 +2,11 @@
 package dev.weir.remote.log;
 
 import dev.weir.remote.core.GarbageRule;
+import dev.weir.remote.core.GracePeriod;
 import dev.weir.remote.core.LostOffsets;
 import dev.weir.remote.core.RemoteLogFacts;
 import dev.weir.remote.core.RemoteLogLimits;
+import dev.weir.remote.format.CommitCheckpoint;
 import dev.weir.remote.format.DataEntry;
 import dev.weir.remote.format.Manifest;
 import dev.weir.remote.format.ManifestRange;
@@ -13,14 +15,18 @@ import dev.weir.remote.format.ObjectName;
 import dev.weir.remote.format.PageSummary;
 import dev.weir.remote.store.ObjectStoreException;
 
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.function.Predicate;
 import java.util.stream.LongStream;
+import java.util.stream.Stream;
 
-/// One pass over a partition's objects, which deletes garbage, and repairs or reports missing
-/// objects. It deletes nothing if a page is unreadable, or after a failure, but still looks for
-/// missing objects. Not thread-safe.
+/// One pass over a partition's objects, which deletes the garbage whose [GracePeriod] has ended,
+/// and repairs or reports missing objects. No other code deletes an object of a tiered topic.
+/// It deletes nothing if a page is unreadable, or after a failure, but still looks for missing
+/// objects. Not thread-safe.
 ///
 /// A partition can have more objects than a node can keep track of. Their hashes are therefore
 /// divided into slots, and a pass handles the manifests and a range of slots.
@@ -40,6 +46,7 @@ final class OrphanCollection {
     ///
     /// @param listedObjects about how many objects they have listed
     /// @param hasDeferredWork whether repairs or deletions were left to the next collection
+    /// @param garbageWaitMs the result of [GracePeriod#waitMs], if they have left garbage
     /// @param hasOnlyCopy whether the local log has some of the lost offsets
     /// @param lost includes the objects whose repair is deferred
     /// @param failure the first deletion or repair that has failed
@@ -48,12 +55,21 @@ final class OrphanCollection {
             int listedObjects,
             boolean hasLeftovers,
             boolean hasDeferredWork,
+            OptionalLong garbageWaitMs,
             boolean hasOnlyCopy,
             Optional<LostOffsets> lost,
             Optional<RuntimeException> failure) {
 
         static final Progress NONE =
-                new Progress(0, 0, false, false, false, Optional.empty(), Optional.empty());
+                new Progress(
+                        0,
+                        0,
+                        false,
+                        false,
+                        OptionalLong.empty(),
+                        false,
+                        Optional.empty(),
+                        Optional.empty());
 
         boolean isComplete() {
             return nextSlot >= SLOTS;
@@ -66,6 +82,7 @@ final class OrphanCollection {
                     listedObjects,
                     hasLeftovers,
                     hasDeferredWork,
+                    garbageWaitMs,
                     hasOnlyCopy,
                     lost,
                     failure.or(() -> Optional.of(cause)));
@@ -79,12 +96,18 @@ final class OrphanCollection {
     private final PartitionObjects objects;
     private final ObjectRepair repair;
     private final List<ManifestRange> ranges;
+    private final List<CommitCheckpoint> checkpoints;
+    private final Optional<CommitCheckpoint> due;
+
+    /// The manifest of [#due], unless that is the committed version.
+    private final Optional<Manifest> dueManifest;
 
     private Optional<LostOffsets> lost = Optional.empty();
     private Optional<RuntimeException> failure;
     private boolean mayDelete;
     private boolean hasLeftovers;
     private boolean hasDeferredWork;
+    private boolean hasWaitingGarbage;
     private boolean hasOnlyCopy;
     private int objectCount;
     private int deletions;
@@ -103,10 +126,23 @@ final class OrphanCollection {
         ranges = committed.map(Manifest::ranges).orElse(List.of());
         this.earlier = earlier;
         failure = earlier.failure();
-        long pagedObjects =
-                (long) committed.map(each -> each.pages().size()).orElse(0) * limits.pageEntries();
+        hasWaitingGarbage = earlier.garbageWaitMs().isPresent();
+        checkpoints = objects.checkpoints();
+        due = new GracePeriod(facts, checkpoints).due();
+        dueManifest =
+                due.filter(each -> !isCommitted(each) && each.hasManifest())
+                        .flatMap(each -> objects.manifest(each.manifestId()));
+        long pagedObjects = (pageCount(committed) + pageCount(dueManifest)) * limits.pageEntries();
         passes = Math.clamp(Math.ceilDiv(pagedObjects, limits.objectsPerPass()), 1, SLOTS);
         endSlot = earlier.nextSlot() + Math.ceilDiv(SLOTS, passes);
+    }
+
+    private static long pageCount(Optional<Manifest> manifest) {
+        return manifest.map(each -> each.pages().size()).orElse(0);
+    }
+
+    private boolean isCommitted(CommitCheckpoint checkpoint) {
+        return checkpoint.version() == facts.remote().version();
     }
 
     /// Another pass must follow unless the result is complete.
@@ -129,11 +165,14 @@ final class OrphanCollection {
                             return true;
                         },
                         onOnlyCopyFound);
-        var rule = new GarbageRule(facts, references.build());
+        var rule = new GarbageRule(facts, facts.remote().version(), references.build());
         objects.chargeHeap(2L * Long.BYTES * rule.referenceCount());
         objectCount = rule.referenceCount() * passes;
         mayDelete = arePagesIntact && failure.isEmpty();
-        Predicate<ObjectName> visitor = name -> visit(rule, name) || isSearchDue;
+        var dueRule =
+                due.filter(_ -> mayDelete)
+                        .flatMap(each -> isCommitted(each) ? Optional.of(rule) : ruleOf(each));
+        Predicate<ObjectName> visitor = name -> visit(rule, dueRule, name) || isSearchDue;
         // Manifests go first, so that no adoption or restore finds one whose objects are gone.
         if (!objects.listWhile(ObjectKind.MANIFEST, visitor) || !objects.listWhile(visitor)) {
             return earlier;
@@ -141,15 +180,63 @@ final class OrphanCollection {
         if (!rule.areAllListed()) {
             scan(name -> !isInPass(name) || rule.isListed(name), onOnlyCopyFound);
         }
-        return progress(endSlot);
+        var usable = new ArrayList<>(checkpoints);
+        if (mayDelete && dueRule.isEmpty()) {
+            due.ifPresent(usable::remove);
+        }
+        var grace = new GracePeriod(facts, usable);
+        if (mayDelete && endSlot >= SLOTS && !earlier.hasDeferredWork()) {
+            updateCheckpoints(grace, usable);
+        }
+        return progress(
+                endSlot,
+                hasWaitingGarbage ? OptionalLong.of(grace.waitMs()) : OptionalLong.empty());
     }
 
-    private Progress progress(int nextSlot) {
+    /// Returns the rule of an earlier version, or empty if its manifest or a page is unreadable.
+    private Optional<GarbageRule> ruleOf(CommitCheckpoint checkpoint) {
+        var references = LongStream.builder();
+        if (checkpoint.hasManifest() && dueManifest.isEmpty()) {
+            return Optional.empty();
+        }
+        references.add(
+                GarbageRule.hash(new ObjectName(ObjectKind.MANIFEST, checkpoint.manifestId())));
+        for (var range : dueManifest.map(Manifest::ranges).orElse(List.of())) {
+            var entries = objects.entries(range);
+            if (entries.isEmpty()) {
+                return Optional.empty();
+            }
+            Stream.concat(
+                            range instanceof PageSummary page
+                                    ? Stream.of(page.object())
+                                    : Stream.<ObjectName>empty(),
+                            entries.stream().flatMap(entry -> entry.object().stream()))
+                    .filter(this::isInPass)
+                    .forEach(name -> references.add(GarbageRule.hash(name)));
+        }
+        var rule = new GarbageRule(facts, checkpoint.version(), references.build());
+        objects.chargeHeap(2L * Long.BYTES * rule.referenceCount());
+        return Optional.of(rule);
+    }
+
+    /// @param usable the checkpoints of `grace`. Any other has an unreadable manifest or page.
+    private void updateCheckpoints(GracePeriod grace, List<CommitCheckpoint> usable) {
+        try {
+            grace.next().filter(_ -> hasWaitingGarbage).ifPresent(objects::put);
+            checkpoints.stream().filter(each -> !usable.contains(each)).forEach(objects::delete);
+            grace.obsolete(hasWaitingGarbage).forEach(objects::delete);
+        } catch (ObjectStoreException e) {
+            failure = Optional.of(e);
+        }
+    }
+
+    private Progress progress(int nextSlot, OptionalLong garbageWaitMs) {
         return new Progress(
                 nextSlot,
                 Math.clamp((long) earlier.listedObjects() + objectCount, 0, Integer.MAX_VALUE),
                 hasLeftovers,
                 hasDeferredWork || earlier.hasDeferredWork(),
+                garbageWaitMs,
                 hasOnlyCopy,
                 lost,
                 failure.or(repair::failure));
@@ -162,15 +249,13 @@ final class OrphanCollection {
     }
 
     /// Returns whether the pass has deletions left.
-    private boolean visit(GarbageRule rule, ObjectName name) {
+    private boolean visit(GarbageRule rule, Optional<GarbageRule> dueRule, ObjectName name) {
         hasLeftovers |= mayDelete && name.id().version() == facts.remote().version() + 1;
         if (isInPass(name) && rule.onListed(name) && mayDelete) {
-            try {
-                objects.delete(name);
-                deletions++;
-            } catch (ObjectStoreException e) {
-                failure = Optional.of(e);
-                mayDelete = false;
+            if (dueRule.filter(each -> each.onListed(name)).isPresent()) {
+                delete(name);
+            } else {
+                hasWaitingGarbage = true;
             }
         }
         if (deletions < MIN_DELETIONS + objectCount / 100) {
@@ -179,6 +264,16 @@ final class OrphanCollection {
         mayDelete = false;
         hasDeferredWork = true;
         return false;
+    }
+
+    private void delete(ObjectName name) {
+        try {
+            objects.delete(name);
+            deletions++;
+        } catch (ObjectStoreException e) {
+            failure = Optional.of(e);
+            mayDelete = false;
+        }
     }
 
     /// Passes each referenced page and data object to `exists`, and determines the lost offsets.

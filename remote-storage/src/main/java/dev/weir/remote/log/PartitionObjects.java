@@ -3,6 +3,7 @@ package dev.weir.remote.log;
 
 import dev.weir.remote.format.Chunk;
 import dev.weir.remote.format.ChunkIndex;
+import dev.weir.remote.format.CommitCheckpoint;
 import dev.weir.remote.format.DataEntry;
 import dev.weir.remote.format.DataObject;
 import dev.weir.remote.format.Manifest;
@@ -18,6 +19,7 @@ import dev.weir.remote.store.ObjectStore;
 import dev.weir.remote.store.ObjectStoreException;
 
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
@@ -121,7 +123,15 @@ final class PartitionObjects {
                 object -> keys.parse(object.key()).map(ObjectName::id).ifPresent(action));
     }
 
-    /// Lists the partition's objects until `visitor` returns false. Skips keys that are not Weir's.
+    List<CommitCheckpoint> checkpoints() {
+        var checkpoints = new ArrayList<CommitCheckpoint>();
+        store.forEach(
+                keys.checkpointPrefix(),
+                object -> keys.parseCheckpoint(object.key()).ifPresent(checkpoints::add));
+        return checkpoints;
+    }
+
+    /// Lists the partition's data objects, pages and manifests until `visitor` returns false.
     ///
     /// @return whether the listing is complete
     boolean listWhile(Predicate<ObjectName> visitor) {
@@ -156,6 +166,14 @@ final class PartitionObjects {
         next.newPages()
                 .forEach(page -> store.put(keys.key(ObjectKind.PAGE, page.id()), page.encode()));
         store.put(keys.key(ObjectKind.MANIFEST, next.manifest().id()), next.manifest().encode());
+    }
+
+    void put(CommitCheckpoint checkpoint) {
+        store.put(keys.key(checkpoint), new byte[1]);
+    }
+
+    void delete(CommitCheckpoint checkpoint) {
+        store.delete(keys.key(checkpoint));
     }
 
     void delete(ObjectName name) {

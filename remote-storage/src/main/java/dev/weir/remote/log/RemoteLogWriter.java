@@ -19,14 +19,10 @@ import dev.weir.remote.format.DataEntry;
 import dev.weir.remote.format.Manifest;
 import dev.weir.remote.format.ManifestRange;
 import dev.weir.remote.format.ObjectId;
-import dev.weir.remote.format.ObjectKind;
-import dev.weir.remote.format.ObjectName;
-import dev.weir.remote.format.PageSummary;
 import dev.weir.remote.format.PartitionKeys;
 import dev.weir.remote.store.ObjectStore;
 import dev.weir.remote.store.ObjectStoreException;
 
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.TreeSet;
@@ -142,8 +138,7 @@ public final class RemoteLogWriter {
                                 : Optional.<String>empty();
                 if (obstacle.isPresent()) {
                     var failure = new JobException(obstacle.get());
-                    if (job != RemoteLogJob.COLLECT
-                            || !query(state -> state.isSearchDue(facts.nowMs()))) {
+                    if (!query(state -> state.isSearchDue(facts.nowMs()))) {
                         throw failure;
                     }
                     collected = collected.failed(failure);
@@ -155,9 +150,6 @@ public final class RemoteLogWriter {
                         verify(facts, objects, log, committed(facts, objects));
                     }
                     case UPDATE -> update(facts, objects, log);
-                    case DELETE ->
-                            query(state -> state.takeDropped(facts.nowMs()))
-                                    .forEach(objects::delete);
                     case COLLECT -> collect(facts, objects, log);
                 }
             }
@@ -210,7 +202,7 @@ public final class RemoteLogWriter {
                         leaderEpoch,
                         firstVersion,
                         listed,
-                        facts.remote().isEmpty() || committed.isPresent(),
+                        committed,
                         new AdoptionEvidence(objects, log, facts.local()));
         report(state -> state.onVerdict(verdict));
         return verdict instanceof Verdict.Current;
@@ -245,6 +237,7 @@ public final class RemoteLogWriter {
                                         progress.listedObjects(),
                                         progress.hasLeftovers(),
                                         progress.hasDeferredWork(),
+                                        progress.garbageWaitMs(),
                                         facts.nowMs()));
             }
         }
@@ -260,8 +253,9 @@ public final class RemoteLogWriter {
         // it.
         var committed = committed(facts, objects);
         if (!facts.remote().isEmpty() && committed.isEmpty()) {
+            // The verification finds the cause. It may be a successor that has replaced the manifest.
             report(RemoteLogPlanner::onManifestUnreadable);
-            throw new JobException("manifest " + facts.manifestId() + " is missing or corrupt");
+            return;
         }
         if (query(RemoteLogPlanner::change).isEmpty()) {
             prepareChange(facts, objects, log, committed);
@@ -362,10 +356,6 @@ public final class RemoteLogWriter {
                                                                                 + " is missing or"
                                                                                 + " corrupt")))
                         .append(change.added());
-        var dropped =
-                committed.isPresent()
-                        ? dropped(objects, committed.get(), next.startOffset())
-                        : Optional.of(List.<ObjectName>of());
         var head =
                 new Head(
                         oldest(objects, next),
@@ -373,29 +363,7 @@ public final class RemoteLogWriter {
                         RemoteLogSettings.retentionOf(next));
         var paginated = next.paginate(limits.pageEntries());
         objects.put(paginated);
-        report(state -> state.onManifestWritten(paginated.manifest(), head, dropped));
-    }
-
-    /// Returns a manifest and its objects below an offset, or empty if a collection must find them.
-    private Optional<List<ObjectName>> dropped(
-            PartitionObjects objects, Manifest manifest, long startOffset) {
-        var names = new ArrayList<>(List.of(new ObjectName(ObjectKind.MANIFEST, manifest.id())));
-        for (var range : manifest.ranges()) {
-            if (range.startOffset() >= startOffset) {
-                break;
-            }
-            var entries = objects.entries(range);
-            entries.stream()
-                    .filter(entry -> entry.endOffset() <= startOffset)
-                    .forEach(entry -> entry.object().ifPresent(names::add));
-            if (range instanceof PageSummary page && page.endOffset() <= startOffset) {
-                names.add(page.object());
-            }
-            if (entries.isEmpty() || names.size() > 8 * limits.objectsPerCommit()) {
-                return Optional.empty();
-            }
-        }
-        return Optional.of(names);
+        report(state -> state.onManifestWritten(paginated.manifest(), head));
     }
 
     private static ManifestRange oldest(PartitionObjects objects, Manifest manifest) {

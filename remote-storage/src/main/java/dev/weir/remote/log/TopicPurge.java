@@ -90,6 +90,9 @@ public record TopicPurge(
             if (!objects.listWhile(delete)) {
                 break;
             }
+            objects.checkpoints().stream()
+                    .filter(checkpoint -> checkpoint.version() <= maxVersion)
+                    .forEach(objects::delete);
         }
         return wasEmpty.get() ? new Outcome.Done() : new Outcome.Incomplete();
     }

@@ -107,7 +107,7 @@ class RemoteLogWriterTest {
         partition.advance(24 * INTERVAL_MS);
         var replaced = KEYS.key(ObjectKind.MANIFEST, partition.facts().manifestId());
         partition.append(1);
-        partition.advance(INTERVAL_MS + 14_999);
+        partition.advance(INTERVAL_MS + 4_999);
         assertThat(partition.store.objects()).containsKey(replaced);
         partition.advance(1);
         assertThat(partition.store.objects()).doesNotContainKey(replaced);

@@ -72,6 +72,7 @@ final class TieredPartition {
     long logEnd;
     long openTransactionOffset = Long.MAX_VALUE;
     long tombstoneVersion;
+    long deleteDelayMs;
     long nowMs = 1_000_000_000;
     int epoch;
     int uncleanEpoch;
@@ -207,7 +208,8 @@ final class TieredPartition {
                         retention,
                         localRetention,
                         INTERVAL_MS,
-                        tombstoneVersion),
+                        tombstoneVersion,
+                        deleteDelayMs),
                 isThrottled,
                 mayExpire,
                 nowMs,

@@ -90,7 +90,7 @@ public final class TieringConfigKeys {
                             + " fill an object. A lower value loses fewer records if all nodes are"
                             + " lost, and costs more requests.");
 
-    /// How long the objects of a deleted topic are kept.
+    /// How long objects are kept after their records were deleted or have expired.
     public static final ConfigKey DELETE_DELAY_MS =
             new ConfigKey(
                     "remote.log.delete.delay.ms",
@@ -99,10 +99,11 @@ public final class TieringConfigKeys {
                     "86400000",
                     false,
                     Set.of(ConfigKey.Level.CLUSTER),
-                    "How long the objects of a deleted topic are kept, so that it can be restored."
-                        + " With -1, the cluster forgets such objects, including those that are"
-                        + " already waiting, and you must delete them yourself. Only a super user"
-                        + " can change it.");
+                    "How long objects stay in the bucket after their records have expired or were"
+                        + " deleted, so that a mistake can be undone. With -1, the cluster deletes"
+                        + " no objects. It then forgets those of deleted topics, including those"
+                        + " that are already waiting, and you must delete them yourself. Only a"
+                        + " super user can change it.");
 
     /// The upload limit of each node.
     public static final ConfigKey COPY_BYTES_PER_SECOND = rate("copy", "uploads records to");

@@ -52,7 +52,8 @@ public final class ReplicaFacts {
                         new RetentionLimit(config.retentionMs(), config.retentionBytes()),
                         new RetentionLimit(config.localRetentionMs(), config.localRetentionBytes()),
                         RemoteStorageConfig.uploadIntervalMs(resolver.configs()),
-                        tombstone == null ? 0 : tombstone.maxVersion()));
+                        tombstone == null ? 0 : tombstone.maxVersion(),
+                        RemoteStorageConfig.deleteDelayMs(resolver.configs())));
     }
 
     public static LocalLogView localLog(TierStatus status) {
