@@ -260,7 +260,7 @@ class SecureClusterTest {
             cluster.stop(1, 2, 3, 4);
             await().until(() -> expiry.toInstant().plusSeconds(1).isBefore(Instant.now()));
 
-            renew("");
+            renew(" --valid-for 730d");
             cluster.start(1, 2, 3, 4);
 
             writes.assertStoredOnce(operator.asAdmin());

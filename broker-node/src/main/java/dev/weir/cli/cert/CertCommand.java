@@ -91,6 +91,19 @@ public final class CertCommand extends Subcommand.Group {
             return 0;
         }
 
+        /// Reports the users that a renewal has skipped, and returns the new certificates.
+        final List<Entry> issued(ClusterDirectory.Renewal renewal) {
+            for (var user : renewal.expired()) {
+                spec.commandLine()
+                        .getErr()
+                        .printf(
+                                "skipped %s, which expired at %s: to restore the user's access, run"
+                                        + " 'weir cert user'%n",
+                                user.directory(), user.certificate().getNotAfter().toInstant());
+            }
+            return renewal.issued();
+        }
+
         private void print(String type, String name, Path path, X509Certificate certificate) {
             var expiry = certificate.getNotAfter().toInstant();
             var serial = certificate.getSerialNumber().toString(16);
@@ -180,9 +193,10 @@ public final class CertCommand extends Subcommand.Group {
             name = "renew",
             description = {
                 "Issues new keys and certificates for all nodes, the administrator and the users in"
-                        + " DIR/users.",
-                "It also works after they have expired, and extends the certificate authority if"
-                        + " necessary. The old certificates stay valid until they expire."
+                        + " DIR/users, each for its previous period.",
+                "It skips users whose certificates have expired, but not the nodes or the"
+                        + " administrator. It extends the certificate authority if necessary. The"
+                        + " old certificates stay valid until they expire."
             },
             footer = {
                 "",
@@ -195,7 +209,7 @@ public final class CertCommand extends Subcommand.Group {
 
         @Override
         List<Entry> run(ClusterDirectory directory) {
-            return directory.renew(validity.get());
+            return issued(directory.renew(validity.given()));
         }
 
         @Override
@@ -255,7 +269,7 @@ public final class CertCommand extends Subcommand.Group {
         List<Entry> run(ClusterDirectory directory) throws IOException {
             return switch (step) {
                 case PREPARE -> directory.prepareAuthority();
-                case SWITCH -> directory.switchAuthority(validity.get());
+                case SWITCH -> issued(directory.switchAuthority(validity.given()));
                 case FINISH -> directory.finishAuthority();
             };
         }

@@ -18,8 +18,14 @@ import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /// Manages the directory in which an operator keeps a cluster's certificate authority and the
@@ -31,7 +37,7 @@ import java.util.stream.IntStream;
 ///
 /// | Path | Contents |
 /// |---|---|
-/// | `ca` | The [CertificateAuthority] and the [ClusterManifest]. |
+/// | `ca` | The [CertificateAuthority], the [ClusterManifest] and the [ValidityPeriods]. |
 /// | `node-ID/tls` | The `tls.dir` of a node. |
 /// | `admin` | The profile of the super user `admin`. |
 /// | `users/NAME` | The profile of another user. The name is percent-encoded. |
@@ -47,15 +53,22 @@ public final class ClusterDirectory {
     /// @param directory the directory of its files
     public record Entry(Path directory, Principal principal, X509Certificate certificate) {}
 
+    /// The result of a renewal.
+    ///
+    /// @param expired the users that were skipped
+    public record Renewal(List<Entry> issued, List<Entry> expired) {}
+
     /// The owner of a certificate; `hosts` is empty for a user.
     private record Holder(Path directory, Principal principal, List<String> hosts) {}
 
     private final Path root;
+    private final ValidityPeriods periods;
     private ClusterManifest manifest;
     private CertificateAuthority authority;
 
     private ClusterDirectory(Path root, ClusterManifest manifest, CertificateAuthority authority) {
         this.root = root;
+        this.periods = new ValidityPeriods(root.resolve(AUTHORITY).resolve("periods.properties"));
         this.manifest = manifest;
         this.authority = authority;
     }
@@ -65,7 +78,7 @@ public final class ClusterDirectory {
         var directory =
                 new ClusterDirectory(
                         root, manifest, CertificateAuthority.create(root.resolve(AUTHORITY)));
-        var _ = directory.renew(validity);
+        var _ = directory.renew(Optional.of(validity));
         directory.storeManifest(manifest);
         return directory;
     }
@@ -109,7 +122,7 @@ public final class ClusterDirectory {
 
     /// Issues the certificates of further nodes, and records the nodes.
     public void addNodes(List<NodeHost> nodes, Duration validity) {
-        var _ = issue(nodes.stream().map(this::holder).toList(), validity);
+        var _ = issue(nodes.stream().map(this::holder).toList(), _ -> validity);
         storeManifest(manifest.withNodesAdded(nodes));
     }
 
@@ -121,26 +134,63 @@ public final class ClusterDirectory {
                         .replace("*", "%2A");
         return issue(
                         List.of(new Holder(root.resolve("users").resolve(name), user, List.of())),
-                        validity)
+                        _ -> validity)
                 .getFirst();
     }
 
-    /// Issues new keys and certificates for all nodes, the administrator and the users that still
-    /// have a profile here. It works whether or not the old ones or the authority have expired.
-    public List<Entry> renew(Duration validity) {
-        return issue(holders(), validity);
+    /// Issues new keys and certificates for all nodes and the administrator, whether or not the old
+    /// ones or the authority have expired. It does so for a user that has a profile here only while
+    /// the certificate is valid, because its expiry may be meant to end the user's access.
+    ///
+    /// @param validity replaces each holder's period, unless it would lengthen a user's
+    public Renewal renew(Optional<Duration> validity) {
+        var now = Instant.now();
+        var holders = new ArrayList<Holder>();
+        var expired = new ArrayList<Entry>();
+        for (var holder : holders()) {
+            if (isUser(holder)
+                    && identity(holder).certificate().getNotAfter().toInstant().isBefore(now)) {
+                expired.add(entry(holder));
+            } else {
+                holders.add(holder);
+            }
+        }
+        return new Renewal(issue(holders, holder -> nextPeriod(holder, validity)), expired);
+    }
+
+    private Duration nextPeriod(Holder holder, Optional<Duration> requested) {
+        if (!isUser(holder)) {
+            return requested.or(() -> period(holder)).orElse(ValidityOption.DEFAULT);
+        }
+        var own = period(holder).orElseThrow();
+        return requested.filter(each -> each.compareTo(own) < 0).orElse(own);
+    }
+
+    /// Returns empty if the holder's files are missing, invalid or from another authority, which a
+    /// renewal repairs.
+    private Optional<Duration> period(Holder holder) {
+        Optional<X509Certificate> certificate;
+        try {
+            certificate = TlsMaterial.read(holder.directory()).certificate();
+        } catch (TlsException _) {
+            return Optional.empty();
+        }
+        return certificate.filter(this::isIssuedHere).map(periods::of);
+    }
+
+    private boolean isUser(Holder holder) {
+        return holder.directory().startsWith(root.resolve("users"));
+    }
+
+    private static Entry entry(Holder holder) {
+        return new Entry(holder.directory(), holder.principal(), identity(holder).certificate());
     }
 
     /// Returns the certificates of nodes and users that are present.
     public List<Entry> list() {
         return holders().stream()
                 .filter(ClusterDirectory::isPresent)
-                .map(
-                        holder ->
-                                new Entry(
-                                        holder.directory(),
-                                        holder.principal(),
-                                        identity(holder).certificate()))
+                .map(ClusterDirectory::entry)
                 .toList();
     }
 
@@ -150,8 +200,8 @@ public final class ClusterDirectory {
         return updateTrust();
     }
 
-    /// Step 2 of replacing the authority: issues all certificates from the new authority.
-    public List<Entry> switchAuthority(Duration validity) {
+    /// Step 2 of replacing the authority: [renews][#renew] from the new authority.
+    public Renewal switchAuthority(Optional<Duration> validity) {
         authority = authority.switchToReplacement();
         return renew(validity);
     }
@@ -175,8 +225,9 @@ public final class ClusterDirectory {
     }
 
     /// Creates all certificates before it writes any, so that a failure leaves the old ones.
-    private List<Entry> issue(List<Holder> holders, Duration validity) {
-        authority = authority.validFor(validity);
+    private List<Entry> issue(List<Holder> holders, Function<Holder, Duration> periodOf) {
+        var validities = holders.stream().collect(Collectors.toMap(each -> each, periodOf));
+        authority = authority.validFor(Collections.max(validities.values()));
         var signer = authority.signer();
         var keys =
                 holders.parallelStream()
@@ -186,8 +237,13 @@ public final class ClusterDirectory {
                                                 signer,
                                                 holder.principal(),
                                                 holder.hosts(),
-                                                validity))
+                                                Objects.requireNonNull(validities.get(holder))))
                         .toList();
+        for (int i = 0; i < keys.size(); i++) {
+            periods.add(
+                    keys.get(i).certificate(),
+                    Objects.requireNonNull(validities.get(holders.get(i))));
+        }
         return IntStream.range(0, holders.size())
                 .mapToObj(i -> store(holders.get(i), keys.get(i)))
                 .toList();

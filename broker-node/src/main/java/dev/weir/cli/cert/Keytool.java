@@ -94,6 +94,15 @@ final class Keytool {
         return run(authority, ISSUED, validity, arguments);
     }
 
+    /// Returns the validity with which [#issue] was called, rounded up to whole days.
+    static Duration wholeDays(X509Certificate certificate) {
+        var span =
+                Duration.between(
+                        certificate.getNotBefore().toInstant(),
+                        certificate.getNotAfter().toInstant());
+        return span.minus(BACKDATING);
+    }
+
     private static List<String> newKey(String commonName) {
         return new ArrayList<>(
                 List.of(

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.cli.cert;
 
+import static dev.weir.testkit.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -126,6 +127,34 @@ class CertCommandTest {
                 .isAfter(node.chain().getFirst().getNotAfter());
         verify(node, oldUser);
         verify(oldUser, node);
+    }
+
+    @Test
+    @Tag("long")
+    void renewalKeepsEachPeriodAndSkipsExpiredUsers() {
+        weir("cluster", "init", "--hosts", "127.0.0.1", "--out", root, "--valid-for", "90d");
+        weir("cert", "user", "gone", "--superuser", "--valid-for", "1s", "--dir", root);
+        weir("cert", "user", "brief", "--superuser", "--valid-for", "1h", "--dir", root);
+        var gone = material("users/gone");
+        var brief = material("users/brief");
+        await().until(() -> remaining("users/gone").isNegative());
+
+        assertThat(weir("cert", "renew", "--dir", root)).containsPattern("skipped .*gone");
+
+        assertThat(material("users/gone")).isEqualTo(gone);
+        assertThat(material("users/brief").key()).isNotEqualTo(brief.key());
+        assertThat(remaining("users/brief")).isBetween(Duration.ofMinutes(30), Duration.ofHours(1));
+        assertThat(remaining("node-1/tls")).isBetween(Duration.ofDays(89), Duration.ofDays(90));
+
+        weir("cert", "renew", "--dir", root, "--valid-for", "100d");
+
+        assertThat(remaining("users/brief")).isLessThan(Duration.ofHours(1));
+        assertThat(remaining("admin")).isGreaterThan(Duration.ofDays(99));
+    }
+
+    private Duration remaining(String path) {
+        return Duration.between(
+                Instant.now(), material(path).chain().getFirst().getNotAfter().toInstant());
     }
 
     @Test
