@@ -5,6 +5,8 @@ import static dev.weir.differential.JsonTreeUtils.object;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.weir.broker.TestCertificates;
+
 import com.fasterxml.jackson.databind.node.ObjectNode;
 
 import org.apache.kafka.common.protocol.ApiKeys;
@@ -47,6 +49,7 @@ class DifferentialIT {
 
     private static final int CLUSTER_SEQUENCES = 120;
     private static final int SHARE_SEQUENCES = 8;
+    private static final int SECURITY_SEQUENCES = 100;
 
     @TempDir(cleanup = CleanupMode.ON_SUCCESS)
     private Path directory;
@@ -74,10 +77,10 @@ class DifferentialIT {
 
             assertNoDifferences(run);
             if (count >= FULL_RUN_SEQUENCES) {
-                // The test of share groups requires every version of their APIs.
+                // The tests of share groups and of security require every version of their APIs.
                 assertThat(notExercised(run))
                         .as("API versions that no sequence used")
-                        .allMatch(api -> api.contains("Share"));
+                        .allMatch(api -> api.contains("Share") || isSecurity(api));
             }
         }
     }
@@ -127,6 +130,41 @@ class DifferentialIT {
                 assertThat(notExercised(run)).noneMatch(api -> api.contains("Share"));
             }
         }
+    }
+
+    /// Weir accepts most ACLs only with `tls.dir`, which also changes its responses to SASL.
+    @Test
+    @Timeout(value = 60, unit = TimeUnit.MINUTES)
+    void aclsAndUsersMatchKafkaExceptForDocumentedDifferences() throws Exception {
+        int count = sequenceCount(SECURITY_SEQUENCES);
+        try (var brokers = new KafkaAndWeirProcesses(directory, 1)) {
+            var kafka = brokers.startKafka();
+            var weir =
+                    brokers.startWeir(
+                            "tls.dir=" + new TestCertificates().node(directory.resolve("tls"), 1),
+                            "insecure.listeners=true",
+                            "insecure.peer.connections=true");
+            awaitReady(kafka, 0);
+            awaitReady(weir, 0);
+            var run = context(kafka, weir);
+
+            try (var barrier = new MetadataBarrier(kafka, run.prefix() + "barrier")) {
+                for (int i = 0; i < count; i++) {
+                    try (var sequence = new RequestSequence(run, firstSeed() + i)) {
+                        sequence.run(new SecurityRequestGenerator(sequence, barrier)::run);
+                    }
+                }
+            }
+
+            assertNoDifferences(run);
+            if (count >= SECURITY_SEQUENCES) {
+                assertThat(notExercised(run)).noneMatch(DifferentialIT::isSecurity);
+            }
+        }
+    }
+
+    private static boolean isSecurity(String api) {
+        return api.contains("Acls") || api.contains("Scram");
     }
 
     private static long firstSeed() {
@@ -253,10 +291,7 @@ class DifferentialIT {
             sequence.run(
                     () -> {
                         switch (Math.floorMod(seed, 10)) {
-                            case 0 -> {
-                                new ClusterRequestGenerator(sequence).run();
-                                new SecurityRequestGenerator(sequence, barrier).run();
-                            }
+                            case 0 -> new ClusterRequestGenerator(sequence).run();
                             case 1 -> {
                                 new TransactionRequestGenerator(sequence, topics).run();
                                 new TopicRequestGenerator(sequence, topics).run();

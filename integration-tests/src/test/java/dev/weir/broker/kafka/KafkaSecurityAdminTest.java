@@ -6,6 +6,7 @@ import static dev.weir.broker.foundation.security.TestAcls.binding;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.weir.broker.TestCertificates;
 import dev.weir.broker.TestCluster;
 import dev.weir.broker.TestNode;
 import dev.weir.broker.kafka.protocol.KafkaApi;
@@ -37,8 +38,8 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 
-/// Tests managing ACLs and SCRAM credentials with Kafka's admin client. The test node runs without
-/// security, so it stores the ACLs and credentials but does not check requests against them.
+/// Tests managing ACLs and SCRAM credentials with Kafka's admin client. The test node has `tls.dir`,
+/// but also accepts plaintext, so the client needs no permissions.
 class KafkaSecurityAdminTest {
     private static final ScramCredentialInfo SHA_256 =
             new ScramCredentialInfo(ScramMechanism.SCRAM_SHA_256, 4_096);
@@ -50,7 +51,11 @@ class KafkaSecurityAdminTest {
 
     @BeforeAll
     static void start(@TempDir Path directory) {
-        node = TestCluster.singleNode(directory);
+        var tls = new TestCertificates().node(directory.resolve("tls"), 1);
+        node =
+                TestCluster.singleNode(
+                        directory,
+                        Map.of("tls.dir", tls.toString(), "insecure.listeners", "client"));
         admin = Admin.create(Map.of("bootstrap.servers", "127.0.0.1:" + node.node().port()));
     }
 
@@ -74,6 +79,29 @@ class KafkaSecurityAdminTest {
                 .containsExactlyInAnyOrder(prefixed, wildcard);
         assertThat(admin.describeAcls(filter("pay", PatternType.MATCH)).values().get())
                 .containsExactlyInAnyOrder(literal, samePattern);
+    }
+
+    @Test
+    void withoutTlsOnlyAclsThatHaveAnEffectAreCreated(@TempDir Path directory) throws Exception {
+        var effective = binding("* DENY WRITE TOPIC pay");
+        var ineffective =
+                List.of(
+                        binding("alice DENY READ TOPIC pay"),
+                        binding("alice ALLOW READ TOPIC pay"),
+                        binding("* ALLOW READ TOPIC pay"),
+                        binding("* DENY ALTER CLUSTER"));
+        try (var plain = TestCluster.singleNode(directory);
+                var kafka = Admin.create(Map.of("bootstrap.servers", plain.address()))) {
+            kafka.createAcls(List.of(effective)).all().get();
+
+            assertThat(kafka.createAcls(ineffective).values().values())
+                    .allSatisfy(
+                            result ->
+                                    assertThatThrownBy(result::get)
+                                            .hasMessageContaining("no tls.dir"));
+            assertThat(kafka.describeAcls(AclBindingFilter.ANY).values().get())
+                    .containsExactly(effective);
+        }
     }
 
     private static AclBindingFilter filter(String topic, PatternType type) {

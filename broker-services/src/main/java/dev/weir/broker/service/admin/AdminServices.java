@@ -2,6 +2,7 @@
 package dev.weir.broker.service.admin;
 
 import dev.weir.broker.cluster.routing.OffsetLookupService;
+import dev.weir.broker.foundation.config.BrokerConfigKey;
 import dev.weir.broker.foundation.config.Listener;
 import dev.weir.broker.foundation.limits.ApiLimits;
 import dev.weir.broker.foundation.limits.quota.QuotaEnforcer;
@@ -71,7 +72,11 @@ public record AdminServices(
                 new LossService(access, submitter),
                 new UserService(access, security, !configs.config().isOpen(Listener.CLIENT)),
                 new UserBlockService(access, security),
-                new AclService(access, security, CertificateUserMapper.of(configs.config())),
+                new AclService(
+                        access,
+                        security,
+                        CertificateUserMapper.of(configs.config()),
+                        configs.config().find(BrokerConfigKey.TLS_DIR) != null),
                 new QuotaService(access, security),
                 new PermissionService(access, security));
     }

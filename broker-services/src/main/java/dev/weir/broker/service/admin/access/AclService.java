@@ -11,6 +11,7 @@ import dev.weir.common.security.Acl;
 import dev.weir.common.security.AclFilter;
 import dev.weir.common.security.AclFilterIndex;
 import dev.weir.common.security.AclPermission;
+import dev.weir.common.security.AclResourceType;
 import dev.weir.common.security.SecurityValidator;
 import dev.weir.metadata.controller.core.CommandResult;
 import dev.weir.metadata.controller.core.ControllerCommand.SecurityCommand;
@@ -53,6 +54,7 @@ public final class AclService {
     private final AccessControl access;
     private final SecurityCommandSubmitter commands;
     private final CertificateUserMapper certificates;
+    private final boolean hasTls;
 
     /// The result of creating ACLs.
     ///
@@ -65,10 +67,13 @@ public final class AclService {
     /// @param outcomes the error of each filter
     public record Deletion(List<List<Acl>> deleted, ItemOutcomes outcomes) {}
 
+    /// @param hasTls whether the node has `tls.dir`, without which no client has a name
     public AclService(
             AccessControl access,
             SecurityCommandSubmitter commands,
-            CertificateUserMapper certificates) {
+            CertificateUserMapper certificates,
+            boolean hasTls) {
+        this.hasTls = hasTls;
         this.certificates = certificates;
         this.access = access;
         this.commands = commands;
@@ -82,7 +87,7 @@ public final class AclService {
     public CompletionStage<ItemOutcomes> create(List<Acl> acls, RequestContext caller) {
         var existing = commands.image().security().acls();
         Function<Acl, Optional<String>> unusable =
-                acl -> existing.contains(acl) ? Optional.empty() : findUnusable(acl.principal());
+                acl -> existing.contains(acl) ? Optional.empty() : findUnusable(acl);
         var strict =
                 new ItemType<Acl>(
                         acl -> ACLS.validator().apply(acl).or(() -> unusable.apply(acl)),
@@ -100,16 +105,15 @@ public final class AclService {
         return commands.submitAll(canonical, type, SecurityCommand.CreateAcls::new, caller);
     }
 
-    /// Like [#create], but changes nothing if an ACL is invalid. An ACL for a name under which
-    /// nobody may be able to log in only causes a warning, so that any backup can be restored.
+    /// Like [#create], but changes nothing if an ACL is invalid. An ACL that may have no effect
+    /// only causes a warning, so that any backup can be restored.
     public CompletionStage<Creation> createAll(List<Acl> acls, RequestContext caller) {
         var _ = authority(Operation.ALTER, caller);
         ACLS.requireValid(acls, "acls");
         var warnings =
                 acls.stream()
-                        .map(Acl::principal)
+                        .flatMap(acl -> findUnusable(acl).stream())
                         .distinct()
-                        .flatMap(principal -> findUnusable(principal).stream())
                         .limit(MAX_WARNINGS)
                         .map(cause -> "an ACL may have no effect: " + cause)
                         .toList();
@@ -185,10 +189,23 @@ public final class AclService {
         return AclAuthority.require(access, caller, onCluster, commands.image().security().acls());
     }
 
-    /// Returns why nobody may be able to log in as a valid principal. Kafka's principal of a
-    /// certificate is its subject, so an ACL that was written for that would have no effect.
-    private Optional<String> findUnusable(String principal) {
-        var user = principal.substring(Acl.USER_PREFIX.length());
+    /// Returns why a valid ACL may have no effect.
+    ///
+    /// Without TLS, every client is anonymous, and may do whatever is not denied, and everything on
+    /// the cluster resource. Kafka's principal of a certificate is its subject, so an ACL that was
+    /// written for that would apply to nobody.
+    private Optional<String> findUnusable(Acl acl) {
+        if (!hasTls) {
+            return acl.permission() == AclPermission.DENY
+                            && acl.principal().equals(Acl.ANY_USER)
+                            && acl.resourceType() != AclResourceType.CLUSTER
+                    ? Optional.empty()
+                    : Optional.of(
+                            "the node has no tls.dir, so it enforces only ACLs that deny User:* on"
+                                    + " resources other than the cluster; see"
+                                    + " docs/guides/securing-a-running-cluster.md");
+        }
+        var user = acl.principal().substring(Acl.USER_PREFIX.length());
         return user.contains("=") && commands.image().security().credentialsOf(user).isEmpty()
                 ? certificates.findMismatch(user)
                 : Optional.empty();
