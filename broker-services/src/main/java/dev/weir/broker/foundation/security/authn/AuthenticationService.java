@@ -75,10 +75,10 @@ public final class AuthenticationService implements AutoCloseable {
         if (config.find(BrokerConfigKey.TLS_DIR) == null) {
             return disabled(anonymous);
         }
-        var source = new ImagePasswords(metadata);
+        var source = new ImagePasswords(metadata, config.clusterId());
         var checker =
                 new CredentialChecker(
-                        new StoredPasswords(source, config.clusterId()),
+                        new StoredPasswords(source),
                         source::isBlocked,
                         TokenSettings.of(config),
                         CertificateUserMapper.of(config),

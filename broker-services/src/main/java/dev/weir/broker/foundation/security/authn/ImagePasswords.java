@@ -11,16 +11,20 @@ import dev.weir.metadata.watch.ImageListener;
 import org.apache.kafka.common.security.scram.ScramCredential;
 import org.jspecify.annotations.Nullable;
 
+import java.util.UUID;
+
 /// Reads the users' SCRAM verifiers and the list of blocked users from the metadata image.
 /// Thread-safe.
 final class ImagePasswords implements StoredPasswords.Source {
 
     private final MetadataSource metadata;
+    private final UUID clusterId;
 
     /// The image of the last notification, which may precede its publication by `metadata`.
     private volatile ClusterImage notified;
 
-    ImagePasswords(MetadataSource metadata) {
+    ImagePasswords(MetadataSource metadata, UUID clusterId) {
+        this.clusterId = clusterId;
         this.metadata = metadata;
         this.notified = metadata.image();
     }
@@ -73,13 +77,23 @@ final class ImagePasswords implements StoredPasswords.Source {
         return users.isEmpty() ? "" : users.firstKey();
     }
 
+    /// The controller generates the formation id at random. Only old feature levels lack one.
+    @Override
+    public UUID decoyKey() {
+        return image().activation().timelines().formationId().orElse(clusterId);
+    }
+
     boolean isBlocked(String user) {
         return security().blockedUsers().contains(user);
     }
 
     private SecurityImage security() {
+        return image().security();
+    }
+
+    private ClusterImage image() {
         var published = metadata.image();
         var last = notified;
-        return (last.offset() > published.offset() ? last : published).security();
+        return last.offset() > published.offset() ? last : published;
     }
 }

@@ -24,9 +24,10 @@ import java.util.stream.IntStream;
 ///
 /// A login attempt must not reveal whether a user exists. For an unknown user, this class therefore
 /// makes up a decoy credential that no password matches. The decoy copies the salt format and
-/// iteration count of an existing user. Its salt is derived from the user name and the cluster id,
-/// so, like a real salt, it is the same on every node and at every attempt. A client cannot compute
-/// this salt to recognize the decoy, because clients learn the cluster id only after logging in.
+/// iteration count of an existing user. Its salt is derived from the user name and a random key in
+/// the metadata, so, like a real salt, it is the same on every node and at every attempt. A client
+/// cannot compute this salt to recognize the decoy. The cluster id would not do as the key, because
+/// it can be configured.
 ///
 /// Thread-safe.
 final class StoredPasswords {
@@ -37,7 +38,6 @@ final class StoredPasswords {
     private static final int TEXT_SALT_BITS = 130;
 
     private final Source source;
-    private final byte[] decoyKey;
 
     /// The current verifiers.
     interface Source {
@@ -45,6 +45,10 @@ final class StoredPasswords {
 
         /// Returns the name of the first user, or an empty string if there is none.
         String firstUser();
+
+        /// Returns a value that is equal on all nodes, never changes, and is unknown to clients
+        /// that have not logged in.
+        UUID decoyKey();
     }
 
     /// A verifier for a claimed name.
@@ -53,9 +57,8 @@ final class StoredPasswords {
     record Verifier(
             String user, Mechanism mechanism, ScramCredential credential, boolean isDecoy) {}
 
-    StoredPasswords(Source source, UUID clusterId) {
+    StoredPasswords(Source source) {
         this.source = source;
-        this.decoyKey = clusterId.toString().getBytes(StandardCharsets.UTF_8);
     }
 
     static ScramFormatter formatter(Mechanism mechanism) {
@@ -135,6 +138,7 @@ final class StoredPasswords {
         var model = find(source.firstUser(), mechanism);
         var formatter = formatter(mechanism);
         try {
+            var decoyKey = source.decoyKey().toString().getBytes(StandardCharsets.UTF_8);
             var random = formatter.hmac(decoyKey, user.getBytes(StandardCharsets.UTF_8));
             var salt =
                     model == null || isText(model.salt())

@@ -26,7 +26,7 @@ import java.util.function.BooleanSupplier;
 /// An [AuthenticationService] whose users are in a map instead of the metadata.
 final class TestAuthentication implements StoredPasswords.Source, AutoCloseable {
 
-    private static final UUID CLUSTER_ID = UUID.randomUUID();
+    private static final UUID DECOY_KEY = UUID.randomUUID();
     private static final NodeMetrics METRICS = new NodeMetrics();
 
     final List<AuditEvent> audit = new CopyOnWriteArrayList<>();
@@ -38,7 +38,7 @@ final class TestAuthentication implements StoredPasswords.Source, AutoCloseable 
     TestAuthentication(@Nullable TokenSettings tokens, long failureDelayMs) {
         checker =
                 new CredentialChecker(
-                        new StoredPasswords(this, CLUSTER_ID),
+                        new StoredPasswords(this),
                         _ -> false,
                         tokens,
                         CertificateUserMapper.NONE,
@@ -113,6 +113,11 @@ final class TestAuthentication implements StoredPasswords.Source, AutoCloseable 
     @Override
     public String firstUser() {
         return users.keySet().stream().sorted().findFirst().orElse("");
+    }
+
+    @Override
+    public UUID decoyKey() {
+        return DECOY_KEY;
     }
 
     @Override
