@@ -7,7 +7,6 @@
 name: weir
 
 x-environment: &environment
-  WEIR_CLUSTER_ID: 6f1d3c52-8a47-4e0b-9c35-2b7e5a90d4c1
   WEIR_CLUSTER_INITIAL_NODES: 1@weir-1,2@weir-2,3@weir-3
   WEIR_METRICS_ADDRESS: 0.0.0.0:9403
   WEIR_CONSOLE_ADDRESS: 0.0.0.0:9404

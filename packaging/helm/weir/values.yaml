@@ -24,7 +24,7 @@ image:
 replicas: 3
 # The number of nodes that form the cluster as its voters. Use 'weir cluster voters' to change the voters later.
 initialVoters: 3
-# A UUID. The default is derived from the namespace and NAME, so a reinstallation accepts the old volumes.
+# A UUID. By default, the nodes generate one when they form the cluster, and keep it on their volumes.
 clusterId: ""
 
 tls:

@@ -13,7 +13,9 @@
     {{- $added = append $added $address }}
   {{- end }}
 {{- end }}
-cluster.id: {{ include "weir.clusterId" . | quote }}
+{{- with .Values.clusterId }}
+cluster.id: {{ quote . }}
+{{- end }}
 cluster.initial.nodes: {{ join "," $initial | quote }}
 {{- with $added }}
 cluster.bootstrap: {{ join "," . | quote }}

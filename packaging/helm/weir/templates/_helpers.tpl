@@ -53,9 +53,3 @@ app.kubernetes.io/instance: {{ .Release.Name | quote }}
 {{- define "weir.bootstrapHost" -}}
 {{ include "weir.fullname" . }}-bootstrap.{{ include "weir.namespace" . }}.svc
 {{- end }}
-
-{{/* A random id would change with every upgrade, and the nodes would reject their volumes. */}}
-{{- define "weir.clusterId" -}}
-{{- $hash := include "weir.domain" . | sha256sum }}
-{{- .Values.clusterId | default (regexReplaceAll "^(.{8})(.{4})(.{4})(.{4})(.{12}).*" $hash "$1-$2-$3-$4-$5") }}
-{{- end }}

@@ -2,6 +2,7 @@
 package dev.weir.broker;
 
 import dev.weir.broker.ShutdownSequence.Component;
+import dev.weir.broker.cluster.formation.ClusterIdChangedException;
 import dev.weir.broker.cluster.lifecycle.DuplicateNodeMarker;
 import dev.weir.broker.cluster.lifecycle.RegistrationException;
 import dev.weir.broker.foundation.config.BrokerConfig;
@@ -147,9 +148,11 @@ public final class BrokerNode implements AutoCloseable {
             StartupErrors.requireWritableFileSystem(config.metadataDir());
             DuplicateNodeMarker.requireAbsent(config.dataDir());
             LoopbackCheck.run(config);
-            node = NodeContext.create(ComponentConfigs.withClusterId(config), halt);
+            var directories = new NodeDirectories(config);
+            var identified = config.withClusterId(directories.clusterId());
+            node = NodeContext.create(identified, halt);
             if (!config.initialNodes().isEmpty()) {
-                var _ = new NodeDirectories(config).format(config.clusterId());
+                directories.prepareStatic(identified.clusterId());
             }
             return new BrokerNode(node, opener, authenticator, authorizer);
         } catch (RuntimeException e) {
@@ -163,6 +166,10 @@ public final class BrokerNode implements AutoCloseable {
     /// Returns the port of the client listener.
     public int port() {
         return listeners.server().port();
+    }
+
+    BrokerConfig config() {
+        return node.config();
     }
 
     DataDirectories directories() {
@@ -266,11 +273,14 @@ public final class BrokerNode implements AutoCloseable {
     /// it is waiting for.
     ///
     /// @throws BrokerStartException if the node can never become ready; it is then closed
+    /// @throws ClusterIdChangedException for [NodeSupervisor#awaitReady]; the node is then closed
     public void awaitReady() {
         try {
             startOutcome.join();
         } catch (CompletionException | CancellationException e) {
-            hasStartFailed = node.readiness().stage() != NodeReadiness.Stage.STOPPING;
+            hasStartFailed =
+                    node.readiness().stage() != NodeReadiness.Stage.STOPPING
+                            && !(e.getCause() instanceof ClusterIdChangedException);
             var cause =
                     e.getCause() instanceof RuntimeException runtimeException
                             ? runtimeException

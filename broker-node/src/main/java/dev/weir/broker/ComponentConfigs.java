@@ -21,11 +21,9 @@ import dev.weir.metadata.quorum.MetadataQuorum;
 import dev.weir.metadata.quorum.QuorumConfig;
 import dev.weir.metadata.quorum.peer.VoterConnections;
 import dev.weir.replica.shell.PartitionContext;
-import dev.weir.replica.storage.DataDirectory;
 import dev.weir.replica.storage.DataDirectoryConfig;
 import dev.weir.replica.storage.DirectoryScrubber;
 import dev.weir.replica.storage.NodeStorageStartupState;
-import dev.weir.replica.storage.StorageException;
 
 import io.micrometer.core.instrument.MeterRegistry;
 
@@ -64,17 +62,6 @@ final class ComponentConfigs {
     private static final long METADATA_BALLAST_BYTES = 16L << 20;
 
     private ComponentConfigs() {}
-
-    /// Returns `config`, filling in the cluster id from the data directory if none is configured.
-    /// The directories' ids are checked against the configuration when they are opened.
-    static BrokerConfig withClusterId(BrokerConfig config) {
-        if (config.find(BrokerConfigKey.CLUSTER_ID) != null) {
-            return config;
-        }
-        return DataDirectory.identityOf(config.dataDir())
-                .map(identity -> config.withClusterId(identity.clusterId()))
-                .orElseThrow(() -> new StorageException.NotFormatted(config.dataDir()));
-    }
 
     static DataDirectoryConfig dataDirectory(BrokerConfig config) {
         return new DataDirectoryConfig(

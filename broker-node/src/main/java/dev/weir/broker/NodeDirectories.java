@@ -3,6 +3,7 @@ package dev.weir.broker;
 
 import dev.weir.address.VoterConfig;
 import dev.weir.broker.cluster.controller.KnownNodeAddresses;
+import dev.weir.broker.cluster.formation.InitialVotersFile;
 import dev.weir.broker.foundation.config.BrokerConfig;
 import dev.weir.broker.foundation.config.ConfigException;
 import dev.weir.common.TopicIdPartition;
@@ -33,6 +34,60 @@ public record NodeDirectories(BrokerConfig config) {
     public boolean isFormatted() {
         return DataDirectory.identityOf(config.dataDir()).isPresent()
                 && MetadataQuorum.identityOf(config.metadataDir()).isPresent();
+    }
+
+    /// Returns `cluster.id`, or else the id in the directories. An empty node with
+    /// `cluster.initial.nodes` gets a random one, until it learns another (ADR 0038).
+    ///
+    /// @throws StorageException.NotFormatted for any other empty node
+    UUID clusterId() {
+        if (config.isClusterIdConfigured()) {
+            return config.clusterId();
+        }
+        var stored = DataDirectory.identityOf(config.dataDir()).map(LogDirectoryIdentity::clusterId);
+        if (config.initialNodes().isEmpty()) {
+            return stored.orElseThrow(() -> new StorageException.NotFormatted(config.dataDir()));
+        }
+        return stored.or(
+                        () ->
+                                MetadataQuorum.identityOf(config.metadataDir())
+                                        .map(DirectoryIdentity::clusterId))
+                .orElseGet(UUID::randomUUID);
+    }
+
+    /// Formats the empty directories of a node with `cluster.initial.nodes`, and completes a
+    /// [#changeClusterId]. Can be repeated after a crash.
+    void prepareStatic(UUID clusterId) {
+        if (!config.isClusterIdConfigured()
+                && !new InitialVotersFile(config.dataDir()).exists()
+                && !hasClusterData()) {
+            config.extraDataDirs().forEach(path -> changeClusterId(path, clusterId));
+            if (MetadataQuorum.identityOf(config.metadataDir())
+                    .filter(found -> !found.clusterId().equals(clusterId))
+                    .isPresent()) {
+                new VoterDirectory(config.metadataDir())
+                        .changeClusterId(config.nodeId(), clusterId);
+            }
+        }
+        var _ = format(clusterId);
+    }
+
+    /// Gives another cluster id to a stopped node that has never belonged to a cluster. It is
+    /// stored in `data.dir`, from where the next start copies it. Durable on return.
+    void changeClusterId(UUID clusterId) {
+        changeClusterId(config.dataDir(), clusterId);
+    }
+
+    private void changeClusterId(Path path, UUID clusterId) {
+        var disk = new RealDisk();
+        if (LogDirectoryIdentity.read(disk, path)
+                        instanceof LogDirectoryIdentity.ReadOutcome.Present(var found)
+                && found.nodeId() == config.nodeId()
+                && !found.clusterId().equals(clusterId)) {
+            try (var _ = disk.lock(path)) {
+                LogDirectoryIdentity.changeClusterId(disk, path, clusterId);
+            }
+        }
     }
 
     /// Writes the cluster, node and directory ids into the directories that are not formatted yet,

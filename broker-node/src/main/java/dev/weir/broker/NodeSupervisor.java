@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker;
 
+import dev.weir.broker.cluster.formation.ClusterIdChangedException;
 import dev.weir.broker.foundation.problem.core.HealthCode;
 import dev.weir.broker.foundation.problem.core.NodeProblem;
 import dev.weir.broker.foundation.problem.core.Severity;
@@ -89,6 +90,17 @@ public final class NodeSupervisor implements AutoCloseable {
         return node;
     }
 
+    /// Waits until the first node is ready, like [BrokerNode#awaitReady]. An empty node without
+    /// `cluster.id` is restarted when it has learned the id of its cluster (ADR 0038).
+    public void awaitReady() throws InterruptedException {
+        try {
+            node.awaitReady();
+        } catch (ClusterIdChangedException e) {
+            LOG.info("Restarting the node with the cluster id {}", e.clusterId());
+            relaunch(() -> new NodeDirectories(node.config()).changeClusterId(e.clusterId()));
+        }
+    }
+
     /// Restarts the node whenever that ends a shortage, until [#close] is called. Call it once the
     /// first node is ready.
     ///
@@ -126,6 +138,11 @@ public final class NodeSupervisor implements AutoCloseable {
         } catch (RuntimeException e) {
             LOG.warn("The node did not shut down cleanly, so its start recovers the logs", e);
         }
+        relaunch(() -> {});
+    }
+
+    /// @param whileStopped runs when the closed node has released its directories
+    private void relaunch(Runnable whileStopped) throws InterruptedException {
         if (!node.directories().awaitStopped(STOP_TIMEOUT_MS)) {
             throw new BrokerStartException(
                     "cannot restart the node, because an operation on a data directory has not"
@@ -135,11 +152,12 @@ public final class NodeSupervisor implements AutoCloseable {
         if (isClosed()) {
             return;
         }
+        whileStopped.run();
         node = launch(launcher);
         if (isClosed()) {
             node.close();
         } else {
-            node.awaitReady();
+            awaitReady();
         }
     }
 

@@ -6,6 +6,7 @@ import dev.weir.broker.cluster.controller.FormationClient;
 import dev.weir.broker.cluster.controller.ObserverMetadataReplica;
 import dev.weir.broker.cluster.controller.SwitchableMetadataSource;
 import dev.weir.broker.cluster.formation.ClusterFormation;
+import dev.weir.broker.cluster.formation.ClusterIdChangedException;
 import dev.weir.broker.cluster.formation.core.FormationState;
 import dev.weir.broker.foundation.config.BrokerConfig;
 import dev.weir.broker.foundation.config.ConfigException;
@@ -360,13 +361,13 @@ final class QuorumRoleManager implements QuorumRoleAdmin, AutoCloseable {
             if (formation.isInitialVoter()) {
                 startMemberOrSuspend();
             }
-        } catch (ConfigException | QuorumException e) {
+        } catch (ConfigException | QuorumException | ClusterIdChangedException e) {
             startFailure.completeExceptionally(e);
         }
     }
 
     private void check() {
-        if (!formation.isFormed()) {
+        if (!formation.isFormed() && !startFailure.isDone()) {
             form();
         }
         if (!formation.isFormed() || startFailure.isDone()) {

@@ -21,7 +21,7 @@ public final class NodeConfigOption {
 
     /// The ways to start without a configuration file, as in a container.
     private static final String FIRST_START_REMEDY =
-            "run 'weir dev' for a development cluster, or set WEIR_CLUSTER_ID and"
+            "run 'weir dev' for a development cluster, or set"
                     + " WEIR_CLUSTER_INITIAL_NODES to form a permanent one (see"
                     + " docs/guides/containers.md)";
 

@@ -131,7 +131,11 @@ public final class ServerCommand implements Callable<Integer> {
         Runtime.getRuntime().addShutdownHook(new Thread(() -> stop(supervisor, logger), "stop"));
         try {
             exitWithParent();
-            supervisor.node().awaitReady();
+            supervisor.awaitReady();
+            if (isStopping) {
+                // The shutdown hook ends the process.
+                new CountDownLatch(1).await();
+            }
             preloading.join();
             out.println(
                     JsonBuilder.object()

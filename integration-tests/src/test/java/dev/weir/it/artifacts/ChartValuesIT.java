@@ -50,8 +50,6 @@ class ChartValuesIT {
         assertThat(first.text()).contains("shop-weir-3-tls", "3@shop-weir-3.shop-weir.default.svc");
         assertThat(first.spec("StatefulSet").path("selector"))
                 .isNotEqualTo(second.spec("StatefulSet").path("selector"));
-        assertThat(first.environment(1).get("WEIR_CLUSTER_ID"))
-                .isNotEqualTo(second.environment(1).get("WEIR_CLUSTER_ID"));
     }
 
     @ParameterizedTest

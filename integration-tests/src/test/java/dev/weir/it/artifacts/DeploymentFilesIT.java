@@ -32,12 +32,21 @@ class DeploymentFilesIT {
                         imageName());
     }
 
+    /// Each render must be the same, unlike in <https://github.com/bitnami/charts/issues/23407>.
     @Test
-    void scalingKeepsTheClusterIdAndTheInitialNodes() {
+    void chartLeavesTheClusterIdToTheNodesUnlessItIsGiven() {
+        var id = "5f0c2a4e-7a30-4b8e-9f2b-6b1f6b0a4d11";
+
+        assertThat(configOf(1, "{}").isClusterIdConfigured()).isFalse();
+        assertThat(render("{}")).isEqualTo(render("{}"));
+        assertThat(configOf(1, "{\"clusterId\": \"" + id + "\"}").clusterId()).hasToString(id);
+    }
+
+    @Test
+    void scalingKeepsTheInitialNodes() {
         var before = configOf(1, "{}");
         var added = configOf(5, "{\"replicas\": 5}");
 
-        assertThat(added.clusterId()).isEqualTo(before.clusterId());
         assertThat(added.initialNodes()).hasSize(3).isEqualTo(before.initialNodes());
         assertThat(added.bootstrapAddresses()).hasSize(5);
         assertThat(added.advertisedAddress()).hasToString("weir-5.weir.default.svc:9400");

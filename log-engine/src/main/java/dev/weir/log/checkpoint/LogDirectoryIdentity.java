@@ -96,6 +96,13 @@ public record LogDirectoryIdentity(UUID clusterId, int nodeId, UUID directoryId)
         CheckpointFile.replace(disk, directory, FILE, text.getBytes(StandardCharsets.UTF_8));
     }
 
+    /// Binds a formatted directory to another cluster. Durable on return.
+    public static void changeClusterId(Disk disk, Path directory, UUID clusterId) {
+        var old = require(disk, directory);
+        new LogDirectoryIdentity(clusterId, old.nodeId, old.directoryId)
+                .write(disk, directory, journalId(disk, directory));
+    }
+
     /// Records that a formatted directory has a journal. Durable on return.
     public static void recordJournal(Disk disk, Path directory, long journalId) {
         require(disk, directory).write(disk, directory, OptionalLong.of(journalId));

@@ -89,4 +89,20 @@ public record VoterDirectory(Path path) {
             held.replaceIdentity(identity);
         }
     }
+
+    /// Binds a directory that has never run a member to another cluster. Durable on return, and can
+    /// be repeated after a crash.
+    ///
+    /// @throws IllegalStateException if the directory has a log
+    public void changeClusterId(int nodeId, UUID clusterId) {
+        try (var held = MetadataDirectory.open(path, nodeId, null)) {
+            if (hasLog()) {
+                throw new IllegalStateException(path + " has the metadata of another cluster");
+            }
+            var identity = new DirectoryIdentity(clusterId, nodeId, held.identity().directoryId());
+            MetadataDirectory.deleteTree(held.raftPath());
+            RaftGroupDirectory.format(path, identity);
+            held.replaceIdentity(identity);
+        }
+    }
 }

@@ -129,7 +129,8 @@ public final class ClusterFormation {
 
     /// Asks all other configured nodes once, unless the cluster is known to exist.
     ///
-    /// @throws ConfigException if the other nodes have a different cluster id
+    /// @throws ConfigException if the other nodes have another id than `cluster.id`
+    /// @throws ClusterIdChangedException if that key is not set, and the node must take another id
     /// @throws QuorumException if the new state cannot be stored
     public void poll() {
         if (!(state instanceof Unformed self)) {
@@ -140,7 +141,7 @@ public final class ClusterFormation {
                         .filter(address -> !address.equals(config.internalAdvertisedAddress()))
                         .map(HostPort::toEndpoint)
                         .toList();
-        switch (FormationRules.decide(self, peers, describe(peers))) {
+        switch (FormationRules.decide(self, peers, describe(peers), config.isClusterIdConfigured())) {
             case Decision.Form(var cluster) -> {
                 store(cluster);
                 LOG.info("Formed a new cluster with the voters {}", cluster.initialVoters());
@@ -154,6 +155,7 @@ public final class ClusterFormation {
                                 : "an observer with empty directories");
             }
             case Decision.Wait(var reason) -> waitReason = reason;
+            case Decision.AdoptId(var clusterId) -> throw new ClusterIdChangedException(clusterId);
             case Decision.WrongCluster(var address, var clusterId) ->
                     throw new ConfigException(
                             "cluster.id is %s, but the node at %s belongs to cluster %s: correct cluster.id, and empty %s and metadata.dir, which have no records but were formatted with the wrong id"

@@ -27,6 +27,10 @@ public final class InitialVotersFile {
         file = dataDir.resolve("initial-voters");
     }
 
+    public boolean exists() {
+        return Files.exists(file);
+    }
+
     /// Returns the voters, or empty if the file does not exist.
     Optional<List<QuorumVoter>> read() {
         try {

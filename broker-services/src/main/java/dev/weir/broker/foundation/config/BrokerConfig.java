@@ -37,9 +37,18 @@ public final class BrokerConfig {
 
     private final Map<BrokerConfigKey<?>, Object> values;
     private final Map<String, String> dynamicDefaults;
+    private final boolean isClusterIdConfigured;
 
     private BrokerConfig(
             Map<BrokerConfigKey<?>, Object> values, Map<String, String> dynamicDefaults) {
+        this(values, dynamicDefaults, values.containsKey(BrokerConfigKey.CLUSTER_ID));
+    }
+
+    private BrokerConfig(
+            Map<BrokerConfigKey<?>, Object> values,
+            Map<String, String> dynamicDefaults,
+            boolean isClusterIdConfigured) {
+        this.isClusterIdConfigured = isClusterIdConfigured;
         this.values = Map.copyOf(values);
         this.dynamicDefaults = Map.copyOf(dynamicDefaults);
     }
@@ -131,7 +140,12 @@ public final class BrokerConfig {
     public BrokerConfig withClusterId(UUID clusterId) {
         var updated = new HashMap<>(values);
         updated.put(BrokerConfigKey.CLUSTER_ID, clusterId);
-        return new BrokerConfig(updated, dynamicDefaults);
+        return new BrokerConfig(updated, dynamicDefaults, isClusterIdConfigured);
+    }
+
+    /// Returns whether the operator has set `cluster.id`.
+    public boolean isClusterIdConfigured() {
+        return isClusterIdConfigured;
     }
 
     /// Returns the node's ID, at least 1.
@@ -193,7 +207,7 @@ public final class BrokerConfig {
     public BrokerConfig withQuorumVoters(List<VoterConfig> voters) {
         var updated = new HashMap<>(values);
         updated.put(BrokerConfigKey.QUORUM_VOTERS, List.copyOf(voters));
-        return new BrokerConfig(updated, dynamicDefaults);
+        return new BrokerConfig(updated, dynamicDefaults, isClusterIdConfigured);
     }
 
     /// Returns the entries of `cluster.initial.nodes` by ascending node id, or an empty list.

@@ -26,14 +26,8 @@ final class InitialNodeDefaults {
     /// Adds the defaults.
     ///
     /// @param hostName returns the machine's name; called only if `node.id` is not set
-    /// @throws ConfigException if the cluster id is missing or the node id cannot be derived
+    /// @throws ConfigException if the node id cannot be derived
     void apply(Supplier<String> hostName) {
-        if (!values.containsKey(BrokerConfigKey.CLUSTER_ID)) {
-            throw new ConfigException(
-                    "cluster.initial.nodes is set without cluster.id: generate a UUID, for example"
-                            + " with uuidgen, and set it as cluster.id or WEIR_CLUSTER_ID on every"
-                            + " node");
-        }
         var nodeId = values.computeIfAbsent(BrokerConfigKey.NODE_ID, _ -> nodeIdOf(hostName.get()));
         for (var node : nodes) {
             if (nodeId.equals(node.nodeId())) {

@@ -79,7 +79,6 @@ class InitialNodeDefaultsTest {
             delimiter = '|',
             value = {
                 "HOSTNAME | weir | matches 0 entries",
-                "WEIR_CLUSTER_ID | '' | without cluster.id",
                 "WEIR_TLS_DIR | '' | tls.dir is not set",
                 "WEIR_CLUSTER_INITIAL_NODES | a,b,c | needs a node id",
                 "WEIR_CLUSTER_INITIAL_NODES | 0@a | at least 1",

@@ -10,6 +10,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -34,6 +35,9 @@ public final class FormationRules {
         /// @param reason one line for an operator
         record Wait(String reason) implements Decision {}
 
+        /// Start again with this cluster id.
+        record AdoptId(UUID clusterId) implements Decision {}
+
         /// Exit, because the node at `address` shows that this node has the wrong cluster id.
         record WrongCluster(Endpoint address, UUID clusterId) implements Decision {}
     }
@@ -44,11 +48,51 @@ public final class FormationRules {
     ///
     /// @param peers the addresses of all other configured nodes
     /// @param responses the states of the peers that responded in this round
+    /// @param isIdConfigured false if the node's cluster id is a random one, which may still change
     public static Decision decide(
-            Unformed self, List<Endpoint> peers, Map<Endpoint, FormationState> responses) {
+            Unformed self,
+            List<Endpoint> peers,
+            Map<Endpoint, FormationState> responses,
+            boolean isIdConfigured) {
         return existingCluster(self, responses)
-                .or(() -> wrongCluster(self, responses))
-                .orElseGet(() -> formOrWait(self, peers, responses));
+                .or(
+                        () ->
+                                isIdConfigured
+                                        ? wrongCluster(self, responses)
+                                        : idToAdopt(self, peers, responses)
+                                                .map(Decision.AdoptId::new))
+                .orElseGet(() -> formOrWait(self, peers, responses, isIdConfigured));
+    }
+
+    /// Returns the id that a node without `cluster.id` must take in place of its random one.
+    ///
+    /// That is the id of an existing cluster, or else that of the node that would form one. A single
+    /// response may come from an outdated DNS record, so it needs a majority of the initial nodes, or
+    /// responses from all peers that name no second cluster.
+    private static Optional<UUID> idToAdopt(
+            Unformed self, List<Endpoint> peers, Map<Endpoint, FormationState> responses) {
+        var formed = new LinkedHashMap<>(responses);
+        formed.values().removeIf(state -> state instanceof Unformed);
+        var formedIds = formed.values().stream().map(FormationState::clusterId).distinct().toList();
+        if (wrongCluster(self, formed).orElse(null) instanceof Decision.WrongCluster majority) {
+            return Optional.of(majority.clusterId());
+        }
+        if (!responses.keySet().containsAll(peers) || formedIds.size() > 1) {
+            return Optional.empty();
+        }
+        if (!formedIds.isEmpty()) {
+            return Optional.of(formedIds.getFirst());
+        }
+        int firstId = self.initialNodeIds().getFirst();
+        return responses.values().stream()
+                .filter(
+                        state ->
+                                state instanceof Unformed other
+                                        && other.candidate().nodeId() == firstId
+                                        && self.candidate().nodeId() != firstId)
+                .map(FormationState::clusterId)
+                .findFirst()
+                .filter(id -> !id.equals(self.clusterId()));
     }
 
     private static Optional<Decision> existingCluster(
@@ -84,17 +128,24 @@ public final class FormationRules {
     }
 
     private static Decision formOrWait(
-            Unformed self, List<Endpoint> peers, Map<Endpoint, FormationState> responses) {
+            Unformed self,
+            List<Endpoint> peers,
+            Map<Endpoint, FormationState> responses,
+            boolean isIdConfigured) {
         var candidates = new HashSet<>(List.of(self.candidate()));
         var problems = new ArrayList<String>();
+        // Random ids differ until all peers have responded.
+        boolean comparesIds = isIdConfigured || responses.keySet().containsAll(peers);
         for (var peer : peers) {
             var state = responses.get(peer);
             if (state == null) {
                 problems.add(peer + " does not respond");
             } else if (!state.clusterId().equals(self.clusterId())) {
-                problems.add(
-                        "%s has cluster.id %s instead of %s"
-                                .formatted(peer, state.clusterId(), self.clusterId()));
+                if (comparesIds) {
+                    problems.add(
+                            "%s has cluster.id %s instead of %s"
+                                    .formatted(peer, state.clusterId(), self.clusterId()));
+                }
             } else if (state instanceof Unformed other
                     && other.initialNodeIds().equals(self.initialNodeIds())) {
                 candidates.add(other.candidate());

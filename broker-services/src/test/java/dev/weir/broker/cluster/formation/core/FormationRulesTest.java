@@ -64,8 +64,37 @@ class FormationRulesTest {
         assertThat(decide(1, foreign, foreign)).isInstanceOf(Decision.WrongCluster.class);
     }
 
-    /// @param peers the state of each peer, or null if it does not respond
+    @Test
+    void nodesWithoutAnIdTakeThatOfTheLowestOnceAllRespond() {
+        var first = new Unformed(OTHER_CLUSTER, voter(1), IDS);
+        var second = new Unformed(OTHER_CLUSTER, voter(2), IDS);
+        var third = new Unformed(OTHER_CLUSTER, voter(3), IDS);
+
+        assertThat(decide(false, 2, first, null))
+                .isEqualTo(new Decision.Wait("peer:2 does not respond"));
+        assertThat(decide(false, 2, first, empty(3))).isEqualTo(new Decision.AdoptId(OTHER_CLUSTER));
+        assertThat(decide(false, 1, second, third)).isInstanceOf(Decision.Wait.class);
+        assertThat(decide(false, 1, empty(2), empty(3))).isEqualTo(new Decision.Form(FORMED));
+    }
+
+    @Test
+    void nodeWithoutAnIdTakesThatOfAClusterUnlessOneResponseMayBeForeign() {
+        var existing = new Formed(OTHER_CLUSTER, List.of());
+        var adopt = new Decision.AdoptId(OTHER_CLUSTER);
+
+        assertThat(decide(false, 1, existing, existing, null)).isEqualTo(adopt);
+        assertThat(decide(false, 1, empty(2), existing)).isEqualTo(adopt);
+        assertThat(decide(false, 1, null, existing)).isInstanceOf(Decision.Wait.class);
+        assertThat(decide(false, 1, new Formed(new UUID(3, 3), List.of()), existing))
+                .isInstanceOf(Decision.Wait.class);
+    }
+
     private static Decision decide(int nodeId, FormationState... peers) {
+        return decide(true, nodeId, peers);
+    }
+
+    /// @param peers the state of each peer, or null if it does not respond
+    private static Decision decide(boolean isIdConfigured, int nodeId, FormationState... peers) {
         var addresses = new ArrayList<Endpoint>();
         var responses = new LinkedHashMap<Endpoint, FormationState>();
         for (var state : peers) {
@@ -74,7 +103,7 @@ class FormationRulesTest {
                 responses.put(addresses.getLast(), state);
             }
         }
-        return FormationRules.decide(empty(nodeId), addresses, responses);
+        return FormationRules.decide(empty(nodeId), addresses, responses, isIdConfigured);
     }
 
     private static Unformed empty(int nodeId) {

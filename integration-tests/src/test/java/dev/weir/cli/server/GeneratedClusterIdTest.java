@@ -1,0 +1,138 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.cli.server;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.weir.broker.BrokerNode;
+import dev.weir.broker.NodeSupervisor;
+import dev.weir.broker.foundation.config.BrokerConfig;
+import dev.weir.cli.CliRunResult;
+import dev.weir.cli.ClusterOperator;
+import dev.weir.replica.storage.DataDirectory;
+
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.UUID;
+import java.util.concurrent.Executors;
+
+/// Tests static configurations without `cluster.id`, such as that of the Helm chart.
+@Tag("long")
+class GeneratedClusterIdTest {
+    private final Map<Integer, NodeSupervisor> nodes = new HashMap<>();
+    private ClusterOperator operator;
+
+    @TempDir private Path directory;
+
+    @AfterEach
+    void stopAll() {
+        nodes.values().parallelStream().forEach(NodeSupervisor::close);
+        nodes.clear();
+    }
+
+    @Test
+    void nodesAgreeOnAnIdThatANodeWithALostVolumeAdopts() throws Exception {
+        configure(3);
+        removeClusterId(1, 2, 3);
+        start(1, 2, 3);
+        var clusterId = storedId(1);
+        assertThat(storedId(2)).isEqualTo(storedId(3)).isEqualTo(clusterId);
+        run(2, "topic create orders");
+
+        loseVolume(1);
+        start(1);
+
+        assertThat(storedId(1)).isEqualTo(clusterId);
+        assertThat(run(1, "topic list")).contains("orders");
+    }
+
+    /// A reinstallation must accept the old volumes, unlike in
+    /// <https://github.com/stackabletech/kafka-operator/issues/609>.
+    @Test
+    void existingClusterKeepsItsIdAndANewOneGetsAnother() throws Exception {
+        configure(1);
+        var configured = UUID.fromString(operator.get(1, "cluster.id"));
+        start(1);
+        run(1, "topic create orders");
+        stopAll();
+
+        removeClusterId(1);
+        start(1);
+        assertThat(storedId(1)).isEqualTo(configured);
+        assertThat(run(1, "topic list")).contains("orders");
+
+        loseVolume(1);
+        start(1);
+        var generated = storedId(1);
+        loseVolume(1);
+        start(1);
+        assertThat(storedId(1)).isNotIn(configured, generated);
+    }
+
+    private void configure(int count) {
+        operator = ClusterOperator.ofEmptyCluster(directory);
+        operator.configureStatically(count, count);
+    }
+
+    private void removeClusterId(int... ids) throws IOException {
+        for (int id : ids) {
+            var lines = Files.readAllLines(operator.file(id));
+            Files.write(
+                    operator.file(id),
+                    lines.stream().filter(line -> !line.startsWith("cluster.id=")).toList());
+        }
+    }
+
+    private void start(int... ids) throws Exception {
+        for (int id : ids) {
+            nodes.put(id, new NodeSupervisor(() -> BrokerNode.launch(config(id))));
+        }
+        try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
+            var starts =
+                    Arrays.stream(ids)
+                            .mapToObj(
+                                    id ->
+                                            threads.submit(
+                                                    () -> {
+                                                        nodes.get(id).awaitReady();
+                                                        return id;
+                                                    }))
+                            .toList();
+            try {
+                for (var start : starts) {
+                    start.get();
+                }
+            } catch (Exception e) {
+                stopAll();
+                throw e;
+            }
+        }
+    }
+
+    private void loseVolume(int id) throws IOException {
+        nodes.remove(id).close();
+        Files.move(operator.dataDir(id), directory.resolve("lost-" + UUID.randomUUID()));
+    }
+
+    private String run(int id, String line) {
+        return CliRunResult.of(
+                        line + " --via-bootstrap --bootstrap " + config(id).advertisedAddress())
+                .succeeded();
+    }
+
+    private BrokerConfig config(int id) {
+        return BrokerConfig.load(operator.file(id));
+    }
+
+    private UUID storedId(int id) {
+        return DataDirectory.identityOf(operator.dataDir(id)).orElseThrow().clusterId();
+    }
+}
